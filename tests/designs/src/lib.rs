@@ -27,7 +27,7 @@
 //! }
 //! ```
 //!
-//! By default one correct design and one worthless solution run, chosen by the commit, and all tables are compared.
+//! By default one correct design and one worthless solution run, chosen by [`sample`], and all tables are compared.
 //! `-- --include-ignored` runs everything, `DESIGNS_SEED=7` with another seed.
 
 mod table;
@@ -122,9 +122,9 @@ pub fn main(cases: &[Case]) -> ExitCode {
         .enumerate()
         .filter(|(_, case)| case.expected != Expected::Table)
         .partition(|(_, case)| case.expected == Expected::AllPoints);
-    let commit = commit();
+    let sample = sample();
     let chosen =
-        [right, others].map(|cases| cases.get(commit % cases.len().max(1)).map(|(number, _)| *number));
+        [right, others].map(|cases| cases.get(sample % cases.len().max(1)).map(|(number, _)| *number));
     let trials = cases.iter().copied().enumerate().map(|(number, case)| {
         let runs = case.expected == Expected::Table || chosen.contains(&Some(number));
         Trial::test(case.name, move || case.check(number)).with_ignored_flag(!runs)
@@ -152,9 +152,16 @@ fn run(number: usize) -> Result<Vec<TestRecord>, Failed> {
     Ok(records.collect::<Result<_, _>>()?)
 }
 
-/// A number that differs from commit to commit.
-fn commit() -> usize {
-    let head = Command::new("git").args(["rev-parse", "HEAD"]).output();
-    let digits = head.ok().and_then(|out| String::from_utf8(out.stdout).ok()).unwrap_or_default();
-    usize::from_str_radix(digits.get(..6).unwrap_or_default(), 16).unwrap_or_default()
+/// Returns the number that selects the default sample of cases, and prints how to repeat it.
+///
+/// It comes from `LAB_SAMPLE` (a commit hash, or any text), or else from the current commit. Pin it to bisect a failure.
+#[expect(clippy::print_stderr, reason = "a failed run must say which sample it took")]
+pub fn sample() -> usize {
+    let name = env::var("LAB_SAMPLE").unwrap_or_else(|_| {
+        let head = Command::new("git").args(["rev-parse", "HEAD"]).output();
+        head.ok().and_then(|out| String::from_utf8(out.stdout).ok()).unwrap_or_default()
+    });
+    let name = name.trim();
+    eprintln!("repeat this sample with LAB_SAMPLE={name}");
+    name.bytes().fold(0, |sum, byte| (sum * 31 + usize::from(byte)) % (1 << 24))
 }
