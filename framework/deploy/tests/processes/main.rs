@@ -16,8 +16,6 @@
 )]
 
 mod arena;
-#[path = "../../../../labs/raft/tests/it/designs/mod.rs"]
-mod designs;
 mod disks;
 mod faults;
 mod kills;
@@ -32,6 +30,7 @@ use paxos::Paxos;
 use pingpong::PingPong;
 use primarybackup::PrimaryBackup;
 use raft::{Handout, Raft};
+use raft_variants as designs;
 use shardedstore::ShardedStore;
 
 use crate::arena::Deployed;

@@ -8,8 +8,6 @@
     reason = "clippy knows a test by its attribute, and helpers of tests have none"
 )]
 
-#[path = "../../../../labs/raft/tests/it/designs/mod.rs"]
-mod designs;
 mod real;
 mod recorded;
 
@@ -26,6 +24,7 @@ use framework::Address;
 use framework::testing::{Lab, LabOptions, Payload};
 use libtest_mimic::{Arguments, Trial};
 use raft::{Design, Handout, Message, Options, Raft};
+use raft_variants as designs;
 
 use designs::named::NAIVE;
 use designs::{Flaw, Variant};

@@ -5,7 +5,8 @@
 extern crate etcd_raft as raft;
 extern crate etcd_store as clientserver;
 
-#[path = "../../../raft/tests/it/designs/mod.rs"]
+#[path = "../../../raft/tests/variants/src/lib.rs"]
+#[expect(unreachable_pub, reason = "the root of a library")]
 mod designs;
 mod flaws;
 mod responses;

@@ -2,10 +2,10 @@
 //! Wrong designs are detected, each by the predicate about its mistake.
 
 use raft::predicates as p;
+use raft_variants::named::{BATCHING, NAIVE};
+use raft_variants::{Flaw, Variant, VariantServer};
 use search::{RandomDfs, Results, Settings, Verdict, bfs, bfs_from, random_dfs};
 
-use crate::designs::named::{BATCHING, NAIVE};
-use crate::designs::{Flaw, Variant, VariantServer};
 use crate::support::{Lab, assert_goal, client, server, story, workload};
 
 /// Three or more servers and two clients with an append each, without part 4's rule.

@@ -4,7 +4,6 @@
 
 mod confchange;
 mod configurations;
-mod designs;
 mod flaws;
 mod members;
 mod nulls;

@@ -5,8 +5,8 @@ use std::env;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
+use raft_variants::{ALL, Flaw, QUIRKY, Variant};
 
-use crate::designs::{ALL, Flaw, QUIRKY, Variant};
 use crate::nulls::Null;
 
 /// The variable with the name of the design.

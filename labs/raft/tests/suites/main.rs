@@ -5,11 +5,11 @@
 //! A suite with a test that fails a correct design is wrong, whatever the reference does.
 //!
 //! ```sh
-//! cargo test -p raft --test suites                            # a sample, chosen by the commit; and the tables
+//! cargo test -p raft --test suites                            # a sample, chosen by the commit or `LAB_SAMPLE`; and the tables
 //! cargo test -p raft --test suites -- --include-ignored       # everything, six minutes on two processors
 //! cargo test -p raft --test suites naive -- --include-ignored # one design
 //! RAFT_SUITES_SEEDS=50 cargo test -p raft --test suites seeds -- --include-ignored   # runs, with 50 seeds each
-//! RAFT_SUITES_RECORD=$(date +%F) cargo test -p raft --test suites -- --include-ignored   # and record the result
+//! RAFT_SUITES_RECORD=$(date +%F) cargo test -p raft --test suites -- --include-ignored   # writes target/tmp/raft-suites.md
 //! RAFT_SUITES_TABLES=write cargo test -p raft --test suites tables                       # the tables in docs/
 //! ```
 //!
@@ -18,9 +18,6 @@
 
 mod blocks;
 mod chosen;
-#[path = "../it/designs/mod.rs"]
-#[expect(clippy::unwrap_used, reason = "they are written for tests, where it is allowed")]
-mod designs;
 mod flawed;
 mod judge;
 #[path = "../it/nulls.rs"]
@@ -55,7 +52,7 @@ mod seeds;
 mod tables;
 
 use std::env;
-use std::process::{Command, ExitCode};
+use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
 use raft::{Handout, Reconfigurable};
@@ -86,7 +83,7 @@ fn main() -> ExitCode {
     let record = record::Record::default();
     let mut trials = tables::trials();
     trials.extend(blocks::trials());
-    let sample = Sample::of_commit();
+    let sample = Sample(designs::sample());
     for part in PARTS {
         for design in chosen::right_in(part) {
             let record = record.clone();
@@ -140,12 +137,6 @@ fn part_of<D: Reconfigurable + Default>(part: &str) -> Part {
 struct Sample(usize);
 
 impl Sample {
-    fn of_commit() -> Self {
-        let head = Command::new("git").args(["rev-parse", "HEAD"]).output();
-        let digits = head.ok().and_then(|out| String::from_utf8(out.stdout).ok()).unwrap_or_default();
-        Self(usize::from_str_radix(digits.get(..6).unwrap_or_default(), 16).unwrap_or_default())
-    }
-
     /// Marks all but the chosen ones of each kind as ignored; tables and blocks always run.
     fn choose(&self, trials: Vec<(&'static str, Trial)>) -> Vec<Trial> {
         let count = |kind| trials.iter().filter(|(other, _)| *other == kind).count().max(1);

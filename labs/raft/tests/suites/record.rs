@@ -51,7 +51,7 @@ impl Record {
             }
             page.push('\n');
         }
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/suites/RESULTS.md");
+        let path = concat!(env!("CARGO_TARGET_TMPDIR"), "/raft-suites.md");
         fs::write(path, page).expect("the page of results can be written");
     }
 }

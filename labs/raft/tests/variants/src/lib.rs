@@ -4,21 +4,22 @@
 //!
 //! It shares no code with the reference. A handler collects its messages, then saves the changes, then sends
 //! them; one timer ticks for leaders and followers alike; an entry may be empty.
+#![allow(missing_docs, clippy::unwrap_used, reason = "only tests use this crate")]
 
 mod client;
 mod log;
 mod message;
-pub(crate) mod named;
+pub mod named;
 mod server;
-pub(crate) mod variant;
+pub mod variant;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
 
-pub(crate) use client::{VariantAdmin, VariantClient};
-pub(crate) use named::{ALL, QUIRKY};
-pub(crate) use server::VariantServer;
-pub(crate) use variant::{Flaw, Variant};
+pub use client::{VariantAdmin, VariantClient};
+pub use named::{ALL, QUIRKY};
+pub use server::VariantServer;
+pub use variant::{Flaw, Variant};
 
 impl Design for Variant {
     type Server = VariantServer;

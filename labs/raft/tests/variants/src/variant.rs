@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 
 /// The number of entries that a leader sends at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Batch {
+pub enum Batch {
     One,
     All,
 }
 
 /// The way in which a leader finds the last matching entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Backup {
+pub enum Backup {
     /// One entry back for each rejection.
     Decrement,
     /// Back to the follower's hint.
@@ -21,7 +21,7 @@ pub(crate) enum Backup {
 
 /// The heartbeats of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Heartbeat {
+pub enum Heartbeat {
     /// AppendEntries without entries.
     Empty,
     /// AppendEntries with all entries without acknowledgment.
@@ -32,7 +32,7 @@ pub(crate) enum Heartbeat {
 
 /// The routing of commands to the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Routing {
+pub enum Routing {
     /// The client sends it to all servers.
     Broadcast,
     /// The client sends it to one server; if that is not the leader, it names the leader.
@@ -43,7 +43,7 @@ pub(crate) enum Routing {
 
 /// Part 5: the time at which a server replaces applied entries by a snapshot, and how many.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Compaction {
+pub enum Compaction {
     /// All of them, as soon as there are enough.
     Eager,
     /// All but the required number, when there are twice as many.
@@ -54,7 +54,7 @@ pub(crate) enum Compaction {
 
 /// Part 5: the handling of a snapshot whose last entry the follower has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Install {
+pub enum Install {
     /// It installs the snapshot, and keeps the entries after it. (Figure 13)
     Replace,
     /// It marks the entry as committed, and applies its own entries. (etcd)
@@ -63,18 +63,18 @@ pub(crate) enum Install {
 
 /// Part 5.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Snapshots {
-    pub(crate) compaction: Compaction,
+pub struct Snapshots {
+    pub compaction: Compaction,
     /// A compacted log is saved at once, and not with the next change.
-    pub(crate) saved_at_once: bool,
+    pub saved_at_once: bool,
     /// The number of pieces of a snapshot.
-    pub(crate) pieces: u8,
-    pub(crate) install: Install,
+    pub pieces: u8,
+    pub install: Install,
 }
 
 /// Part 6: the server that answers a read, and the round of heartbeats that confirms it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Reads {
+pub enum Reads {
     /// The leader; each read begins a round.
     OwnRound,
     /// The leader; all waiting reads share the round that starts with the next heartbeat.
@@ -85,7 +85,7 @@ pub(crate) enum Reads {
 
 /// Part 7: the way in which a leader detects that no server answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Doubt {
+pub enum Doubt {
     /// At every election timeout, it checks which servers answered since the last check.
     Window,
     /// For each follower, it counts its own ticks since the last answer.
@@ -94,7 +94,7 @@ pub(crate) enum Doubt {
 
 /// Part 7: the way in which a leader transfers its leadership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum HandOver {
+pub enum HandOver {
     /// It sends the request when the target has its log.
     WhenEqual,
     /// It sends the request at once, with its last entry; the target stands for election when it has that
@@ -104,25 +104,25 @@ pub(crate) enum HandOver {
 
 /// Part 7.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Elections {
+pub struct Elections {
     /// After pre-votes without success, a server is a follower until its timer fires again, and then asks
     /// again.
-    pub(crate) gives_up_asking: bool,
+    pub gives_up_asking: bool,
     /// A candidate whose election failed asks for pre-votes before the next one.
-    pub(crate) asks_again: bool,
+    pub asks_again: bool,
     /// A candidate sends its requests for votes twice in a term.
-    pub(crate) asks_twice: bool,
-    pub(crate) doubt: Doubt,
-    pub(crate) hand_over: HandOver,
+    pub asks_twice: bool,
+    pub doubt: Doubt,
+    pub hand_over: HandOver,
     /// A leader steps down when it has sent the request to stand for election.
-    pub(crate) steps_down: bool,
+    pub steps_down: bool,
     /// The new leader answers the administrator without waiting for a repeated request.
-    pub(crate) tells_at_once: bool,
+    pub tells_at_once: bool,
 }
 
 /// Part 8: the way in which a server finds its configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Known {
+pub enum Known {
     /// It searches its log for the newest one.
     Scan,
     /// It keeps a list of them, which changes with the log.
@@ -131,7 +131,7 @@ pub(crate) enum Known {
 
 /// Part 8: the time at which a leader that is not in C_new steps down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Farewell {
+pub enum Farewell {
     /// When C_new is committed; the others are informed.
     AtOnce,
     /// At its next timer after that.
@@ -142,7 +142,7 @@ pub(crate) enum Farewell {
 
 /// Part 8: the record of executed requests of administrators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Requests {
+pub enum Requests {
     /// Each configuration contains the requests that led to it.
     InConfiguration,
     /// A table beside the store, updated when the configuration is applied.
@@ -151,60 +151,60 @@ pub(crate) enum Requests {
 
 /// Part 8.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Members {
-    pub(crate) known: Known,
+pub struct Members {
+    pub known: Known,
     /// C_new is appended when C_old,new is committed, and not at the leader's next timer.
-    pub(crate) leaves_at_once: bool,
-    pub(crate) farewell: Farewell,
+    pub leaves_at_once: bool,
+    pub farewell: Farewell,
     /// Servers that leave get the log until they know for certain that they do.
-    pub(crate) tells_leavers: bool,
-    pub(crate) requests: Requests,
+    pub tells_leavers: bool,
+    pub requests: Requests,
     /// A new voter must have the leader's whole log, and not only the committed entries.
-    pub(crate) whole_log_first: bool,
+    pub whole_log_first: bool,
     /// A leader answers the administrator when the change is committed, without waiting for a repeated request.
-    pub(crate) answers_at_once: bool,
+    pub answers_at_once: bool,
 }
 
 /// A design.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Variant {
+pub struct Variant {
     /// A new leader appends an empty entry, even if it is not necessary.
-    pub(crate) noop: bool,
-    pub(crate) batch: Batch,
+    pub noop: bool,
+    pub batch: Batch,
     /// A leader sends the next entries before the last ones are acknowledged.
-    pub(crate) pipeline: bool,
-    pub(crate) backup: Backup,
-    pub(crate) heartbeat: Heartbeat,
+    pub pipeline: bool,
+    pub backup: Backup,
+    pub heartbeat: Heartbeat,
     /// New entries wait for the next heartbeat.
-    pub(crate) lazy: bool,
+    pub lazy: bool,
     /// A leader announces a commit at once, and not with the next message.
-    pub(crate) notify: bool,
+    pub notify: bool,
     /// A leader sends new entries before it saves them. (Ongaro's dissertation, section 10.2.1)
-    pub(crate) sends_first: bool,
+    pub sends_first: bool,
     /// A leader appends every request that arrives, also one that waits in its log already. (Figure 2)
-    pub(crate) repeats: bool,
+    pub repeats: bool,
     /// Messages of an earlier term get no answer, unless part 7 needs one. (etcd)
-    pub(crate) silent: bool,
-    pub(crate) routing: Routing,
+    pub silent: bool,
+    pub routing: Routing,
     /// A follower that has not voted records the leader as the server that it voted for.
-    pub(crate) vote_for_leader: bool,
+    pub vote_for_leader: bool,
     /// `commit_index` is saved, too.
-    pub(crate) save_commit: bool,
+    pub save_commit: bool,
     /// Every server that applies a command answers the client.
-    pub(crate) all_reply: bool,
-    pub(crate) snapshots: Snapshots,
-    pub(crate) reads: Reads,
+    pub all_reply: bool,
+    pub snapshots: Snapshots,
+    pub reads: Reads,
     /// Reads make no entries, even if they may.
-    pub(crate) never_logs_reads: bool,
-    pub(crate) elections: Elections,
-    pub(crate) members: Members,
-    pub(crate) quirk: Quirk,
-    pub(crate) flaw: Flaw,
+    pub never_logs_reads: bool,
+    pub elections: Elections,
+    pub members: Members,
+    pub quirk: Quirk,
+    pub flaw: Flaw,
 }
 
 /// Behavior that looks like a mistake, but is correct.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Quirk {
+pub enum Quirk {
     None,
     /// A candidate that has found another leader in its term still counts votes of that term; there are never
     /// enough.
@@ -218,7 +218,7 @@ pub(crate) enum Quirk {
 
 /// Mistakes: a design with one of these is wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Flaw {
+pub enum Flaw {
     None,
     /// Votes for every candidate whose log is good enough.
     VotesAgain,

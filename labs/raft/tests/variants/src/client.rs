@@ -49,7 +49,7 @@ impl Route {
 }
 
 /// A kind of commands with their responses.
-pub(crate) trait Subject: Data {
+pub trait Subject: Data {
     type Command: Data;
     type Response: Data;
 
@@ -61,17 +61,17 @@ pub(crate) trait Subject: Data {
 
 /// Commands for the store.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Store {}
+pub enum Store {}
 
 /// Changes of the group.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Members {}
+pub enum Members {}
 
 /// The client.
-pub(crate) type VariantClient = Asker<Store>;
+pub type VariantClient = Asker<Store>;
 
 /// The administrator.
-pub(crate) type VariantAdmin = Asker<Members>;
+pub type VariantAdmin = Asker<Members>;
 
 impl Subject for Store {
     type Command = KvCommand;
@@ -102,7 +102,7 @@ impl Subject for Members {
 /// A client that repeats its request until there is a response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(bound = "")]
-pub(crate) struct Asker<S: Subject> {
+pub struct Asker<S: Subject> {
     route: Route,
     sequence: u64,
     command: Option<S::Command>,

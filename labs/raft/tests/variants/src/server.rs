@@ -101,7 +101,7 @@ struct Pieces {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct VariantServer {
+pub struct VariantServer {
     variant: Variant,
     options: Options,
     own: Address,

@@ -8,7 +8,7 @@ use super::variant::{
 
 /// As simple as possible: one entry a message, one message at a time, one step back; each action waits for
 /// the previous one, or for a timer.
-pub(crate) const NAIVE: Variant = Variant {
+pub const NAIVE: Variant = Variant {
     noop: false,
     batch: Batch::One,
     pipeline: false,
@@ -54,7 +54,7 @@ pub(crate) const NAIVE: Variant = Variant {
 };
 
 /// Like etcd, except for the time at which configurations take effect.
-pub(crate) const ETCD_LIKE: Variant = Variant {
+pub const ETCD_LIKE: Variant = Variant {
     noop: true,
     batch: Batch::All,
     pipeline: true,
@@ -100,7 +100,7 @@ pub(crate) const ETCD_LIKE: Variant = Variant {
 };
 
 /// Sends the whole rest of the log in every message; followers forward commands, and answer reads.
-pub(crate) const BATCHING: Variant = Variant {
+pub const BATCHING: Variant = Variant {
     noop: false,
     batch: Batch::All,
     pipeline: false,
@@ -146,7 +146,7 @@ pub(crate) const BATCHING: Variant = Variant {
 };
 
 /// One entry a message, but many messages at a time; every server answers.
-pub(crate) const STREAMING: Variant = Variant {
+pub const STREAMING: Variant = Variant {
     noop: true,
     batch: Batch::One,
     pipeline: true,
@@ -193,7 +193,7 @@ pub(crate) const STREAMING: Variant = Variant {
 
 /// Figure 2 to the letter, and further freedoms: a leader appends every request, and sends entries while it saves them; a
 /// candidate repeats its requests.
-pub(crate) const LITERAL: Variant = Variant {
+pub const LITERAL: Variant = Variant {
     all_reply: true,
     sends_first: true,
     repeats: true,
@@ -204,7 +204,7 @@ pub(crate) const LITERAL: Variant = Variant {
 
 /// Sends as little as possible: nothing about earlier terms, and entries only with heartbeats; a leader that leaves hands
 /// over without telling all others first.
-pub(crate) const QUIET: Variant = Variant {
+pub const QUIET: Variant = Variant {
     batch: Batch::All,
     heartbeat: Heartbeat::Full,
     lazy: true,
@@ -214,14 +214,14 @@ pub(crate) const QUIET: Variant = Variant {
 };
 
 /// A correct design with each of the quirks.
-pub(crate) const QUIRKY: [Variant; 3] = [
+pub const QUIRKY: [Variant; 3] = [
     Variant { quirk: Quirk::CountsLateVotes, ..NAIVE },
     Variant { quirk: Quirk::RefusesRepeats, ..NAIVE },
     Variant { quirk: Quirk::MatchMayShrink, ..BATCHING },
 ];
 
 /// All designs without quirks, with names.
-pub(crate) const ALL: [(&str, Variant); 6] = [
+pub const ALL: [(&str, Variant); 6] = [
     ("naive", NAIVE),
     ("etcd-like", ETCD_LIKE),
     ("batching", BATCHING),

@@ -68,7 +68,7 @@ pub(crate) struct Slot {
 
 /// The reason for a request for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Ballot {
+pub enum Ballot {
     /// To be elected.
     Election,
     /// To be elected, on the leader's request.
@@ -79,7 +79,7 @@ pub(crate) enum Ballot {
 
 /// AppendEntries. `round` is the number of the round that confirms reads, 0 if no read waits.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Append {
+pub struct Append {
     pub(crate) term: u64,
     pub(crate) prev: u64,
     pub(crate) prev_term: u64,
@@ -90,7 +90,7 @@ pub(crate) struct Append {
 
 /// A part of a snapshot.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Piece {
+pub struct Piece {
     pub(crate) term: u64,
     pub(crate) last: Place,
     pub(crate) change: Option<Change>,
@@ -100,7 +100,7 @@ pub(crate) struct Piece {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Message {
+pub enum Message {
     /// From a client, or forwarded by a server.
     Request(Command),
     Reply(AmoResponse<KvResponse>),
@@ -169,7 +169,7 @@ pub(crate) enum Message {
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Timer {
+pub enum Timer {
     Tick,
     Retry { sequence: u64 },
 }
