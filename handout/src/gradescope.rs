@@ -131,6 +131,7 @@ fn tool(source: &Tree) -> Result<Tree> {
             matches!(path.as_str(), "Cargo.toml" | "Cargo.lock" | "rust-toolchain.toml" | "clippy.toml")
                 || path == "handout/Cargo.toml"
                 || path.starts_with("handout/src/")
+                || path.starts_with("framework/portable/")
                 || path.starts_with("handout/format/");
         if wanted {
             tool.0.insert(path.clone(), file.clone());

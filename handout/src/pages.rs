@@ -7,7 +7,7 @@ use anyhow::Result;
 use crate::manifest::normal;
 use crate::tree::Tree;
 
-/// Removes the links to left-out files from all pages.
+/// Removes the links to left-out files from all pages, and list items that are nothing but such a link.
 pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Result<()> {
     let pages: Vec<String> = tree.0.keys().filter(|path| path.ends_with(".md")).cloned().collect();
     for path in pages {
@@ -15,14 +15,27 @@ pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Re
         let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
         let dead = |target: &str| {
             let file = target.split('#').next().unwrap_or_default();
-            normal(&format!("{folder}/{file}")).is_some_and(|file| left_out.contains_key(&file))
+            normal(&format!("{folder}/{file}")).is_some_and(|file| {
+                left_out.contains_key(&file) || has_folder(left_out, &file) && !has_folder(&tree.0, &file)
+            })
         };
-        let edited = without_links(text, dead);
+        let is_dead_entry = |line: &&str| {
+            let item =
+                line.trim().strip_prefix("- [").and_then(|item| item.strip_suffix(')')?.split_once("]("));
+            item.is_some_and(|(_, target)| dead(target))
+        };
+        let kept: String = text.split_inclusive('\n').filter(|line| !is_dead_entry(line)).collect();
+        let edited = without_links(&kept, dead);
         if edited != text {
             tree.add_text(&path, edited);
         }
     }
     Ok(())
+}
+
+fn has_folder<T>(files: &BTreeMap<String, T>, folder: &str) -> bool {
+    let prefix = format!("{folder}/");
+    files.range(prefix.clone()..).next().is_some_and(|(path, _)| path.starts_with(&prefix))
 }
 
 /// Replaces `[words](target)` by `words` for some targets.
@@ -67,5 +80,17 @@ mod tests {
             "| 2 | [elections](docs/part2.md) | 5.1 |\n| 3 | the log | [5.3](x) |\n`a[0](b)`\n"
         );
         assert_eq!(tree.text("labs/raft/docs/part2.md").unwrap(), "next, [all](../README.md)\n");
+    }
+
+    #[test]
+    fn a_table_of_contents_lists_only_pages_of_the_handout() {
+        let mut tree = Tree::default();
+        tree.add_text(
+            "docs/SUMMARY.md",
+            "- [A](a.md)\n  - [B](b.md)\nSee [the bugs](../bugs/) and [all](.).\n",
+        );
+        let left_out = ["docs/b.md", "bugs/a.patch"].map(|path| (path.to_owned(), String::new()));
+        unlink(&mut tree, &left_out.into()).unwrap();
+        assert_eq!(tree.text("docs/SUMMARY.md").unwrap(), "- [A](a.md)\nSee the bugs and [all](.).\n");
     }
 }

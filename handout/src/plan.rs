@@ -85,7 +85,8 @@ pub(crate) fn fate(path: &str, selection: &Selection) -> Fate {
                 copied
             }
         }
-        ["handout", "format", ..] => copied,
+        // Pages for instructors and maintainers are marked in their first line.
+        ["docs", ..] | ["handout", "format", ..] => copied,
         ["labs", file] if file.ends_with(".toml") => copied,
         ["labs", lab, ..] if !selected(lab) => Fate::LeftOut("the lab was not selected"),
         // Several packages, of which nothing is compiled unless a student asks for it.
@@ -95,7 +96,7 @@ pub(crate) fn fate(path: &str, selection: &Selection) -> Fate {
         ["labs", _, "docs", ..] if part_of_page(path).is_some_and(without) => {
             Fate::LeftOut("the part was not selected")
         }
-        ["labs", _, "src" | "driver" | "docs", ..] => copied,
+        ["labs", _, "src" | "driver" | "docs" | "examples", ..] => copied,
         ["labs", _, "tests" | "benches", ..] => Fate::LeftOut("tests of the reference stay"),
         // A lab may consist of several packages, whose sources are all in `src`.
         ["labs", _, "Cargo.toml" | "README.md"] | ["labs", _, _, "Cargo.toml"] => copied,

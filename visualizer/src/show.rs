@@ -187,7 +187,7 @@ fn print(trace: &TraceFile, console: &mut Console<'_>) -> io::Result<()> {
 
 fn in_words(session: &mut Session, commands: Option<&String>, console: &mut Console<'_>) -> ExitCode {
     let ended = match commands.map(String::as_str) {
-        Some("-") => io::read_to_string(io::stdin()).and_then(|text| plain::run(session, &text, console.out)),
+        Some("-") => portable::read_all(io::stdin()).and_then(|text| plain::run(session, &text, console.out)),
         Some(text) => plain::run(session, text, console.out),
         None if console.terminal => {
             plain::ask(session, &mut io::stdin().lock(), console.out).map(|()| plain::Ended::default())

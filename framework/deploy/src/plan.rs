@@ -131,7 +131,7 @@ impl Plan {
     /// When the folder has no plan, or one of another version.
     pub fn load(run: &Path) -> Result<Self, PlanError> {
         let path = run.join(FILE);
-        let text = match fs::read_to_string(&path) {
+        let text = match portable::read_text(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 return Err(PlanError::Missing { folder: run.to_owned() });
@@ -139,8 +139,15 @@ impl Plan {
             Err(source) => return Err(PlanError::Io { action: "read", path, source }),
         };
         let malformed = |reason: String| PlanError::Malformed { path: path.clone(), reason };
-        let plan: Self = serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))?;
-        if plan.version == VERSION { Ok(plan) } else { Err(malformed(format!("version {}", plan.version))) }
+        let json: serde_json::Value =
+            serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))?;
+        // The version comes first: the other fields may differ between versions.
+        if let Some(version) = json["version"].as_u64().filter(|version| *version != u64::from(VERSION)) {
+            return Err(malformed(format!(
+                "version {version}, and this program reads {VERSION}; use the program that created the cluster, or another `--dir`"
+            )));
+        }
+        serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))
     }
 
     /// Writes the plan into the folder of its run.

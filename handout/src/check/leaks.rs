@@ -30,7 +30,7 @@ fn lines(source: &Tree) -> Lines<'_> {
         let lab_test = path.starts_with("labs/") && path.split('/').nth(2) == Some("tests");
         let whole = lab_test || first.contains("SOLUTION FILE") || first.contains("INSTRUCTOR ONLY");
         let shipped =
-            ["framework/", "search/", "visualizer/", "labs/", "tests/", "handout/template/", FORMAT];
+            ["docs/", "framework/", "search/", "visualizer/", "labs/", "tests/", "handout/template/", FORMAT];
         let root = !path.contains('/') || path.starts_with(".cargo/");
         if !whole && !root && !shipped.iter().any(|start| path.starts_with(start)) {
             continue;

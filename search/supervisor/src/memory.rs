@@ -1,6 +1,6 @@
 //! The memory that a search and its process may use.
 
-use std::fs;
+use std::process::Command;
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
@@ -16,14 +16,23 @@ pub fn default_limit() -> u64 {
 
 /// Returns the memory that the system could still provide, in bytes.
 fn available() -> Option<u64> {
-    let text = fs::read_to_string("/proc/meminfo").ok()?;
+    if cfg!(target_os = "macos") {
+        // macOS fills free memory with caches and compresses the rest, so only the installed size means anything.
+        let output = Command::new("/usr/sbin/sysctl").args(["-n", "hw.memsize"]).output().ok()?;
+        return portable::decode(&output.stdout)
+            .trim()
+            .parse::<u64>()
+            .ok()
+            .map(|installed| installed / 4 * 3);
+    }
+    let text = portable::read_text("/proc/meminfo").ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("MemAvailable:"))?;
     line.split_whitespace().next()?.parse::<u64>().ok().map(|kib| kib * 1024)
 }
 
 /// Returns the limit of the container that the process runs in, in bytes.
 fn control_group_limit() -> Option<u64> {
-    fs::read_to_string("/sys/fs/cgroup/memory.max").ok()?.trim().parse().ok()
+    portable::read_text("/sys/fs/cgroup/memory.max").ok()?.trim().parse().ok()
 }
 
 /// Limits the memory that this process may allocate. A larger request then fails at once and is reported; otherwise the

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -373,14 +372,22 @@ fn request(
 }
 
 fn read(path: &PathBuf) -> Result<String, String> {
-    fs::read_to_string(path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))
+    let text =
+        portable::read_text(path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
+    if text.lines().map(str::trim).all(|line| line.is_empty() || line.starts_with('#')) {
+        return Err(format!(
+            "`{}` names no host; write one address a line, such as `10.0.0.1:7000`",
+            path.display()
+        ));
+    }
+    Ok(text)
 }
 
 fn lab_options(matches: &ArgMatches, own: &[LabOption]) -> LabOptions {
     LabOptions {
         servers: matches.get_one("servers").copied(),
         clients: matches.get_one("clients").copied(),
-        workload: matches.get_one("workload").cloned(),
+        workload: matches.get_one::<String>("workload").map(|text| text.replace(['\r', '\n'], ",")),
         seed: matches.get_one("seed").copied().unwrap_or_default(),
         own: own_options(matches, own),
     }

@@ -61,6 +61,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
     {
         return launch::benchmark(rest, console);
     }
+    shell::check_workload(args, console);
     let of_viewer = |word: &OsString| OF_VIEWER.iter().any(|(command, _)| word == command);
     match args {
         [word, ..] if of_viewer(word) => return viewer(args, console),

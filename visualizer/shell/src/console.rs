@@ -27,10 +27,10 @@ impl<'a> Console<'a> {
         Self { out, err, progress: false, terminal: false, width: 100, here }
     }
 
-    /// Prints lines of a result.
+    /// Prints lines of a result. Control codes in them are escaped.
     pub fn print<S: AsRef<str>>(&mut self, lines: &[S]) -> io::Result<()> {
         for line in lines {
-            writeln!(self.out, "{}", line.as_ref())?;
+            writeln!(self.out, "{}", portable::printable(line.as_ref()))?;
         }
         self.out.flush()
     }
@@ -38,7 +38,7 @@ impl<'a> Console<'a> {
     /// Prints an error.
     pub fn error(&mut self, message: impl std::fmt::Display) {
         // There is nowhere left to report a failure.
-        let _nobody_reads = writeln!(self.err, "error: {message}");
+        let _nobody_reads = writeln!(self.err, "error: {}", portable::printable(&message.to_string()));
     }
 
     /// Prints a message of clap, and returns the exit code: a request for help is not an error.

@@ -15,10 +15,12 @@ mod answer;
 mod console;
 mod exit_code;
 mod quoting;
+mod workload;
 mod workspace;
 
 pub use answer::Answer;
 pub use console::{Console, on_terminal};
 pub use exit_code::ExitCode;
 pub use quoting::{line, quoted};
+pub use workload::check_workload;
 pub use workspace::{Workspace, WorkspaceError};

@@ -64,7 +64,7 @@ pub enum TraceFileError {
         source: io::Error,
     },
     /// The file is larger than any trace.
-    #[error("`{}` has {size} bytes; a trace has {SIZE_MAX} at the most", path.display())]
+    #[error("`{}` has more than {} MiB, the limit for a trace", path.display(), SIZE_MAX >> 20)]
     TooLarge {
         /// The file.
         path: PathBuf,
@@ -152,6 +152,8 @@ impl TraceFile {
     /// The bytes are not a trace, or have a later version; the message says which.
     pub fn parse(path: &Path, json: &[u8]) -> Result<Self, TraceFileError> {
         let not_a_trace = |problem: String| TraceFileError::NotATrace { path: path.to_owned(), problem };
+        let text = portable::decode(json);
+        let json = text.as_bytes();
         let header: Header = serde_json::from_slice(json).map_err(|error| not_a_trace(error.to_string()))?;
         if header.format != FORMAT {
             return Err(not_a_trace(format!(
