@@ -68,6 +68,10 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         [help, word] if help == "help" && of_viewer(word) => {
             return viewer(&[word.clone(), "--help".into()], console);
         }
+        // The former name of `doctor`.
+        [word, rest @ ..] if word == "profile" => {
+            return run(&[&["doctor".into()], rest].concat(), viewer, console);
+        }
         // The arguments after the name of the lab belong to its driver, which knows all options.
         [word, lab, rest @ ..] if word == "search" || word == "doctor" => {
             if let Some(lab) = lab.to_str().filter(|lab| !lab.starts_with('-')) {
