@@ -3,6 +3,7 @@
 //! Without tmux these tests print a note and check nothing.
 
 mod programs;
+mod tools;
 
 use std::process::{Command, Output};
 use std::thread;
@@ -20,10 +21,9 @@ struct Tmux {
 
 impl Tmux {
     /// A shell in a terminal; `None` without tmux.
-    #[expect(clippy::print_stdout, reason = "the output of the test reports that it was skipped")]
     fn start(test: &str, width: u16, height: u16) -> Option<Self> {
         if Command::new("tmux").arg("-V").output().is_err() {
-            println!("without tmux, `{test}` checks nothing");
+            tools::missing("tmux", test);
             return None;
         }
         let tmux = Self { socket: format!("lab-{test}-{}", std::process::id()) };

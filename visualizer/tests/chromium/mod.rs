@@ -31,7 +31,6 @@ pub(crate) struct Page {
 
 impl Page {
     /// An empty page of a given size, without a network; `None` without Chromium.
-    #[expect(clippy::print_stdout, reason = "the output of the test reports that it was skipped")]
     #[expect(
         clippy::zombie_processes,
         reason = "a shell has its input and output, and a page that is made waits for it"
@@ -40,7 +39,7 @@ impl Page {
         let named = std::env::var("LAB_CHROMIUM").ok();
         let runs = |name: &&str| Command::new(name).arg("--version").output().is_ok();
         let Some(program) = named.as_deref().or_else(|| NAMES.iter().copied().find(|name| runs(name))) else {
-            println!("without Chromium, `{test}` checks nothing");
+            crate::tools::missing("Chromium", test);
             return None;
         };
         let folder = tempfile::tempdir().expect("the folder for temporary files is there");
