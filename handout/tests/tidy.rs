@@ -1,6 +1,7 @@
 //! Rules of the repository that no lint knows.
 #![cfg(test)]
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -52,7 +53,7 @@ fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // A lab may consist of several packages.
     let name = |text: &String| text.split("name = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     let labs: Vec<String> = manifests.iter().map(|(_, text)| name(text)).collect();
-    let allowed = ["framework", "serde", "im"];
+    let allowed = ["framework", "serde", "im", "tracing"];
     for (path, text) in manifests {
         let dependencies = text.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
         for line in dependencies.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
@@ -89,6 +90,7 @@ fn markers_of_solutions_are_in_pairs() {
 
 #[test]
 fn links_of_pages_have_targets() {
+    let mut broken = Vec::new();
     for (path, text) in all(".md") {
         // Pages for students are in the root of their handout, with the files that are copied from the root of the
         // repository.
@@ -96,22 +98,29 @@ fn links_of_pages_have_targets() {
         let moved = path.strip_prefix(&template).map(|page| root().join(page)).ok();
         let places: Vec<_> = moved.iter().chain([&path]).filter_map(|path| path.parent()).collect();
         for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let target = link.split('#').next().unwrap_or_default();
+            let (target, anchor) = link.split_once('#').unwrap_or((link, ""));
             // Pages that are part of the documentation of a crate link to its items; rustdoc checks those links.
-            if target.is_empty()
-                || target.contains("::")
-                || target.contains("://")
-                || target.starts_with("mailto:")
-            {
+            if target.contains("::") || target.contains("://") || target.starts_with("mailto:") {
                 continue;
             }
-            assert!(
-                places.iter().any(|place| place.join(target).exists()),
-                "{}: `{link}` leads nowhere",
-                path.display()
-            );
+            let leads_there = |place: &&Path| {
+                let file = if target.is_empty() { path.clone() } else { place.join(target) };
+                file.exists() && (anchor.is_empty() || has_anchor(&file, anchor))
+            };
+            if !places.iter().any(leads_there) {
+                broken.push(format!("{}: {link}", path.display()));
+            }
         }
     }
+    assert!(broken.is_empty(), "these links lead nowhere: {broken:#?}");
+}
+
+/// Whether a page has a heading with this anchor, as GitHub and mdBook derive it.
+fn has_anchor(page: &Path, anchor: &str) -> bool {
+    fs::read_to_string(page).unwrap().lines().filter(|line| line.starts_with('#')).any(|heading| {
+        let title = heading.trim_matches(['#', ' ']).to_lowercase().replace(' ', "-");
+        title.chars().filter(|c| c.is_alphanumeric() || "-_".contains(*c)).eq(anchor.chars())
+    })
 }
 
 /// The number of places in comments and pages that [`reads_like_a_translation`] finds. It may fall and never rises: lower it when
@@ -160,40 +169,59 @@ fn the_prose_gets_no_worse() {
     );
 }
 
-/// The paths after `crate::` and `super::` in a file, each with the number of `super`s; the items of a group are paths of their own.
-fn paths(text: &str) -> Vec<(usize, Vec<String>)> {
-    let code = text.split("#[cfg(test)]\nmod tests").next().unwrap_or_default();
+/// The paths that a file's code names, as absolute paths in its crate. `own` is the file's module.
+///
+/// A path that begins with neither `crate` nor `super` is taken as relative, as `link::Link` is in the parent of `link`.
+fn paths(text: &str, own: &[String], without: Without) -> Vec<Vec<String>> {
+    let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+    let code: Vec<&str> = code.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
+    let code = code.join("\n");
     let mut found = Vec::new();
-    for (word, supers) in [("crate::", 0), ("super::", 1)] {
-        for (at, _) in code.match_indices(word) {
-            let before = code[..at].chars().next_back().unwrap_or(' ');
-            if before.is_alphanumeric() || matches!(before, '_' | ':') {
-                continue;
-            }
-            let mut rest = &code[at + word.len()..];
-            let mut supers = supers;
-            while let Some(further) = rest.strip_prefix("super::") {
-                (rest, supers) = (further, supers + 1);
-            }
-            let end = rest.find(|c: char| !(c.is_alphanumeric() || "_:".contains(c))).unwrap_or(rest.len());
-            let path: Vec<String> =
-                rest[..end].split("::").filter(|p| !p.is_empty()).map(str::to_owned).collect();
-            match rest[end..].strip_prefix('{').and_then(|group| group.split('}').next()) {
-                Some(group) if rest[..end].is_empty() || rest[..end].ends_with("::") => {
-                    let name = |item: &str| item.trim().split("::").next().unwrap_or_default().to_owned();
-                    found.extend(group.split(',').map(|item| (supers, [&path[..], &[name(item)]].concat())));
+    // The prefixes of the open groups, as `a::` and `a::b::` in `a::{b::{c}}`.
+    let mut groups: Vec<String> = Vec::new();
+    let ends_path = |c: char| !(c.is_alphanumeric() || "_:".contains(c));
+    for piece in code.split_inclusive(ends_path) {
+        let word = piece.trim_end_matches(ends_path);
+        let path = format!("{}{word}", groups.last().map_or("", String::as_str));
+        if piece.ends_with("::{") {
+            groups.push(path);
+            continue;
+        }
+        if piece.ends_with('}') {
+            groups.pop();
+        }
+        let is_relative = !path.starts_with("crate::") && !path.starts_with("super::");
+        if !word.is_empty() && path.contains("::") && !(is_relative && without == Without::Downward) {
+            let mut absolute = own.to_vec();
+            for segment in path.split("::") {
+                match segment {
+                    "crate" => absolute.clear(),
+                    "super" => drop(absolute.pop()),
+                    "self" => {}
+                    _ => absolute.push(segment.to_owned()),
                 }
-                _ => found.push((supers, path)),
             }
+            found.push(absolute);
         }
     }
     found
 }
 
-/// The files of a crate that import each other in a circle, for the largest circle.
-fn largest_circle(sources: &Path) -> Vec<String> {
+/// The imports that a search for cycles ignores. A module and its submodules normally use each other, so the check runs twice,
+/// once without each direction.
+#[derive(Clone, Copy, PartialEq)]
+enum Without {
+    /// Relative paths into submodules, such as `link::Link`.
+    Downward,
+    /// Paths to an enclosing module, such as `super::Transport`.
+    Upward,
+}
+
+/// The groups of files of a crate that import each other in a cycle.
+fn cycles(sources: &Path, without: Without) -> BTreeSet<Vec<String>> {
     let mut found = Vec::new();
     files(sources, ".rs", &mut found);
+    found.retain(|path| !path.to_string_lossy().ends_with(".stub.rs"));
     found.sort();
     let module = |path: &Path| -> Vec<String> {
         let path = path.strip_prefix(sources).unwrap().with_extension("");
@@ -202,17 +230,16 @@ fn largest_circle(sources: &Path) -> Vec<String> {
     };
     let modules: Vec<Vec<String>> = found.iter().map(|path| module(path)).collect();
     let imports = |i: usize| -> Vec<usize> {
-        let own = &modules[i];
-        let targets =
-            paths(&fs::read_to_string(&found[i]).unwrap()).into_iter().filter_map(|(supers, path)| {
-                let above = if supers == 0 { &[][..] } else { &own[..own.len().saturating_sub(supers)] };
-                let path = [above, &path].concat();
+        let targets = paths(&fs::read_to_string(&found[i]).unwrap(), &modules[i], without)
+            .into_iter()
+            .filter_map(|path| {
                 // The root only lists its modules.
                 (1..=path.len())
                     .rev()
                     .find_map(|len| modules.iter().position(|module| module[..] == path[..len]))
             });
-        targets.filter(|target| *target != i).collect()
+        let ignored = |target: usize| without == Without::Upward && modules[i].starts_with(&modules[target]);
+        targets.filter(|target| *target != i && !ignored(*target)).collect()
     };
     let imports: Vec<Vec<usize>> = (0..found.len()).map(imports).collect();
     let reachable = |from: usize| {
@@ -230,28 +257,63 @@ fn largest_circle(sources: &Path) -> Vec<String> {
     let circle = |i: usize| -> Vec<usize> {
         (0..found.len()).filter(|j| reachable[i][*j] && reachable[*j][i]).collect()
     };
-    let largest = (0..found.len()).map(circle).max_by_key(Vec::len).unwrap_or_default();
-    largest.into_iter().map(|i| modules[i].join("/")).collect()
+    let cycles = (0..found.len()).map(circle).filter(|cycle| !cycle.is_empty());
+    cycles.map(|cycle| cycle.into_iter().map(|i| modules[i].join("/")).collect()).collect()
+}
+
+/// Cycles of more than three files that are tolerated. They may shrink, but not grow.
+const KNOWN_CYCLES: [(&str, &str); 6] = [
+    // Mutually recursive types: a node has a context, whose effects carry a node's data.
+    (
+        "framework/src",
+        "context node part payload timer linearizability linearizability/judge linearizability/monitor linearizability/worker_step renaming testing testing/lab testing/predicate testing/predicate/consistency",
+    ),
+    // Reference solutions: messages carry the server's types, and the server handles the messages.
+    (
+        "labs/raft/src",
+        "admin message server server/log server/membership server/pipelining server/read server/role",
+    ),
+    ("labs/shardedstore/src/group", "order store store/shard store/transaction"),
+    ("framework/deploy/src", "desk gateway server transport transport/link transport/listener"),
+    ("labs/etcd/bench/src", "elections experiments options pairs"),
+    (
+        "labs/etcd/driver/src",
+        "gateway/auth gateway/kv gateway/lease gateway/locks gateway/maintenance gateway/members gateway/routes gateway/snapshot gateway/watch",
+    ),
+];
+
+#[test]
+fn imports_make_no_large_cycles() {
+    let is_root = |path: &PathBuf| path.ends_with("lib.rs") || path.ends_with("main.rs");
+    let roots = all(".rs").into_iter().map(|(path, _)| path).filter(is_root);
+    let crates: BTreeSet<PathBuf> = roots.map(|path| path.parent().unwrap().to_owned()).collect();
+    let mut large = BTreeSet::new();
+    for sources in crates {
+        let name = sources.strip_prefix(root()).unwrap().display().to_string();
+        let known = KNOWN_CYCLES.iter().find(|(known, _)| *known == name).map_or("", |(_, files)| files);
+        let is_new = |file: &String| !known.split(' ').any(|known| known == file);
+        for cycle in &cycles(&sources, Without::Downward) | &cycles(&sources, Without::Upward) {
+            if cycle.len() > 3 && cycle.iter().any(is_new) {
+                large.insert(format!("{name}: {}", cycle.join(", ")));
+            }
+        }
+    }
+    assert!(large.is_empty(), "these files import each other: {large:#?}");
 }
 
 #[test]
-fn imports_make_no_large_circles() {
-    for sources in [
-        "framework/deploy/src",
-        "framework/trace/src",
-        "handout/format/src",
-        "handout/src",
-        "search/src",
-        "search/supervisor/src",
-        "tests/support/src",
-        "visualizer/driver/src",
-        "visualizer/lab/src",
-        "visualizer/shell/src",
-        "visualizer/src",
+fn cycles_are_found_through_every_form_of_import() {
+    let dir = tempfile::tempdir().unwrap();
+    fs::create_dir(dir.path().join("b")).unwrap();
+    for (file, text) in [
+        ("a.rs", "use crate::{x::{X, Y}, b::B};"),
+        ("b/mod.rs", "mod c;\nuse c::C;"),
+        ("b/c.rs", "use super::d::D;"),
+        ("b/d.rs", "use super::B;\nfn f() { crate::a::f() }"),
+        ("x.rs", "/// See [`crate::a`]."),
     ] {
-        let circle = largest_circle(&root().join(sources));
-        assert!(circle.len() <= 3, "{sources}: these files import each other: {}", circle.join(", "));
+        fs::write(dir.path().join(file), text).unwrap();
     }
-    let known = largest_circle(&root().join("tests/support/src"));
-    assert_eq!(known, ["judge", "search_test", "stage"], "the test sees circles");
+    assert_eq!(Vec::from_iter(cycles(dir.path(), Without::Upward)), [["a", "b/c", "b/d", "b"]]);
+    assert!(cycles(dir.path(), Without::Downward).is_empty());
 }
