@@ -14,6 +14,7 @@ use crate::console::{count, note, say};
 use crate::generate::{self, Target};
 use crate::grade::{self, Shard};
 use crate::gradescope;
+use crate::new_lab;
 use crate::sandbox::jail;
 use crate::update;
 
@@ -30,10 +31,12 @@ enum Command {
     Generate(Generate),
     Check(Check),
     Bugs(Bugs),
-    Grade(Grade),
+    Grade(Box<Grade>),
     Mark(Mark),
+    Replay(grade::Replay),
     Gradescope(Gradescope),
     Update(Update),
+    NewLab(NewLab),
     /// Runs a program in a sandbox; `grade` starts it
     #[command(hide = true)]
     Jail {
@@ -57,7 +60,7 @@ struct Selected {
     /// Only these labs, and the earlier labs that they build on
     #[arg(long, value_name = "LAB,…", value_delimiter = ',')]
     labs: Vec<String>,
-    /// Only these parts of the Raft lab: `1-5` or `1,2,4`
+    /// Only these parts, the suites `partN`: `1-5` or `1,2,4`
     #[arg(long)]
     parts: Option<Parts>,
 }
@@ -163,7 +166,12 @@ struct Bugs {
 }
 
 /// The options of `grade` that say how to grade.
-const NOT_WITH_MERGE: [&str; 15] = [
+const NOT_WITH_MERGE: [&str; 20] = [
+    "labs",
+    "parts",
+    "single",
+    "visibility",
+    "hidden_visibility",
     "shard",
     "source",
     "handout",
@@ -181,13 +189,14 @@ const NOT_WITH_MERGE: [&str; 15] = [
     "budget",
 ];
 
-/// Grade submissions: folders, .zip or .tar.gz, or folders of them
+/// Grade submissions: a download of Canvas, Moodle, Gradescope or GitHub Classroom, or any folders and archives
 ///
 /// Each is compiled and run alone, on a clean handout, without network, with limits. Only files that students write are
 /// taken from it. Results are saved at once: after an interruption, run the same again with `--resume`.
 ///
 /// Several machines grade a class together with `--shard`, and `--merge` makes one result of theirs.
 #[derive(Debug, Args)]
+#[command(after_help = grade::limits())]
 struct Grade {
     #[arg(required = true, value_name = "SUBMISSION")]
     submissions: Vec<PathBuf>,
@@ -197,11 +206,15 @@ struct Grade {
     /// Grade nothing, but make one result of several: the arguments are the folders of results of all shards
     #[arg(long, conflicts_with_all = NOT_WITH_MERGE)]
     merge: bool,
-    /// The repository [default: the one this program was built in]
-    #[arg(long, value_name = "DIR")]
-    source: Option<PathBuf>,
+    /// Take each path as one submission, whatever is in it
+    #[arg(long)]
+    single: bool,
+    #[command(flatten)]
+    outcome: grade::Outcome,
+    #[command(flatten)]
+    selected: Selected,
     /// Grade on this handout, in place of one made from the repository
-    #[arg(long, value_name = "DIR")]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["labs", "parts"])]
     handout: Option<PathBuf>,
     /// The folder for the results
     #[arg(long, value_name = "DIR", default_value = "target/grading")]
@@ -246,9 +259,11 @@ struct Grade {
     /// The time for a submission, compiling included: later suites are reported as not run
     #[arg(long, value_name = "SECONDS")]
     budget: Option<u64>,
+    #[command(flatten)]
+    shown: grade::Shown,
 }
 
-/// Waive tests and comment on failures of a graded class; nothing is run again
+/// Waive tests, comment, apply a late policy and write the gradebook of a graded class; nothing is run again
 ///
 /// The decisions stand in `marks.toml` in the folder of results. The first time it is written, with the failures of the class
 /// and the numbers that name them; fill it in, and run the same again.
@@ -257,6 +272,18 @@ struct Mark {
     /// The folder of results that `grade` wrote
     #[arg(value_name = "DIR", default_value = "target/grading")]
     results: PathBuf,
+    #[command(flatten)]
+    outcome: grade::Outcome,
+}
+
+/// Create a working lab to build on: solution, skeleton, suite, driver, page and one seeded bug
+#[derive(Debug, Args)]
+struct NewLab {
+    /// The name of the lab, its package and its suite: up to 24 lower-case letters, digits, `-` and `_`
+    name: String,
+    /// The repository [default: the one this program was built in]
+    #[arg(long, value_name = "DIR")]
+    source: Option<PathBuf>,
 }
 
 /// Pack an autograder for Gradescope
@@ -282,9 +309,11 @@ struct Gradescope {
     #[arg(long, value_name = "MIB", default_value_t = 640)]
     memory: u64,
     /// The time for a submission, compiling included. Gradescope stops everything after 10 minutes unless it is configured
-    /// otherwise, and then shows no results
+    /// otherwise, and then shows no results. At most 2370
     #[arg(long, value_name = "SECONDS", default_value_t = 540)]
     seconds: u64,
+    #[command(flatten)]
+    shown: grade::Shown,
 }
 
 /// Bring a student's copy of the handout to a new version
@@ -334,12 +363,15 @@ pub(crate) fn main() -> ExitCode {
             out: command.out,
         }),
         Command::Grade(command) => command.run(),
-        Command::Mark(command) => grade::mark(&command.results),
+        Command::Mark(command) => grade::mark(&command.results, &command.outcome),
+        Command::Replay(command) => command.run(),
+        Command::NewLab(command) => new_lab::run(&source(command.source.as_ref()), &command.name),
         Command::Gradescope(command) => gradescope::run(&gradescope::Options {
             source: command.selected.source(),
             selection: command.selected.selection(),
             suites: command.suites.iter().map(|suite| suite_name(suite)).collect(),
             hidden: command.hidden,
+            shown: command.shown,
             seed: command.seed,
             out: command.out,
             memory_mib: command.memory,
@@ -386,10 +418,14 @@ fn suite_name(text: &str) -> String {
 impl Grade {
     fn run(self) -> Result<bool> {
         if self.merge {
-            return grade::merge(&self.submissions, &self.out, self.resume);
+            return grade::merge(&self.submissions, &self.out, self.resume, &self.outcome);
         }
         grade::run(&grade::Options {
-            source: source(self.source.as_ref()),
+            source: self.selected.source(),
+            selection: self.selected.selection(),
+            single: self.single,
+            outcome: self.outcome,
+            shown: self.shown,
             handout: self.handout,
             submissions: self.submissions,
             shard: self.shard,

@@ -1,20 +1,31 @@
-//! The output of the commands.
+//! The output of the commands. Control codes in it are escaped, since students choose names of files.
 
 use std::io::Write;
 
 /// Prints a line of a result.
 pub(crate) fn say(text: impl AsRef<str>) {
     // The reader may have ended: `cargo handout … | head`.
-    let _closed = writeln!(std::io::stdout(), "{}", text.as_ref());
+    let _closed = writeln!(std::io::stdout(), "{}", portable::printable(text.as_ref()));
 }
 
 /// Prints a line about the progress.
 pub(crate) fn note(text: impl AsRef<str>) {
-    let _closed = writeln!(std::io::stderr(), "{}", text.as_ref());
+    let _closed = writeln!(std::io::stderr(), "{}", portable::printable(text.as_ref()));
 }
 
 /// Returns a number with its thing: `1 file`, `2 files`.
 pub(crate) fn count(number: usize, thing: &str) -> String {
     let many = if number == 1 { "" } else { "s" };
     format!("{number} {thing}{many}")
+}
+
+/// Returns the first few of some names in one line, and the number of the others.
+pub(crate) fn listed(names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let mut names = names.into_iter();
+    let shown = |name: &str| portable::printable(&format!("{name:.300}")).replace('\n', "\\n");
+    let first: Vec<String> = names.by_ref().take(12).map(|name| shown(name.as_ref())).collect();
+    match names.count() {
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
+    }
 }

@@ -14,7 +14,7 @@ use crate::lock;
 use crate::manifest;
 use crate::markers::{self, Applied, Skeleton};
 use crate::pages;
-use crate::plan::{self, Fate};
+use crate::plan::{Fate, Plan};
 use crate::tree::{File, Tree};
 
 /// A new handout, and how it was made.
@@ -39,7 +39,7 @@ pub(crate) fn read_source(root: &Path) -> Result<Tree> {
     }
     if !root.join(".git").exists() {
         let skip = |path: &str| path.split('/').any(|piece| matches!(piece, "target" | ".git"));
-        return Tree::read(root, &skip);
+        return Tree::read(root, &skip).map(Tree::decoded);
     }
     let output = Command::new("git")
         .arg("-C")
@@ -62,7 +62,7 @@ pub(crate) fn read_source(root: &Path) -> Result<Tree> {
             tree.read_file(root, path)?;
         }
     }
-    Ok(tree)
+    Ok(tree.decoded())
 }
 
 /// Returns sources that git does not know. They look like a part of the repository, and are not handed out.
@@ -83,16 +83,13 @@ pub(crate) fn unknown_to_git(root: &Path) -> Vec<String> {
 /// Invalid markers, all at once; an unknown lab; a package that needs one that stays.
 pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
     let source = read_source(root)?;
-    let mut selection = selection.clone();
-    if let Some(labs) = &selection.labs {
-        selection.labs = Some(manifest::with_earlier_labs(&source, labs)?);
-    }
+    let plan = Plan::new(&source, selection)?;
     let mut tree = Tree::default();
     let mut skeletons = BTreeMap::new();
     let mut left_out = BTreeMap::new();
     let mut errors: Vec<String> = skeletons_without_solution(&source).collect();
     for (path, file) in &source.0 {
-        let to = match plan::fate(path, &selection) {
+        let to = match plan.fate(path) {
             Fate::Copied(to) => to,
             Fate::LeftOut(why) => {
                 left_out.insert(path.clone(), why.to_owned());
@@ -137,7 +134,13 @@ pub(crate) fn build(root: &Path, selection: &Selection) -> Result<NewHandout> {
     pages::unlink(&mut tree, &left_out)?;
     lock::trim(&mut tree)?;
     let version = source.text("handout/VERSION").unwrap_or("0").trim().to_owned();
-    let description = description::describe(&tree, version, &skeletons, &selection)?;
+    if version.is_empty() || version.contains(|c: char| c.is_control() || c == '/') {
+        bail!("`handout/VERSION` must be one line without `/`, such as `2026.2`");
+    }
+    let mut description = description::describe(&tree, version, &skeletons, &plan.selection)?;
+    let originals = crate::archive::tar_gz(&tree, "handout")?;
+    description.course_files.insert(Handout::ORIGINALS.to_owned(), format::hash(&originals));
+    tree.0.insert(Handout::ORIGINALS.to_owned(), File { bytes: originals, executable: false });
     tree.add_text(Handout::FILE, description.to_json()?);
     Ok(NewHandout { tree, description, source, skeletons, left_out })
 }
@@ -210,7 +213,7 @@ fn clear(out: &Path) -> Result<()> {
 
 /// Reads a handout from a folder, as it was before its dependencies were vendored.
 pub(crate) fn read_handout(folder: &Path) -> Result<Tree> {
-    let mut tree = Tree::read(folder, &|path| matches!(path, "target" | ".git" | "vendor"))?;
+    let mut tree = Tree::read(folder, &|path| matches!(path, "target" | ".git" | "vendor"))?.decoded();
     for (path, file) in &mut tree.0 {
         file.bytes.truncate(without_vendored(path, &file.bytes).len());
     }
@@ -252,6 +255,8 @@ mod tests {
         let files: Vec<&str> = handout.tree.0.keys().map(String::as_str).collect();
         insta::assert_snapshot!(files.join("\n"), @"
         .cargo/config.toml
+        .gitattributes
+        .handout-originals.tar.gz
         CHANGES.md
         Cargo.lock
         Cargo.toml
@@ -359,5 +364,24 @@ mod tests {
         let home = Target { out: dir.path().join("home"), ..target };
         let error = write(&handout, &home).unwrap_err().to_string();
         assert!(error.contains("holds files and no handout"), "{error}");
+    }
+
+    #[test]
+    fn the_encoding_of_the_repository_changes_nothing() {
+        let source = fixture::course();
+        let handout = build(source.path(), &Selection::default()).unwrap();
+        for path in ["handout/VERSION", "Cargo.toml", "labs/echo/src/tally.rs", "labs/echo/src/secret.rs"] {
+            let text = format!("\u{feff}{}", handout.source.text(path).unwrap().replace('\n', "\r\n"));
+            fs::write(
+                source.path().join(path),
+                Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes)),
+            )
+            .unwrap();
+        }
+        assert_eq!(build(source.path(), &Selection::default()).unwrap().tree, handout.tree);
+        fs::write(source.path().join("handout/VERSION"), "\n").unwrap();
+        assert!(
+            build(source.path(), &Selection::default()).unwrap_err().to_string().contains("must be one line")
+        );
     }
 }

@@ -11,6 +11,7 @@ use zip::write::SimpleFileOptions;
 use crate::archive;
 use crate::console::say;
 use crate::generate::{self, NewHandout};
+use crate::grade::Shown;
 use crate::lock;
 use crate::manifest;
 use crate::tree::Tree;
@@ -25,6 +26,7 @@ pub(crate) struct Options {
     pub(crate) hidden: Option<PathBuf>,
     /// The seed of runs, as of `grade`.
     pub(crate) seed: Option<u64>,
+    pub(crate) shown: Shown,
     pub(crate) out: PathBuf,
     /// The memory of the container.
     pub(crate) memory_mib: u64,
@@ -32,12 +34,21 @@ pub(crate) struct Options {
     pub(crate) seconds: u64,
 }
 
+/// The longest time for a submission: Gradescope allows 40 minutes, and the script needs 30 seconds.
+const MOST_SECONDS: u64 = 40 * 60 - 30;
+
 const SETUP: &str = include_str!("gradescope/setup.sh");
 const RUN: &str = include_str!("gradescope/run_autograder");
 const SETTINGS: &str = include_str!("gradescope/settings.sh");
 
 /// Packs it.
 pub(crate) fn run(options: &Options) -> Result<bool> {
+    if options.seconds > MOST_SECONDS {
+        say(format!(
+            "Gradescope allows 40 minutes at most, so `--seconds` is {MOST_SECONDS}; `--suites` splits an assignment."
+        ));
+    }
+    let options = &Options { seconds: options.seconds.min(MOST_SECONDS), ..options.clone() };
     let bytes = pack(options)?;
     if let Some(folder) = options.out.parent() {
         fs::create_dir_all(folder)?;
@@ -53,7 +64,8 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     ));
     if options.hidden.is_some() {
         say(
-            "Students see neither names nor texts of hidden tests. The container has no namespaces, though: a test could read \
+            "Students see neither names nor texts of hidden tests, unless `--hidden-visibility` shows them. \
+             The container has no namespaces, though: a test could read \
              its own program, and in it the names of the hidden tests of its suite.",
         );
     }
@@ -85,6 +97,7 @@ fn pack(options: &Options) -> Result<Vec<u8>> {
     if let Some(seed) = options.seed {
         what.push(format!("--seed {seed}"));
     }
+    what.extend(options.shown.options());
     let settings = SETTINGS
         .replace("@WHAT@", &what.join(" "))
         .replace("@MEMORY@", &options.memory_mib.to_string())
@@ -162,6 +175,7 @@ mod tests {
             suites: vec!["echo".to_owned()],
             hidden: None,
             seed: None,
+            shown: Shown::default(),
             out: PathBuf::new(),
             memory_mib: 640,
             seconds: 500,
@@ -200,55 +214,6 @@ mod tests {
 
         let unknown = Options { suites: vec!["part9".to_owned()], ..options };
         assert_eq!(pack(&unknown).unwrap_err().to_string(), "unknown suite `part9`; there are echo");
-    }
-
-    /// Returns what the script hands to the grader for these uploaded files: the grader here prints its arguments and the
-    /// contents of the archive.
-    fn graded(uploaded: &[&str]) -> String {
-        let dir = tempfile::tempdir().unwrap();
-        let put = |path: &str, text: &str| {
-            let path = dir.path().join(path);
-            fs::create_dir_all(path.parent().unwrap()).unwrap();
-            fs::write(path, text).unwrap();
-        };
-        for path in uploaded {
-            put(&format!("submission/{path}"), "");
-        }
-        put("grading/log.jsonl", "of the submission before");
-        let settings = SETTINGS.replace("@WHAT@", "--suites 1").replace("@MEMORY@", "640");
-        put(
-            "source/settings.sh",
-            &settings.replace("@SECONDS@", "540").replace("/opt/cargo", &dir.path().to_string_lossy()),
-        );
-        let grader = "#!/bin/sh\necho \"$@\"\nls one\n[ -e grading/log.jsonl ] && echo old\ntar -tzf one/submission.tar.gz | grep -v '/$' | sort\n\
-                      mkdir -p grading/submissions/submission && echo '{}' > grading/submissions/submission/results.json\n";
-        put("bin/handout", grader);
-        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-        fs::set_permissions(dir.path().join("bin/handout"), mode).unwrap();
-        let here = dir.path().to_string_lossy();
-        let script = RUN.replace("/autograder", &here);
-        let output = std::process::Command::new("bash").args(["-c", &script]).output().unwrap();
-        assert_eq!(fs::read_to_string(dir.path().join("results/results.json")).unwrap().trim(), "{}");
-        String::from_utf8(output.stdout).unwrap()
-    }
-
-    #[test]
-    fn every_upload_is_one_submission() {
-        insta::assert_snapshot!(graded(&["labs/echo/src/server.rs", "SUBMISSION.json", "target/debug/x"]), @"
-        grade one --handout handout --out grading --suites 1 --jobs 1 --memory 640 --compile-memory 640 --seconds 540 --budget 540
-        submission.tar.gz
-        submission/SUBMISSION.json
-        submission/labs/echo/src/server.rs
-        ");
-        insta::assert_snapshot!(graded(&["me/labs/echo/src/server.rs"]), @"
-        grade one --handout handout --out grading --suites 1 --jobs 1 --memory 640 --compile-memory 640 --seconds 540 --budget 540
-        submission.tar.gz
-        submission/me/labs/echo/src/server.rs
-        ");
-        insta::assert_snapshot!(graded(&["a b.zip"]), @"
-        grade one --handout handout --out grading --suites 1 --jobs 1 --memory 640 --compile-memory 640 --seconds 540 --budget 540
-        submission.zip
-        ");
     }
 
     #[test]

@@ -16,7 +16,7 @@ pub(crate) fn packages(tree: &Tree) -> Result<Vec<String>> {
         .collect())
 }
 
-fn parse(tree: &Tree, path: &str) -> Result<DocumentMut> {
+pub(crate) fn parse(tree: &Tree, path: &str) -> Result<DocumentMut> {
     tree.text(path)?.parse().with_context(|| format!("`{path}` is not a manifest"))
 }
 
@@ -84,7 +84,7 @@ pub(crate) fn edit(tree: &mut Tree) -> Result<()> {
     Ok(())
 }
 
-fn dependencies_with_paths(root: &DocumentMut) -> Vec<(String, String)> {
+pub(crate) fn dependencies_with_paths(root: &DocumentMut) -> Vec<(String, String)> {
     let table = root["workspace"].get("dependencies").and_then(Item::as_table_like);
     let path = |item: &Item| Some(item.get("path")?.as_str()?.to_owned());
     table
@@ -130,8 +130,10 @@ fn edit_package(
             let there = source.as_ref().is_some_and(|source| tree.0.contains_key(source));
             if let Some(source) = source.filter(|_| there) {
                 // The modules of `tests/part3.rs` are in `tests/part3/`.
-                let below = format!("{}/", source.trim_end_matches(".rs"));
-                sources.extend(tree.0.keys().filter(|file| file.starts_with(&below)).cloned());
+                let below = format!("{}/", source.trim_end_matches(".rs").trim_end_matches("/main"));
+                sources.extend(
+                    tree.0.keys().filter(|file| file.starts_with(&below) && file.ends_with(".rs")).cloned(),
+                );
                 sources.insert(source);
             }
             there
@@ -195,7 +197,7 @@ fn target_source(package: &str, target: &Table, folder: &str) -> Option<String> 
 }
 
 /// The root of a package's library from the root of the workspace, if the manifest names it.
-fn library(package: &str, manifest: &DocumentMut) -> Option<String> {
+pub(crate) fn library(package: &str, manifest: &DocumentMut) -> Option<String> {
     let path = manifest.get("lib")?.get("path")?.as_str()?;
     normal(&format!("{package}/{path}"))
 }
@@ -242,7 +244,7 @@ pub(crate) fn suites(tree: &Tree) -> Result<Vec<Suite>> {
         for target in targets {
             let Some(name) = target.get("name").and_then(Item::as_str) else { continue };
             let Some(source) = target_source(&folder, target, "tests") else { continue };
-            if source.starts_with("tests/") {
+            if source.starts_with("tests/") && folder.starts_with("labs/") {
                 let (name, package, folder) = (name.to_owned(), package.clone(), folder.clone());
                 suites.push(Suite { name, package, folder, source });
             }
@@ -252,35 +254,10 @@ pub(crate) fn suites(tree: &Tree) -> Result<Vec<Suite>> {
     Ok(suites)
 }
 
-/// The labs that a lab needs, itself included: those that one of its packages depends on, or compiles files of.
-pub(crate) fn with_earlier_labs(tree: &Tree, labs: &BTreeSet<String>) -> Result<BTreeSet<String>> {
-    let packages = packages(tree)?;
-    let inside = |package: &str| Some(package.strip_prefix("labs/")?.split('/').next()?.to_owned());
-    let known: BTreeSet<String> = packages.iter().filter_map(|package| inside(package)).collect();
-    let mut found = BTreeSet::new();
-    let mut waiting: Vec<String> = labs.iter().cloned().collect();
-    while let Some(lab) = waiting.pop() {
-        if !known.contains(&lab) {
-            let known = known.into_iter().collect::<Vec<_>>().join(", ");
-            bail!("unknown lab `{lab}`; known labs: {known}");
-        }
-        if !found.insert(lab.clone()) {
-            continue;
-        }
-        for package in packages.iter().filter(|package| inside(package).as_ref() == Some(&lab)) {
-            let manifest = parse(tree, &format!("{package}/Cargo.toml"))?;
-            let table = manifest.get("dependencies").and_then(Item::as_table_like);
-            let names = table.into_iter().flat_map(|table| table.iter()).map(|(name, _)| name.to_owned());
-            waiting.extend(names.filter(|name| known.contains(name)));
-            waiting.extend(library(package, &manifest).and_then(|path| inside(&path)));
-        }
-    }
-    Ok(found)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::labs::Labs;
 
     fn workspace() -> Tree {
         let mut tree = Tree::default();
@@ -380,7 +357,9 @@ mod tests {
     fn a_lab_brings_the_labs_it_builds_on() {
         let labs = |names: &[&str]| {
             let names = names.iter().map(|name| (*name).to_owned()).collect();
-            with_earlier_labs(&workspace(), &names).map(|labs| labs.into_iter().collect::<Vec<_>>().join(" "))
+            Labs::read(&workspace())?
+                .with_prerequisites(&names)
+                .map(|labs| labs.into_iter().collect::<Vec<_>>().join(" "))
         };
         assert_eq!(labs(&["b"]).unwrap(), "a b");
         assert_eq!(labs(&["a"]).unwrap(), "a");
@@ -406,7 +385,7 @@ mod tests {
             "labs/c/inner/Cargo.toml",
             "[package]\nname = \"inner\"\n[lib]\npath = \"../../b/src/lib.rs\"\n",
         );
-        let needed = |lab: &str| with_earlier_labs(&tree, &BTreeSet::from([lab.to_owned()]));
+        let needed = |lab: &str| Labs::read(&tree)?.with_prerequisites(&BTreeSet::from([lab.to_owned()]));
         assert_eq!(needed("c").unwrap().into_iter().collect::<Vec<_>>(), ["a", "b", "c"]);
     }
 }

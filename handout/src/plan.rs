@@ -1,8 +1,13 @@
 //! The choice of files for students, with a reason for each file that stays. Files that no rule names stay.
 
-use format::Selection;
+use std::collections::BTreeSet;
 
+use anyhow::{Result, bail};
+use format::{Selection, lab_of};
+
+use crate::labs::{Labs, entry_of_tests};
 use crate::markers;
+use crate::tree::Tree;
 
 /// The fate of a file of the repository.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,106 +42,127 @@ pub(crate) fn part(path: &str) -> Option<u32> {
     number.parse().ok()
 }
 
-/// Suites that are called neither like their lab nor like a part of the Raft lab.
-const OTHER_SUITES: [(&str, &str); 5] = [
-    ("members", "paxos"),
-    ("shardmaster", "shardedstore"),
-    ("synod", "paxos"),
-    ("transactions", "shardedstore"),
-    ("viewserver", "primarybackup"),
-];
-
-/// Returns the lab that a suite tests, from its path.
-fn lab_of_suite(path: &str) -> &str {
-    let name = path.split('/').nth(1).unwrap_or_default().trim_end_matches(".rs");
-    let other = OTHER_SUITES.iter().find(|(suite, _)| *suite == name);
-    if part(path).is_some() { "raft" } else { other.map_or(name, |(_, lab)| lab) }
+/// The rules for one selection of labs and parts.
+#[derive(Debug)]
+pub(crate) struct Plan {
+    labs: Labs,
+    /// The selection, with the labs that it builds on.
+    pub(crate) selection: Selection,
+    /// The paths that the selected labs need.
+    needed: BTreeSet<String>,
+    /// The paths that any lab needs.
+    used: BTreeSet<String>,
 }
 
-/// Returns the number of the part that a page is about: `labs/raft/docs/part3.md` has 3.
-fn part_of_page(path: &str) -> Option<u32> {
-    path.strip_prefix("labs/raft/docs/part")?.strip_suffix(".md")?.parse().ok()
-}
+impl Plan {
+    /// Reads the labs of a repository.
+    ///
+    /// # Errors
+    ///
+    /// A selected lab is unknown, or a lab is not a member of the workspace.
+    pub(crate) fn new(source: &Tree, selection: &Selection) -> Result<Self> {
+        let labs = Labs::read(source)?;
+        let all = labs.names();
+        let folders =
+            source.0.keys().filter_map(|path| path.strip_prefix("labs/")?.strip_suffix("/Cargo.toml"));
+        let mut selected =
+            folders.filter(|lab| selection.labs.as_ref().is_none_or(|labs| labs.contains(*lab)));
+        if let Some(lab) = selected.find(|lab| !lab.contains('/') && !all.contains(*lab)) {
+            bail!("`labs/{lab}` is not among the `members` in `Cargo.toml`; add it there");
+        }
+        let chosen = selection.labs.as_ref().map(|chosen| labs.with_prerequisites(chosen)).transpose()?;
+        let (needed, used) = (labs.needs(chosen.as_ref().unwrap_or(&all)), labs.needs(&all));
+        Ok(Self { labs, selection: Selection { labs: chosen, parts: selection.parts.clone() }, needed, used })
+    }
 
-/// Decides on one file.
-pub(crate) fn fate(path: &str, selection: &Selection) -> Fate {
-    if let Some(rest) = path.strip_prefix(TEMPLATE) {
-        return Fate::Copied(rest.to_owned());
+    /// Returns the part that a page is about: `docs/part3.md` has 3 in a lab with the suite `part3`.
+    fn part_of_page(&self, lab: &str, page: &str) -> Option<u32> {
+        let mut suites = self.labs.suites.iter().filter(|suite| lab_of(&suite.folder) == Some(lab));
+        part(&suites.find(|suite| page.strip_suffix(".md") == Some(&suite.name))?.source)
     }
-    if markers::solution_of(path).is_some() {
-        return Fate::LeftOut("a skeleton file, handed out under the name of its solution");
-    }
-    let pieces: Vec<&str> = path.split('/').collect();
-    let hidden = |piece: &str| piece.starts_with('.') && !matches!(piece, ".gitignore" | ".cargo");
-    if pieces.iter().any(|piece| hidden(piece)) {
-        return Fate::LeftOut("hidden files stay");
-    }
-    let copied = Fate::Copied(path.to_owned());
-    let without = |part: u32| selection.parts.as_ref().is_some_and(|parts| !parts.0.contains(&part));
-    let selected = |lab: &str| selection.labs.as_ref().is_none_or(|labs| labs.contains(lab));
-    match pieces.as_slice() {
-        [file] if ROOT.contains(file) => copied,
-        [_] => Fate::LeftOut("pages and settings of the maintainers stay"),
-        [".cargo", "config.toml"] => copied,
-        [root, rest @ ..] if CRATES.contains(root) => {
-            if rest.iter().any(|piece| matches!(*piece, "tests" | "benches")) {
-                Fate::LeftOut("tests and benchmarks of the checker stay")
-            } else {
-                copied
+
+    /// Decides on one file.
+    pub(crate) fn fate(&self, path: &str) -> Fate {
+        let selection = &self.selection;
+        if let Some(rest) = path.strip_prefix(TEMPLATE) {
+            return Fate::Copied(rest.to_owned());
+        }
+        if markers::solution_of(path).is_some() {
+            return Fate::LeftOut("a skeleton file, handed out under the name of its solution");
+        }
+        let pieces: Vec<&str> = path.split('/').collect();
+        let hidden = |piece: &str| piece.starts_with('.') && !matches!(piece, ".gitignore" | ".cargo");
+        if pieces.iter().any(|piece| hidden(piece)) {
+            return Fate::LeftOut("hidden files stay");
+        }
+        let copied = Fate::Copied(path.to_owned());
+        let without = |part: u32| selection.parts.as_ref().is_some_and(|parts| !parts.0.contains(&part));
+        let selected = |lab: &str| selection.labs.as_ref().is_none_or(|labs| labs.contains(lab));
+        let has_tests = |pieces: &[&str]| pieces.iter().any(|piece| matches!(*piece, "tests" | "benches"));
+        let is_package = |folder: &str| self.labs.packages.contains_key(folder);
+        let entry = entry_of_tests(path).unwrap_or_default();
+        match pieces.as_slice() {
+            [file] if ROOT.contains(file) => copied,
+            [_] => Fate::LeftOut("pages and settings of the maintainers stay"),
+            [".cargo", "config.toml"] => copied,
+            [root, rest @ ..] if CRATES.contains(root) => {
+                if has_tests(rest) {
+                    Fate::LeftOut("tests and benchmarks of the checker stay")
+                } else {
+                    copied
+                }
             }
+            // Pages for instructors and maintainers are marked in their first line.
+            ["docs", ..] | ["handout", "format", ..] => copied,
+            ["labs", file] if file.ends_with(".toml") => copied,
+            ["labs", lab, ..] if !selected(lab) => Fate::LeftOut("the lab was not selected"),
+            ["labs", lab, "docs", page] if self.part_of_page(lab, page).is_some_and(without) => {
+                Fate::LeftOut("the part was not selected")
+            }
+            ["labs", _, "src" | "driver" | "docs" | "examples", ..] | ["labs", _, "Cargo.toml"] => copied,
+            ["labs", _, rest @ ..] if has_tests(rest) => Fate::LeftOut("tests of the reference stay"),
+            ["labs", lab, package, ..] if is_package(&format!("labs/{lab}/{package}")) => copied,
+            ["labs", _, page] if page.ends_with(".md") => copied,
+            ["labs", ..] => Fate::LeftOut("a lab hands out its manifest, pages, src, driver and docs"),
+            ["tests", "README.md" | "points.toml"] => copied,
+            ["tests", "support", "tests" | "benches" | "fixture", ..] => {
+                Fate::LeftOut("tests of the harness stay")
+            }
+            ["tests", "support", ..] => copied,
+            ["tests", rest @ ..]
+                if !self.used.contains(entry)
+                    || has_tests(rest)
+                    || !is_package(entry) && !path.ends_with(".rs") =>
+            {
+                Fate::LeftOut("only suites and their harness are handed out")
+            }
+            ["tests", ..] if !self.needed.contains(entry) => Fate::LeftOut("the lab was not selected"),
+            ["tests", ..] if part(path).is_some_and(without) => Fate::LeftOut("the part was not selected"),
+            ["tests", ..] => copied,
+            _ => Fate::LeftOut("not part of a handout"),
         }
-        // Pages for instructors and maintainers are marked in their first line.
-        ["docs", ..] | ["handout", "format", ..] => copied,
-        ["labs", file] if file.ends_with(".toml") => copied,
-        ["labs", lab, ..] if !selected(lab) => Fate::LeftOut("the lab was not selected"),
-        // Several packages, of which nothing is compiled unless a student asks for it.
-        ["labs", "etcd", rest @ ..] if !rest.iter().any(|piece| matches!(*piece, "tests" | "benches")) => {
-            copied
-        }
-        ["labs", _, "docs", ..] if part_of_page(path).is_some_and(without) => {
-            Fate::LeftOut("the part was not selected")
-        }
-        ["labs", _, "src" | "driver" | "docs" | "examples", ..] => copied,
-        ["labs", _, "tests" | "benches", ..] => Fate::LeftOut("tests of the reference stay"),
-        // A lab may consist of several packages, whose sources are all in `src`.
-        ["labs", _, "Cargo.toml" | "README.md"] | ["labs", _, _, "Cargo.toml"] => copied,
-        ["labs", _, page] if page.ends_with(".md") => copied,
-        ["labs", ..] => Fate::LeftOut("a lab hands out its manifest, pages, src, driver and docs"),
-        ["tests", "README.md" | "points.toml"] => copied,
-        ["tests", "support", "tests" | "benches" | "fixture", ..] => {
-            Fate::LeftOut("tests of the harness stay")
-        }
-        ["tests", "paxoskit", ..] if !selected("paxos") => Fate::LeftOut("the lab was not selected"),
-        ["tests", "raftkit", ..] if !selected("raft") => Fate::LeftOut("the lab was not selected"),
-        ["tests", "shardkit", ..] if !selected("shardedstore") => Fate::LeftOut("the lab was not selected"),
-        ["tests", "storekit", ..] if !selected("clientserver") => Fate::LeftOut("the lab was not selected"),
-        ["tests", "support" | "paxoskit" | "raftkit" | "shardkit" | "storekit", ..] => copied,
-        ["tests", _, "src", ..] | ["tests", _, "Cargo.toml"] => {
-            Fate::LeftOut("only suites and their harness are handed out")
-        }
-        ["tests", ..] if !path.ends_with(".rs") => {
-            Fate::LeftOut("only suites and their harness are handed out")
-        }
-        // A suite is a file, and a folder of the same name if it has several.
-        ["tests", ..] if !selected(lab_of_suite(path)) => Fate::LeftOut("the lab was not selected"),
-        ["tests", ..] if part(path).is_some_and(without) => Fate::LeftOut("the part was not selected"),
-        ["tests", ..] => copied,
-        _ => Fate::LeftOut("not part of a handout"),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use std::path::Path;
 
     use super::*;
+    use crate::{fixture, generate};
+
+    fn plan(source: &Tree, labs: &[&str], parts: Option<&str>) -> Plan {
+        let labs = (!labs.is_empty()).then(|| labs.iter().map(|lab| (*lab).to_owned()).collect());
+        Plan::new(source, &Selection { labs, parts: parts.map(|parts| parts.parse().unwrap()) }).unwrap()
+    }
+
+    fn repository() -> Tree {
+        generate::read_source(Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()).unwrap()
+    }
 
     #[test]
     fn the_files_for_students() {
-        let selection = Selection {
-            labs: Some(BTreeSet::from(["pingpong".to_owned(), "raft".to_owned()])),
-            parts: Some("1-2".parse().unwrap()),
-        };
+        let plan = plan(&repository(), &["pingpong", "raft"], Some("1-2"));
         let mut table = String::new();
         for path in [
             "Cargo.toml",
@@ -155,7 +181,7 @@ mod tests {
             "labs/pingpong/README.md",
             "labs/pingpong/tests/nodes.rs",
             "labs/pingpong/bugs/a.patch",
-            "labs/pingpong/referee/Cargo.toml",
+            "labs/pingpong/driver/Cargo.toml",
             "labs/clientserver/src/lib.rs",
             "labs/raft/docs/design.md",
             "labs/raft/docs/part1.md",
@@ -179,7 +205,7 @@ mod tests {
             "handout/template/README.md",
             "handout/template/.vscode/settings.json",
         ] {
-            let fate = match fate(path, &selection) {
+            let fate = match plan.fate(path) {
                 Fate::Copied(to) => format!("→ {to}"),
                 Fate::LeftOut(why) => format!("out: {why}"),
             };
@@ -202,8 +228,8 @@ mod tests {
         labs/pingpong/README.md                 → labs/pingpong/README.md
         labs/pingpong/tests/nodes.rs            out: tests of the reference stay
         labs/pingpong/bugs/a.patch              out: a lab hands out its manifest, pages, src, driver and docs
-        labs/pingpong/referee/Cargo.toml        → labs/pingpong/referee/Cargo.toml
-        labs/clientserver/src/lib.rs            out: the lab was not selected
+        labs/pingpong/driver/Cargo.toml         → labs/pingpong/driver/Cargo.toml
+        labs/clientserver/src/lib.rs            → labs/clientserver/src/lib.rs
         labs/raft/docs/design.md                → labs/raft/docs/design.md
         labs/raft/docs/part1.md                 → labs/raft/docs/part1.md
         labs/raft/docs/part3.md                 out: the part was not selected
@@ -212,7 +238,7 @@ mod tests {
         tests/part2/searches.rs                 → tests/part2/searches.rs
         tests/part3/searches.rs                 out: the part was not selected
         tests/pingpong.rs                       → tests/pingpong.rs
-        tests/clientserver.rs                   out: the lab was not selected
+        tests/clientserver.rs                   → tests/clientserver.rs
         tests/synod.rs                          out: the lab was not selected
         tests/paxos/runs.rs                     out: the lab was not selected
         tests/support/src/lib.rs                → tests/support/src/lib.rs
@@ -229,28 +255,68 @@ mod tests {
     }
 
     #[test]
-    fn all_packages_of_the_lab_that_speaks_grpc_belong_together() {
-        for path in ["labs/etcd/Cargo.toml", "labs/etcd/store/src/lib.rs", "labs/etcd/api/clippy.toml"] {
-            assert_eq!(fate(path, &Selection::default()), Fate::Copied(path.to_owned()));
-            let selection = Selection { labs: Some(BTreeSet::from(["raft".to_owned()])), parts: None };
-            assert_eq!(fate(path, &selection), Fate::LeftOut("the lab was not selected"), "{path}");
+    fn packages_suites_and_kits_go_with_their_lab() {
+        let source = repository();
+        let (all, first) = (plan(&source, &[], None), plan(&source, &["pingpong"], None));
+        for (lab, paths) in [
+            (
+                "etcd",
+                &["labs/etcd/Cargo.toml", "labs/etcd/store/src/lib.rs", "labs/etcd/api/clippy.toml"][..],
+            ),
+            (
+                "raft",
+                &[
+                    "tests/part2.rs",
+                    "tests/part3/searches.rs",
+                    "tests/clientserver.rs",
+                    "tests/storekit/src/lib.rs",
+                ],
+            ),
+            (
+                "paxos",
+                &["tests/synod.rs", "tests/members.rs", "tests/paxos/runs.rs", "tests/paxoskit/src/lib.rs"],
+            ),
+        ] {
+            let own = plan(&source, &[lab], None);
+            for path in paths {
+                let copied = Fate::Copied((*path).to_owned());
+                assert_eq!([&own.fate(path), &all.fate(path)], [&copied; 2]);
+                assert_eq!(first.fate(path), Fate::LeftOut("the lab was not selected"), "{path}");
+            }
         }
-        let test = fate("labs/etcd/store/tests/it/main.rs", &Selection::default());
-        assert_eq!(test, Fate::LeftOut("a lab hands out its manifest, pages, src, driver and docs"));
+        for path in ["labs/etcd/store/tests/it/main.rs", "labs/raft/tests/variants/src/lib.rs"] {
+            assert_eq!(all.fate(path), Fate::LeftOut("tests of the reference stay"));
+        }
     }
 
     #[test]
-    fn a_lab_that_is_not_selected_leaves_no_suite_behind() {
-        let selection = Selection { labs: Some(BTreeSet::from(["pingpong".to_owned()])), parts: None };
-        for path in ["tests/part2.rs", "tests/part3/searches.rs", "tests/clientserver.rs"] {
-            assert_eq!(fate(path, &selection), Fate::LeftOut("the lab was not selected"), "{path}");
-        }
-        let labs = BTreeSet::from(["clientserver".to_owned(), "paxos".to_owned()]);
-        let paxos = Selection { labs: Some(labs), parts: None };
-        for path in ["tests/synod.rs", "tests/members.rs", "tests/paxos/runs.rs", "tests/paxoskit/src/lib.rs"]
-        {
-            assert_eq!(fate(path, &paxos), Fate::Copied(path.to_owned()));
-        }
-        assert_eq!(fate("tests/part2.rs", &Selection::default()), Fate::Copied("tests/part2.rs".to_owned()));
+    fn suites_and_kits_have_any_names() {
+        let mut source = generate::read_source(fixture::course().path()).unwrap();
+        let root = source
+            .text("Cargo.toml")
+            .unwrap()
+            .replace("members = [", "members = [\"labs/abd\", \"tests/aid\", \"tests/ours\", ");
+        source.add_text("Cargo.toml", root);
+        let manifest = "[package]\nname = \"abd\"\n[dev-dependencies]\naid.path = \"../../tests/aid\"\nours.path = \"../../tests/ours\"\n\
+                        [[test]]\nname = \"part9\"\npath = \"../../tests/part9.rs\"\n";
+        source.add_text("labs/abd/Cargo.toml", manifest);
+        source.add_text(
+            "tests/aid/Cargo.toml",
+            "[package]\nname = \"aid\"\n[dependencies]\necho.workspace = true\n",
+        );
+        source.add_text("tests/ours/Cargo.toml", "[package]\nname = \"ours\"\n");
+        source.add_text("tests/part9.rs", "// Not ours::x.\nmod common;\nuse aid::x;\n");
+        source.add_text("tests/common/mod.rs", "");
+        let paths = [
+            "tests/part9.rs",
+            "tests/common/mod.rs",
+            "tests/aid/src/lib.rs",
+            "tests/echo.rs",
+            "tests/ours/src/lib.rs",
+        ];
+        let copied =
+            |lab| paths.map(|path| matches!(plan(&source, &[lab], None).fate(path), Fate::Copied(_)));
+        assert_eq!(copied("abd"), [true, true, true, true, false]);
+        assert_eq!(copied("echo"), [false, false, false, true, false]);
     }
 }

@@ -1,11 +1,11 @@
 //! The reference inside a handout.
 
 use anyhow::{Result, anyhow, bail};
-use format::Selection;
 
+use crate::description;
 use crate::generate::NewHandout;
 use crate::markers::{self, Applied};
-use crate::plan::{self, Fate};
+use crate::plan::{Fate, Plan};
 use crate::tree::Tree;
 
 /// Returns the handout with all solutions in it, as a student with the reference's code would have it.
@@ -29,8 +29,9 @@ pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
             solved.add_text(path, text);
         }
     }
+    let plan = Plan::new(&handout.source, &description::selection(&handout.description))?;
     for (path, file) in &handout.source.0 {
-        let copied = matches!(plan::fate(path, &Selection::default()), Fate::Copied(_));
+        let copied = matches!(plan.fate(path), Fate::Copied(_));
         let of_the_handout = handout.description.may_be_students(path);
         if copied && of_the_handout && !solved.0.contains_key(path) {
             let text = handout.source.text(path)?;

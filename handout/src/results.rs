@@ -1,6 +1,5 @@
 //! Reads the results of graded tests as a grader does: what the harness does not write is refused.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, bail};
@@ -18,7 +17,7 @@ pub(crate) type Record = TestRecord<f64>;
 ///
 /// A line is not a record, its points are impossible, or a test has two records.
 pub(crate) fn read(path: &Path) -> Result<Vec<Record>> {
-    let text = fs::read_to_string(path).with_context(|| format!("no results in `{}`", path.display()))?;
+    let text = portable::read_text(path).with_context(|| format!("no results in `{}`", path.display()))?;
     parse(&text).with_context(|| format!("`{}` is not what the harness writes", path.display()))
 }
 
@@ -26,6 +25,12 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Record>> {
 pub(crate) fn parse(text: &str) -> Result<Vec<Record>> {
     let mut records: Vec<Record> = Vec::new();
     for (line, number) in text.lines().zip(1..) {
+        if let Some(schema) = format::newer_schema(line, format::VERSION) {
+            bail!(
+                "the results have format {schema}, and this program knows {}; use a newer version of it",
+                format::VERSION
+            );
+        }
         let line: Line<f64> =
             serde_json::from_str(line).with_context(|| format!("line {number} is not a record"))?;
         let Line::Test(record) = line else { continue };

@@ -70,6 +70,30 @@ impl Tree {
         Ok(tree)
     }
 
+    /// Turns the files that people edit into UTF-8 with LF. Markers in another encoding would go unnoticed.
+    pub(crate) fn decoded(mut self) -> Self {
+        let edited = [
+            ".rs",
+            ".toml",
+            ".lock",
+            ".md",
+            ".html",
+            ".yml",
+            ".yaml",
+            ".sh",
+            ".patch",
+            ".in",
+            "/VERSION",
+            "-skeleton.txt",
+        ];
+        for (_, file) in
+            self.0.iter_mut().filter(|(path, _)| edited.iter().any(|ending| path.ends_with(ending)))
+        {
+            file.bytes = portable::decode(&file.bytes).as_bytes().to_vec();
+        }
+        self
+    }
+
     /// Writes all files below a folder, which is made.
     pub(crate) fn write(&self, root: &Path) -> Result<()> {
         for path in self.0.keys() {
@@ -84,6 +108,10 @@ impl Tree {
         let place = root.join(path);
         if let Some(folder) = place.parent() {
             fs::create_dir_all(folder).with_context(|| format!("cannot make `{}`", folder.display()))?;
+            // Whatever the umask: tests run as another user. The root decides who gets in.
+            for folder in folder.ancestors().take(path.matches('/').count()) {
+                fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
+            }
         }
         fs::write(&place, &file.bytes).with_context(|| format!("cannot write `{}`", place.display()))?;
         let mode = if file.executable { 0o755 } else { 0o644 };

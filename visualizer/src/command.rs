@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::Command;
 use shell::{Console, ExitCode};
 
-use crate::student::{submit, update, watch};
+use crate::student::{choose, submit, update, watch};
 use crate::{explore, export, show};
 
 /// Runs the command that the first argument names.
@@ -27,6 +27,7 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
         Some(("replay", matches)) => explore::run_replay(matches, console),
         Some(("submit", matches)) => submit::run(matches, console),
         Some(("update", matches)) => update::run(matches, console),
+        Some(("choose", matches)) => choose::run(matches, console),
         Some(("watch", matches)) => watch::run(matches, console),
         _ => {
             console.error(
@@ -51,6 +52,7 @@ fn definition() -> Command {
         .subcommand(explore::replay_definition())
         .subcommand(submit::definition())
         .subcommand(update::definition())
+        .subcommand(choose::definition())
 }
 
 #[cfg(test)]

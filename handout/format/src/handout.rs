@@ -108,7 +108,21 @@ pub fn is_graded(path: &str) -> bool {
     let ignored = ["visualizer/", ".vscode/", ".github/", ".cargo/"];
     !path.ends_with(".md")
         && !ignored.iter().any(|start| path.starts_with(start))
-        && !matches!(path, ".gitignore" | "LICENSE" | "rustfmt.toml")
+        && !matches!(path, ".gitattributes" | ".gitignore" | "LICENSE" | "rustfmt.toml" | Handout::ORIGINALS)
+        && !is_own_test(path)
+}
+
+/// Returns whether a file is a place for students' own tests: theirs to edit, and not graded.
+pub(crate) fn is_own_test(path: &str) -> bool {
+    path.starts_with("labs/") && path.split('/').nth(2) == Some("examples")
+}
+
+/// Returns a file as the course made it, if it has this hash apart from encoding, line ends and vendored dependencies.
+pub(crate) fn original(path: &str, bytes: &[u8], expected: &str) -> Option<Vec<u8>> {
+    let fitting = |bytes: &[u8]| {
+        Some(without_vendored(path, bytes)).filter(|bytes| hash(bytes) == expected).map(<[u8]>::to_vec)
+    };
+    fitting(bytes).or_else(|| fitting(portable::decode(bytes).as_bytes()))
 }
 
 impl Edition {
@@ -122,6 +136,9 @@ impl Handout {
     /// The file's name, at the root of a handout.
     pub const FILE: &str = "HANDOUT.json";
 
+    /// The archive with all other files as they were handed out, below one folder. `cargo lab submit` builds the graded tree from it.
+    pub const ORIGINALS: &str = ".handout-originals.tar.gz";
+
     /// Describes a handout of which nothing but the edition is known yet.
     pub fn new(edition: Edition) -> Self {
         Self { schema: SCHEMA, edition, ..Self::default() }
@@ -133,10 +150,12 @@ impl Handout {
     ///
     /// The file is missing, damaged, or of a newer format.
     pub fn read(root: &Path) -> Result<Self, HandoutError> {
-        let text = fs::read(root.join(Self::FILE));
+        let text = portable::read_text(root.join(Self::FILE));
         let text = text.map_err(|_| HandoutError::Missing(root.display().to_string()))?;
-        let handout: Self = serde_json::from_slice(&text)?;
-        if handout.schema > SCHEMA { Err(HandoutError::Newer(handout.schema)) } else { Ok(handout) }
+        match crate::newer_schema(&text, SCHEMA) {
+            Some(schema) => Err(HandoutError::Newer(schema)),
+            None => Ok(serde_json::from_str(&text)?),
+        }
     }
 
     /// Returns the text of the file.
@@ -160,7 +179,12 @@ impl Handout {
 
     /// Returns whether a student's file is still as it was handed out.
     pub fn is_skeleton(&self, path: &str, bytes: &[u8]) -> bool {
-        self.student_files.get(path).is_some_and(|skeleton| *skeleton == hash(bytes))
+        self.student_files.get(path).is_some_and(|skeleton| original(path, bytes, skeleton).is_some())
+    }
+
+    /// Returns whether a file of the course is still as it was handed out.
+    pub fn is_unchanged(&self, path: &str, bytes: &[u8]) -> bool {
+        self.course_files.get(path).is_some_and(|expected| original(path, bytes, expected).is_some())
     }
 
     /// Returns the students' files that were changed or deleted in a copy.
@@ -176,7 +200,7 @@ impl Handout {
 
 fn changed(files: &BTreeMap<String, String>, copy: &Path) -> Vec<String> {
     let same = |path: &str, expected: &str| {
-        fs::read(copy.join(path)).is_ok_and(|bytes| hash(without_vendored(path, &bytes)) == expected)
+        fs::read(copy.join(path)).is_ok_and(|bytes| original(path, &bytes, expected).is_some())
     };
     files.iter().filter(|(path, expected)| !same(path, expected)).map(|(path, _)| path.clone()).collect()
 }

@@ -66,9 +66,13 @@ pub fn of_submission<P>(suites: &[(&str, Vec<&TestRecord<P>>)]) -> String {
     let mut text = format!("{XML}<testsuites>\n");
     for (suite, records) in suites {
         let suite = escaped(suite);
-        let (tests, failures) = (records.len(), records.iter().filter(|record| !record.passes()).count());
-        let _infallible =
-            writeln!(text, "  <testsuite name=\"{suite}\" tests=\"{tests}\" failures=\"{failures}\">");
+        let count = |verdict| records.iter().filter(|record| record.verdict == verdict).count();
+        let (tests, failures, errors) =
+            (records.len(), count(Judgement::Fail), count(Judgement::Inconclusive));
+        let _infallible = writeln!(
+            text,
+            "  <testsuite name=\"{suite}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\">"
+        );
         for record in records {
             let (test, seconds) = (escaped(&record.test), record.seconds.unwrap_or_default());
             let _infallible =
@@ -79,7 +83,9 @@ pub fn of_submission<P>(suites: &[(&str, Vec<&TestRecord<P>>)]) -> String {
             }
             let message = record.message.as_deref().or(record.detector.as_deref());
             let (kind, message) = (escaped(record.word()), escaped(message.unwrap_or(record.word())));
-            let _infallible = writeln!(text, "><failure type=\"{kind}\" message=\"{message}\"/></testcase>");
+            let element = if record.verdict == Judgement::Fail { "failure" } else { "error" };
+            let _infallible =
+                writeln!(text, "><{element} type=\"{kind}\" message=\"{message}\"/></testcase>");
         }
         text.push_str("  </testsuite>\n");
     }
@@ -123,10 +129,10 @@ mod tests {
         insta::assert_snapshot!(xml, @r#"
         <?xml version="1.0" encoding="UTF-8"?>
         <testsuites>
-          <testsuite name="part2" tests="3" failures="2">
+          <testsuite name="part2" tests="3" failures="1" errors="1">
             <testcase classname="part2" name="t01_run_one_leader" time="0.25"/>
             <testcase classname="part2" name="t02_search_votes" time="1.75"><failure type="violated" message="violated: one vote a term: server1 got &lt;&quot;a&quot;, 'b'&gt; &amp; �[2J�]]&gt; é"/></testcase>
-            <testcase classname="part2" name="t03_search_exhaust" time="0.25"><failure type="budget-states" message="not decided"/></testcase>
+            <testcase classname="part2" name="t03_search_exhaust" time="0.25"><error type="budget-states" message="not decided"/></testcase>
           </testsuite>
         </testsuites>
         "#);

@@ -7,12 +7,14 @@
 //! | `SUBMISSION.json` | `cargo lab submit` | graders | [`SubmissionInfo`] |
 //! | `results.json`, `results.csv`, `junit.xml` | graded tests and graders | Gradescope, spreadsheets, CI servers | [`gradescope`], [`csv`], [`junit`] |
 //!
-//! Besides these, [`Update`] brings a copy of the handout to a new version.
+//! Besides these, [`Update`] brings a copy of the handout to a new version, and [`GradedTree`] lays a student's work over it.
 //!
-//! This crate depends on no other crate of the workspace. Whatever it depends on is compiled by a student's first `cargo test`,
+//! Of the workspace, this crate depends on `portable` only. Whatever it depends on is compiled by a student's first `cargo test`,
 //! so archives and command lines belong elsewhere.
 
+mod choice;
 pub mod csv;
+mod graded;
 pub mod gradescope;
 mod handout;
 mod hash;
@@ -23,6 +25,8 @@ mod submission;
 mod update;
 mod vendor;
 
+pub use choice::Choice;
+pub use graded::{Files, GradedTree, declared_modules, lab_of, other_layout, stubs};
 pub use handout::{Edition, Handout, HandoutError, Parts, Selection, is_graded};
 pub use hash::{hash, hash_files};
 pub use markup::escaped;
@@ -30,3 +34,12 @@ pub use results::{Header, Judgement, Kind, Line, Results, StageRecord, TestRecor
 pub use submission::{LastRun, SubmissionInfo};
 pub use update::{CHANGES, Update, UpdateError, sections};
 pub use vendor::{VENDORED, is_vendored, vendor_serves, without_vendored};
+
+/// Returns the `schema` of a JSON object if it is above `known`. Ask before parsing the rest, which a newer version may have changed.
+pub fn newer_schema(json: &str, known: u32) -> Option<u32> {
+    #[derive(serde::Deserialize)]
+    struct Versioned {
+        schema: u32,
+    }
+    serde_json::from_str::<Versioned>(json).ok().map(|file| file.schema).filter(|schema| *schema > known)
+}

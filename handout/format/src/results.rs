@@ -1,7 +1,6 @@
 //! `results.jsonl`: the results of graded tests. Its first line describes the run, each further line a test.
 
 use std::fmt;
-use std::fs;
 use std::path::Path;
 
 use serde::{Deserialize, Serialize};
@@ -247,14 +246,17 @@ impl Results {
 
     /// Reads the results in a folder, if a run left some there.
     pub fn read(folder: &Path) -> Option<Self> {
-        Self::parse(&fs::read_to_string(folder.join(Self::FILE)).ok()?)
+        Self::parse(&portable::read_text(folder.join(Self::FILE)).ok()?)
     }
 
     /// Reads the text of a file. The last line may have been cut when the harness was stopped, so records that cannot be read
-    /// are skipped. A grader reads more strictly.
+    /// are skipped. Results of a newer version count as none. A grader reads more strictly.
     pub fn parse(text: &str) -> Option<Self> {
         let mut lines = text.lines();
         let Ok(Line::<u32>::Run(header)) = serde_json::from_str(lines.next()?) else { return None };
+        if header.schema > VERSION {
+            return None;
+        }
         let test = |line: &str| match serde_json::from_str(line) {
             Ok(Line::Test(record)) => Some(*record),
             _ => None,
@@ -365,6 +367,7 @@ mod tests {
         insta::assert_snapshot!("results.jsonl", text);
         let results = Results { header: sample::header(), tests: sample::records().to_vec() };
         assert_eq!(Results::parse(&text), Some(results));
+        assert_eq!(Results::parse(&text.replace("\"schema\":1", "\"schema\":2")), None);
         let cut = Results::parse(&text[..text.len() - 9]).unwrap();
         assert_eq!((cut.tests.len(), cut.passed(), cut.failing().count()), (2, 1, 1));
         assert_eq!(Results::parse(text.split_once('\n').unwrap().1), None);

@@ -38,4 +38,7 @@ pub struct LastRun {
 impl SubmissionInfo {
     /// The file's name, at the root of a submission.
     pub const FILE: &str = "SUBMISSION.json";
+
+    /// The version of the format.
+    pub const SCHEMA: u32 = 1;
 }

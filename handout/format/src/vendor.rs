@@ -20,7 +20,7 @@ pub fn without_vendored<'a>(path: &str, bytes: &'a [u8]) -> &'a [u8] {
 
 /// Returns what vendoring has added to cargo's settings in a folder.
 pub(crate) fn added_settings(folder: &Path) -> Option<String> {
-    let text = fs::read_to_string(folder.join(SETTINGS)).ok()?;
+    let text = portable::read_text(folder.join(SETTINGS)).ok()?;
     text.split_once(VENDORED).map(|(_, settings)| settings.to_owned())
 }
 

@@ -7,7 +7,7 @@ use anyhow::Result;
 use serde_json::Value;
 
 use crate::grade::earlier::Earlier;
-use crate::grade::grades::{Graded, Grading, Worth};
+use crate::grade::grades::{Graded, Grading, Worth, total};
 use crate::grade::log;
 
 /// See the module.
@@ -57,7 +57,7 @@ impl Class {
 
     /// Returns the points of all tests.
     pub(crate) fn points(&self) -> f64 {
-        self.tests().iter().map(|(_, worth)| worth.points).sum()
+        total(self.tests().iter().map(|(_, worth)| worth.points))
     }
 
     /// Returns the tests whose points differ from the earlier grading. Tests that only one of the two has do not count.
@@ -65,7 +65,7 @@ impl Class {
         let Some(earlier) = &self.earlier else { return Vec::new() };
         let mut changes = Vec::new();
         for graded in &self.graded {
-            let Some(old) = earlier.graded.get(&graded.name) else { continue };
+            let Some(old) = earlier.of(graded) else { continue };
             let before: BTreeMap<(&str, &str), f64> =
                 old.tests().map(|(suite, record)| ((suite, record.test.as_str()), record.earned)).collect();
             for (suite, record) in graded.tests() {
@@ -157,7 +157,9 @@ fn searched(graded: &Graded) -> Vec<Searched<'_>> {
 pub(crate) fn without_times(value: &mut Value) {
     match value {
         Value::Object(map) => {
-            map.retain(|key, _| !matches!(key.as_str(), "seconds" | "block" | "run" | "executable"));
+            map.retain(|key, _| {
+                !matches!(key.as_str(), "seconds" | "block" | "run" | "executable" | "download")
+            });
             map.values_mut().for_each(without_times);
         }
         Value::Array(values) => values.iter_mut().for_each(without_times),

@@ -52,8 +52,14 @@ impl Earlier {
     /// Reads the one that a folder of results keeps, if there is one.
     pub(crate) fn kept(out: &Path) -> Result<Option<Self>> {
         let path = out.join(FILE);
-        let Ok(bytes) = fs::read(&path) else { return Ok(None) };
-        serde_json::from_slice(&bytes).map(Some).with_context(|| format!("`{}` is damaged", path.display()))
+        let Ok(text) = portable::read_text(&path) else { return Ok(None) };
+        serde_json::from_str(&text).map(Some).with_context(|| format!("`{}` is damaged", path.display()))
+    }
+
+    /// Returns the earlier grade of a submission, which may be under the name of one of its uploads.
+    pub(crate) fn of(&self, new: &Graded) -> Option<&Graded> {
+        let of_uploads = new.origin.uploads.iter().filter_map(|name| self.graded.get(name));
+        self.graded.get(&new.name).or_else(|| of_uploads.max_by_key(|old| old.hash == new.hash))
     }
 
     /// Returns the earlier grading with the tests of this one replaced.
@@ -84,16 +90,18 @@ impl Earlier {
     /// files; the files of earlier records are copied there.
     pub(crate) fn complete(&self, new: &Graded, grading: &Grading, folder: &Path) -> Result<Graded> {
         let mut merged = new.clone();
-        let Some(old) = self.graded.get(&new.name) else {
+        let Some(old) = self.of(new) else {
             merged
                 .notes
                 .push("not in the earlier grading: it has only the tests that were graded now".to_owned());
+            merged.doubts.extend(merged.notes.last().cloned());
             return Ok(merged);
         };
         if old.refused.is_none() && old.hash != new.hash {
             merged.notes.push(
                 "its files are not those of the earlier grading, of which its other tests are".to_owned(),
             );
+            merged.doubts.extend(merged.notes.last().cloned());
         }
         let names: BTreeSet<&str> =
             old.suites.iter().chain(&new.suites).map(|suite| suite.suite.as_str()).collect();
@@ -105,7 +113,7 @@ impl Earlier {
             for record in before.iter().flat_map(|suite| &suite.tests) {
                 // The new folder has marks of its own.
                 let mut record = with_handout(&without_marks(record), &self.grading.hash);
-                self.copy(&mut record, &new.name, folder)?;
+                self.copy(&mut record, &old.name, folder)?;
                 tests.push(record);
             }
             for record in now.iter().flat_map(|suite| &suite.tests) {

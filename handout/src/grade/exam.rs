@@ -4,10 +4,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Result, bail};
-use format::{Handout, Selection};
+use format::{Handout, lab_of};
 
 use crate::generate;
+use crate::grade::intake::Course;
 use crate::grade::options::Options;
+use crate::labs::Labs;
 use crate::manifest::{self, Suite};
 use crate::sandbox::Backend;
 use crate::tree::Tree;
@@ -24,6 +26,7 @@ pub(crate) struct Exam {
     pub(crate) suites: Vec<Suite>,
     /// The suites that students have.
     pub(crate) public: Vec<Suite>,
+    labs: Labs,
 }
 
 impl Exam {
@@ -36,15 +39,34 @@ impl Exam {
         let (tree, handout) = match &options.handout {
             Some(folder) => clean(folder)?,
             None => {
-                let made = generate::build(&options.source, &Selection::default())?;
+                let made = generate::build(&options.source, &options.selection)?;
                 (made.tree, made.description)
             }
         };
         let hidden = options.hidden.as_deref().map(|folder| hidden(folder, &handout, backend)).transpose()?;
         let public = manifest::suites(&tree)?;
-        let mut exam = Self { tree, handout, hidden, suites: Vec::new(), public };
+        let mut exam = Self { labs: Labs::read(&tree)?, tree, handout, hidden, suites: Vec::new(), public };
         exam.suites = chosen(manifest::suites(&exam.with_hidden(&exam.tree))?, &options.suites)?;
         Ok(exam)
+    }
+
+    /// Returns the handout as uploads are compared with it.
+    pub(crate) fn course(&self) -> Result<Course> {
+        let graded =
+            self.suites.iter().filter_map(|suite| lab_of(&suite.folder)).map(str::to_owned).collect();
+        let files = self.tree.0.iter().map(|(path, file)| (path.clone(), file.bytes.clone())).collect();
+        Ok(Course {
+            handout: self.handout.clone(),
+            files,
+            needed: self.labs.with_prerequisites(&graded)?,
+            graded,
+        })
+    }
+
+    /// Returns the names of all packages that may hold students' code.
+    pub(crate) fn packages(&self) -> Vec<String> {
+        let of_labs = self.labs.packages.iter().filter(|(folder, _)| lab_of(folder).is_some());
+        of_labs.map(|(_, package)| package.name.clone()).collect()
     }
 
     /// Returns whether there are hidden tests.

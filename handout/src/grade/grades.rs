@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use clap::ValueEnum;
 use format::{Edition, Judgement};
 use serde::{Deserialize, Serialize};
 
+use crate::grade::origin::{Origin, is_default};
 use crate::grade::shard::Shard;
 use crate::results::Record;
 
 /// The version of the log and of `results.jsonl`.
-const SCHEMA: u32 = 1;
+pub(crate) const SCHEMA: u32 = 1;
 
 /// The handout, the tests and the conditions of a grading: the same for all submissions of a log.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -36,6 +38,63 @@ pub(crate) struct Grading {
     /// The tests that were graded again, and the origin of all other results.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) regraded: Option<Regraded>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) shown: Shown,
+}
+
+/// The times at which Gradescope shows tests to students.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::Args)]
+pub(crate) struct Shown {
+    /// When Gradescope shows the results of the tests that students have [default: visible]
+    #[arg(long, value_name = "WHEN")]
+    pub(crate) visibility: Option<Visibility>,
+    /// When Gradescope shows the results of hidden tests [default: hidden]
+    #[arg(long, value_name = "WHEN")]
+    pub(crate) hidden_visibility: Option<Visibility>,
+}
+
+/// Gradescope's values of `visibility`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "snake_case")]
+#[value(rename_all = "snake_case")]
+pub(crate) enum Visibility {
+    Visible,
+    #[value(alias = "after-due-date")]
+    AfterDueDate,
+    #[value(alias = "after-published")]
+    AfterPublished,
+    Hidden,
+}
+
+impl Shown {
+    pub(crate) fn of(self, is_hidden: bool) -> Visibility {
+        if is_hidden {
+            self.hidden_visibility.unwrap_or(Visibility::Hidden)
+        } else {
+            self.visibility.unwrap_or(Visibility::Visible)
+        }
+    }
+
+    /// Returns the options that were given.
+    pub(crate) fn options(self) -> Vec<String> {
+        let given = [("visibility", self.visibility), ("hidden-visibility", self.hidden_visibility)];
+        given
+            .into_iter()
+            .filter_map(|(option, when)| {
+                Some(format!("--{option} {}", when?.to_possible_value()?.get_name()))
+            })
+            .collect()
+    }
+}
+
+/// Adds points, without the error of binary fractions: 1.1 + 2.2 is 3.3.
+pub(crate) fn total(points: impl IntoIterator<Item = f64>) -> f64 {
+    (points.into_iter().sum::<f64>() * 1e6).round() / 1e6 + 0.0
+}
+
+/// Rounds points to two decimals, as gradebooks show them.
+pub(crate) fn cents(points: f64) -> f64 {
+    total([points * 100.0]).round() / 100.0
 }
 
 /// The conditions that decide on points, besides the handout. A submission that needs more is stopped.
@@ -121,13 +180,28 @@ pub(crate) struct Graded {
     /// The reason why nothing of it was graded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) refused: Option<String>,
-    /// Remarks for a teaching assistant.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) origin: Origin,
+    /// The notes that a person has to check.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) doubts: Vec<String>,
+    /// Points that instructors took off the sum of the tests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) deductions: Vec<Deduction>,
+    /// Remarks for its author and for teaching assistants.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) notes: Vec<String>,
     /// Comments of instructors for its author.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) comments: Vec<String>,
     pub(crate) suites: Vec<SuiteGrade>,
+}
+
+/// Points taken off a submission, such as a late penalty.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Deduction {
+    pub(crate) points: f64,
+    pub(crate) why: String,
 }
 
 /// The result of one suite.
@@ -176,6 +250,7 @@ impl Grading {
             conditions: Some(conditions),
             shard: None,
             suites,
+            shown: Shown::default(),
             regraded: None,
         }
     }
@@ -189,7 +264,7 @@ impl Grading {
     /// Returns the points of the tests that students have, or of the hidden ones.
     pub(crate) fn points_in(&self, hidden: bool) -> f64 {
         let tests = self.suites.values().flatten().filter(|worth| worth.hidden == hidden);
-        tests.map(|worth| worth.points).sum()
+        total(tests.map(|worth| worth.points))
     }
 
     /// Returns whether some tests are hidden.
@@ -211,6 +286,9 @@ impl Grading {
                 let shard =
                     |grading: &Self| grading.shard.map_or("none".to_owned(), |shard| shard.to_string());
                 differs("`--shard`", &shard(old), &shard(self))
+            })
+            .or_else(|| {
+                differs("the visibility", &old.shown.options().join(" "), &self.shown.options().join(" "))
             })
             .or_else(|| self.other_conditions(old).into_iter().next())
     }
@@ -261,6 +339,9 @@ impl Graded {
             name: name.to_owned(),
             hash,
             refused: None,
+            origin: Origin::default(),
+            doubts: Vec::new(),
+            deductions: Vec::new(),
             notes: Vec::new(),
             comments: Vec::new(),
             suites: Vec::new(),
@@ -294,16 +375,60 @@ impl Graded {
     pub(crate) fn earned_in(&self, grading: &Grading, hidden: bool) -> f64 {
         let of_these =
             self.tests().filter(|(suite, record)| grading.is_hidden(suite, &record.test) == hidden);
-        of_these.map(|(_, record)| record.earned).sum()
+        total(of_these.map(|(_, record)| record.earned))
     }
 
     /// Returns whether instructors gave other points than the run.
     pub(crate) fn is_marked(&self) -> bool {
-        self.tests().any(|(_, record)| record.earned_in_run.is_some_and(|earned| earned != record.earned))
+        !self.deductions.is_empty()
+            || self
+                .tests()
+                .any(|(_, record)| record.earned_in_run.is_some_and(|earned| earned != record.earned))
     }
 
     pub(crate) fn earned(&self) -> f64 {
-        self.tests().map(|(_, record)| record.earned).sum()
+        total(
+            self.tests()
+                .map(|(_, record)| record.earned)
+                .chain(self.deductions.iter().map(|one| -one.points)),
+        )
+    }
+
+    /// Takes points off, down to 0.
+    pub(crate) fn deduct(&mut self, points: f64, why: &str) {
+        let points = points.min(self.earned());
+        self.deductions.extend((points > 0.0).then(|| Deduction { points, why: why.to_owned() }));
+    }
+
+    /// Takes off a share of the points of its tests.
+    pub(crate) fn deduct_percent(&mut self, percent: f64, why: &str) {
+        let earned = total(self.tests().map(|(_, record)| record.earned));
+        self.deduct(cents(earned * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
+    }
+
+    /// Returns all that reports say about it as a whole.
+    pub(crate) fn remarks(&self) -> Vec<String> {
+        let deductions = self.deductions.iter().map(|one| format!("{} points off: {}", one.points, one.why));
+        let late = (self.origin.late && self.deductions.is_empty()).then(|| "late".to_owned());
+        self.refused.iter().chain(&self.notes).cloned().chain(late).chain(deductions).collect()
+    }
+
+    /// Returns the reasons for a person to look at it.
+    pub(crate) fn concerns(&self) -> Vec<&str> {
+        let causes = [
+            (cause::NO_PROGRAM, "does not compile"),
+            (cause::TAMPERED, "its results contradict each other"),
+            (cause::NOT_RUN, "ran out of time"),
+        ];
+        let found = causes
+            .into_iter()
+            .filter(|(cause, _)| self.tests().any(|(_, record)| record.cause.as_deref() == Some(*cause)));
+        self.refused
+            .iter()
+            .chain(&self.doubts)
+            .map(String::as_str)
+            .chain(found.map(|(_, words)| words))
+            .collect()
     }
 
     /// Returns all tests with their suites.
@@ -344,6 +469,7 @@ impl Grading {
             conditions: None,
             shard: None,
             suites: suites.into(),
+            shown: Shown::default(),
             regraded: None,
         }
     }

@@ -9,10 +9,13 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use serde::Serialize;
 
-use crate::grade::grades::{Graded, Grading};
+use crate::grade::grades::{Graded, Grading, SCHEMA};
 
 /// The file's name, in the folder of results.
 pub(crate) const FILE: &str = "log.jsonl";
+
+/// The kind of line that takes a submission out of the class.
+const WITHDRAWN: &str = "withdrawn";
 
 /// The submissions of a log by name, each with its latest grade.
 type Submissions = BTreeMap<String, Graded>;
@@ -26,8 +29,8 @@ pub(crate) struct Log {
 
 /// Reads a log, or a `results.jsonl`, which has the same lines. A line that was cut is left out.
 pub(crate) fn read(path: &Path) -> Result<(Grading, Submissions)> {
-    let bytes = fs::read(path).with_context(|| format!("cannot read `{}`", path.display()))?;
-    parse(path, whole_lines(&bytes))
+    let text = portable::read_text(path).with_context(|| format!("cannot read `{}`", path.display()))?;
+    parse(path, whole_lines(text.as_bytes()))
 }
 
 /// Returns the lines that have an end: the last one may have been cut when the grader was killed.
@@ -38,6 +41,12 @@ fn whole_lines(bytes: &[u8]) -> &[u8] {
 
 fn parse(path: &Path, lines: &[u8]) -> Result<(Grading, Submissions)> {
     let text = std::str::from_utf8(lines).with_context(|| format!("`{}` is damaged", path.display()))?;
+    if let Some(schema) = format::newer_schema(text.lines().next().unwrap_or_default(), SCHEMA) {
+        bail!(
+            "`{}` has format {schema}, and this program knows {SCHEMA}; use a newer version of the program",
+            path.display()
+        );
+    }
     let mut lines = text.lines();
     let grading = serde_json::from_str(lines.next().unwrap_or_default())
         .with_context(|| format!("`{}` does not begin like a log of `grade`", path.display()))?;
@@ -45,7 +54,11 @@ fn parse(path: &Path, lines: &[u8]) -> Result<(Grading, Submissions)> {
     for (line, number) in lines.zip(2..) {
         let graded: Graded = serde_json::from_str(line)
             .with_context(|| format!("`{}`, line {number}, is damaged", path.display()))?;
-        done.insert(graded.name.clone(), graded);
+        if graded.record == WITHDRAWN {
+            done.remove(&graded.name);
+        } else {
+            done.insert(graded.name.clone(), graded);
+        }
     }
     Ok((grading, done))
 }
@@ -92,9 +105,19 @@ impl Log {
         Ok(log)
     }
 
-    /// Returns whether this content of a submission is graded.
-    pub(crate) fn has(&self, name: &str, hash: &str) -> bool {
-        self.done.get(name).is_some_and(|graded| graded.hash == hash && graded.refused.is_none())
+    /// Returns the latest grade of a submission.
+    pub(crate) fn get(&self, name: &str) -> Option<&Graded> {
+        self.done.get(name)
+    }
+
+    /// Takes some submissions out of the class, and returns their names. Their grades stay in the file.
+    pub(crate) fn withdraw(&mut self, is_gone: impl Fn(&Graded) -> bool) -> Result<Vec<String>> {
+        let names: Vec<String> =
+            self.done.extract_if(.., |_, graded| is_gone(graded)).map(|(name, _)| name).collect();
+        for name in &names {
+            self.line(&Graded { record: WITHDRAWN.to_owned(), ..Graded::new(name, String::new()) })?;
+        }
+        Ok(names)
     }
 
     /// Adds a submission, in place of an older grade; when this returns it is on the disk. Returns the number of submissions.
@@ -148,7 +171,7 @@ mod tests {
             fs::write(&path, &whole[..cut]).unwrap();
             let mut log = Log::open(dir.path(), &grading(&[]), true).unwrap();
             for name in ["ada", "bob"] {
-                if !log.has(name, "1") {
+                if log.get(name).is_none() {
                     log.add(graded(name, "1")).unwrap();
                 }
             }
@@ -163,7 +186,8 @@ mod tests {
         let mut log = Log::open(dir.path(), &grading(&[]), false).unwrap();
         log.add(graded("ada", "1")).unwrap();
         log.add(graded("ada", "2")).unwrap();
-        assert!(log.has("ada", "2") && !log.has("ada", "3"));
+        log.add(graded("bob", "1")).unwrap();
+        assert_eq!(log.withdraw(|graded| graded.hash == "1").unwrap(), ["bob"]);
         let (_, read) = read(&path).unwrap();
         assert_eq!(read.into_values().collect::<Vec<_>>(), [graded("ada", "2")]);
         let refusal = |grading: &Grading, resume| {
@@ -191,5 +215,7 @@ mod tests {
         Log::open(dir.path(), &Grading { conditions: None, ..grading(&[]) }, false).unwrap();
         let older = Log::open(dir.path(), &grading(&[]), true).unwrap_err().to_string();
         assert!(older.contains("the isolation was `unknown` and is `namespaces`"), "{older}");
+        fs::write(&path, "{\"schema\":9}\n").unwrap();
+        assert!(super::read(&path).unwrap_err().to_string().ends_with("use a newer version of the program"));
     }
 }

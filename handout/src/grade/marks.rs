@@ -1,18 +1,21 @@
-//! The decisions of instructors about a graded class: waived tests, and comments. They are in `marks.toml` beside the results,
-//! and are applied whenever these are written. Nothing is compiled or run for them.
+//! The decisions of instructors about a graded class: waivers, comments, teams and deductions. They are in `marks.toml` beside the
+//! results, and are applied whenever these are written. Nothing is compiled or run for them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use serde::Deserialize;
+use toml_edit::Datetime;
+use unicode_normalization::UnicodeNormalization;
 
-use crate::console::count;
+use crate::console::{count, listed};
 use crate::grade::class::Class;
 use crate::grade::cluster;
 use crate::grade::grades::{Graded, SuiteGrade};
+use crate::grade::late::{Extension, Policy, Time};
 use crate::results::Record;
 
 /// The file's name, in the folder of results.
@@ -20,12 +23,49 @@ pub(crate) const FILE: &str = "marks.toml";
 
 /// The decisions, as they are written.
 #[derive(Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(default, deny_unknown_fields)]
 pub(crate) struct Marks {
-    #[serde(default)]
     waive: Vec<Waive>,
-    #[serde(default)]
     comment: Vec<Comment>,
+    team: Vec<Team>,
+    late: Option<Policy>,
+    extension: Vec<Extension>,
+    submitted: Vec<Submitted>,
+    deduct: Vec<Deduct>,
+    reviewed: Vec<Reviewed>,
+}
+
+/// The students of a submission, as the roster names them.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Team {
+    submission: String,
+    members: Vec<String>,
+}
+
+/// The time of a submission, in place of the platform's.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Submitted {
+    submission: String,
+    at: Datetime,
+}
+
+/// Points or a share to take off some submissions.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Deduct {
+    submissions: Vec<String>,
+    points: Option<f64>,
+    percent: Option<f64>,
+    why: String,
+}
+
+/// Submissions that a person has looked at.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Reviewed {
+    submissions: Vec<String>,
 }
 
 /// A test that gives points whatever its result is.
@@ -34,11 +74,12 @@ pub(crate) struct Marks {
 struct Waive {
     /// Its suite and its name, or the beginning of its name up to an underscore.
     test: String,
-    /// The submissions; all if empty.
-    #[serde(default)]
-    submissions: Vec<String>,
+    /// The submissions; all without this key.
+    submissions: Option<Vec<String>>,
     /// The points; by default all points of the test.
     earned: Option<f64>,
+    /// The points for submissions that earned fewer.
+    at_least: Option<f64>,
     why: String,
 }
 
@@ -58,6 +99,23 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
+    /// The submissions that a person has looked at.
+    pub(crate) reviewed: BTreeSet<usize>,
+}
+
+impl Applied {
+    /// Returns the submissions that a mark names. Each name that fits none is a problem.
+    fn each<'a>(
+        &mut self,
+        mark: &str,
+        names: &Names,
+        of: impl IntoIterator<Item = &'a String>,
+    ) -> BTreeSet<usize> {
+        let found = of.into_iter().map(|name| names.find(name));
+        found
+            .filter_map(|at| at.map_err(|error| self.problems.push(format!("{mark}: {error}"))).ok())
+            .collect()
+    }
 }
 
 impl Marks {
@@ -71,22 +129,24 @@ impl Marks {
         if !path.exists() {
             return Ok(None);
         }
-        let text = fs::read_to_string(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
         toml_edit::de::from_str(&text)
             .map(Some)
-            .with_context(|| format!("`{}` has `[[waive]]` and `[[comment]]`, see there", path.display()))
+            .with_context(|| format!("`{}` is invalid; docs/gradebooks.md has its tables", path.display()))
     }
 
-    /// Applies them to a class without marks.
+    /// Applies waivers and comments to a class without marks.
     pub(crate) fn apply(&self, class: &mut Class) -> Applied {
-        let mut applied = Applied::default();
+        let (mut applied, names) = (Applied::default(), Names::of(class));
+        applied.reviewed =
+            applied.each("reviewed", &names, self.reviewed.iter().flat_map(|mark| &mark.submissions));
         for waive in &self.waive {
-            if let Err(error) = waive.apply(class, &mut applied.done) {
+            if let Err(error) = waive.apply(class, &names, &mut applied.done) {
                 applied.problems.push(format!("waive `{}`: {error:#}", waive.test));
             }
         }
         for comment in &self.comment {
-            if let Err(error) = comment.apply(class, &mut applied.done) {
+            if let Err(error) = comment.apply(class, &names, &mut applied.done) {
                 let of = comment.cluster.as_ref().or(comment.submission.as_ref());
                 let of = of.map_or("without a target", String::as_str);
                 applied.problems.push(format!("comment `{of}`: {error:#}"));
@@ -94,38 +154,137 @@ impl Marks {
         }
         applied
     }
+
+    /// Returns the students that are named for some submissions.
+    pub(crate) fn teams(&self, class: &Class, applied: &mut Applied) -> BTreeMap<usize, &[String]> {
+        let names = Names::of(class);
+        self.team
+            .iter()
+            .filter_map(|team| {
+                Some((applied.each("team", &names, [&team.submission]).pop_first()?, &*team.members))
+            })
+            .collect()
+    }
+
+    /// Applies the late policy and other deductions, after the waivers. `times` are those of the roster.
+    pub(crate) fn deduct(&self, class: &mut Class, mut times: BTreeMap<usize, Time>, applied: &mut Applied) {
+        let names = Names::of(class);
+        let mut extensions = BTreeMap::new();
+        for mark in &self.extension {
+            extensions.extend(
+                applied.each("extension", &names, &mark.submissions).into_iter().map(|at| (at, mark)),
+            );
+        }
+        for mark in &self.submitted {
+            times.extend(
+                applied
+                    .each("submitted", &names, [&mark.submission])
+                    .into_iter()
+                    .map(|at| (at, Time::At(mark.at.to_string()))),
+            );
+        }
+        match self.late.as_ref().map(|policy| policy.check().map(|()| policy)) {
+            Some(Ok(policy)) => {
+                let mut failed: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+                for (at, graded) in class.graded.iter_mut().enumerate() {
+                    if let Err(error) = policy.apply(graded, times.get(&at), extensions.get(&at).copied()) {
+                        failed.entry(error.to_string()).or_default().push(&graded.name);
+                    }
+                }
+                applied
+                    .problems
+                    .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
+            }
+            Some(Err(error)) => applied.problems.push(format!("late: {error}")),
+            None if self.extension.is_empty() && self.submitted.is_empty() => {}
+            None => {
+                applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned())
+            }
+        }
+        for mark in &self.deduct {
+            for at in applied.each("deduct", &names, &mark.submissions) {
+                match (mark.points, mark.percent) {
+                    (Some(points @ 0.0..), None) => class.graded[at].deduct(points, &mark.why),
+                    (None, Some(percent @ 0.0..=100.0)) => {
+                        class.graded[at].deduct_percent(percent, &mark.why)
+                    }
+                    _ => applied
+                        .problems
+                        .push(format!("deduct `{}`: give either `points`, or `percent` up to 100", mark.why)),
+                }
+            }
+        }
+        for graded in &class.graded {
+            applied.done.extend(
+                graded
+                    .deductions
+                    .iter()
+                    .map(|one| format!("{}: {} points off: {}", graded.name, one.points, one.why)),
+            );
+        }
+    }
 }
 
-/// Checks that a class has these submissions.
-fn check_names<'a>(class: &Class, names: impl IntoIterator<Item = &'a String>) -> Result<()> {
-    let known: BTreeSet<&str> = class.graded.iter().map(|graded| graded.name.as_str()).collect();
-    match names.into_iter().find(|name| !known.contains(name.as_str())) {
-        Some(name) => anyhow::bail!("unknown submission `{name}`"),
-        None => Ok(()),
+/// The positions of the submissions in a class, by their names and their aliases.
+struct Names(BTreeMap<String, BTreeSet<usize>>);
+
+impl Names {
+    fn of(class: &Class) -> Self {
+        let mut names: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+        for (at, graded) in class.graded.iter().enumerate() {
+            for alias in graded.origin.aliases() {
+                names.entry(alias).or_default().insert(at);
+            }
+        }
+        names.extend(class.graded.iter().enumerate().map(|(at, graded)| (graded.name.clone(), [at].into())));
+        Self(names)
+    }
+
+    fn find(&self, name: &str) -> Result<usize> {
+        let found = self
+            .0
+            .get(&name.trim().nfc().collect::<String>())
+            .with_context(|| format!("unknown submission `{name}`"))?;
+        found
+            .first()
+            .copied()
+            .filter(|_| found.len() == 1)
+            .with_context(|| format!("`{name}` fits several submissions"))
     }
 }
 
 impl Waive {
-    fn apply(&self, class: &mut Class, done: &mut Vec<String>) -> Result<()> {
+    fn apply(&self, class: &mut Class, known: &Names, done: &mut Vec<String>) -> Result<()> {
         let (suite, test) = self.find(class)?;
-        check_names(class, &self.submissions)?;
-        for graded in &mut class.graded {
-            if !self.submissions.is_empty() && !self.submissions.contains(&graded.name) {
+        anyhow::ensure!(
+            self.earned.is_none() || self.at_least.is_none(),
+            "it has `earned` or `at_least`, not both"
+        );
+        let key = if self.at_least.is_some() { "at_least" } else { "earned" };
+        let named = self
+            .submissions
+            .iter()
+            .flatten()
+            .map(|name| known.find(name))
+            .collect::<Result<BTreeSet<_>>>()?;
+        for (at, graded) in class.graded.iter_mut().enumerate() {
+            if self.submissions.is_some() && !named.contains(&at) {
                 continue;
             }
             let suites = graded.suites.iter_mut().filter(|of| of.suite == suite);
             let records = suites.flat_map(|of| &mut of.tests).filter(|record| record.test == test);
             for record in records {
-                let earned = self.earned.unwrap_or(record.points);
+                let earned = self.earned.or(self.at_least).unwrap_or(record.points);
                 anyhow::ensure!(
                     (0.0..=record.points).contains(&earned),
-                    "`earned = {earned}`, but the test has {} points",
+                    "`{key} = {earned}`, but the test has {} points",
                     record.points
                 );
-                if record.earned == earned {
+                if record.earned == earned || self.at_least.is_some() && record.earned > earned {
                     continue;
                 }
-                done.push(format!("{} {suite} {test}: {} → {earned}", graded.name, record.earned));
+                let hint = if earned < record.earned { " (lowered; `at_least` never lowers)" } else { "" };
+                done.push(format!("{} {suite} {test}: {} → {earned}{hint}", graded.name, record.earned));
                 record.earned_in_run.get_or_insert(record.earned);
                 record.waived = Some(self.why.trim().to_owned());
                 record.earned = earned;
@@ -151,7 +310,7 @@ impl Waive {
 }
 
 impl Comment {
-    fn apply(&self, class: &mut Class, done: &mut Vec<String>) -> Result<()> {
+    fn apply(&self, class: &mut Class, known: &Names, done: &mut Vec<String>) -> Result<()> {
         let text = self.text.trim();
         anyhow::ensure!(!text.is_empty(), "its text is empty");
         match (&self.cluster, &self.submission) {
@@ -171,9 +330,7 @@ impl Comment {
                 done.push(format!("a comment for {}", names.into_iter().collect::<Vec<_>>().join(", ")));
             }
             (None, Some(name)) => {
-                check_names(class, [name])?;
-                let of_it = class.graded.iter_mut().filter(|graded| graded.name == *name);
-                of_it.for_each(|graded| graded.comments.push(text.to_owned()));
+                class.graded[known.find(name)?].comments.push(text.to_owned());
                 done.push(format!("a comment for {name}"));
             }
             _ => anyhow::bail!("it has either `cluster` or `submission`"),
@@ -196,6 +353,7 @@ fn template(class: &Class) -> String {
 #
 # A test that gives all its points, or as many as `earned` says, whatever its result is: to these submissions, or, without
 # that line, to all. Submissions with contradicting results get their points here as well, once you have looked.
+# With `at_least` in place of `earned`, no submission loses points.
 #
 # [[waive]]
 # test = \"part3 t07\"
@@ -207,6 +365,8 @@ fn template(class: &Class) -> String {
 # [[comment]]
 # submission = \"ada\"
 # text = \"A pleasure to read.\"
+#
+# docs/gradebooks.md explains the other tables: late, extension, submitted, deduct, team and reviewed.
 #
 # The failures of this class, the most frequent first:
 ",
@@ -343,5 +503,50 @@ mod tests {
         let error = format!("{:#}", Marks::read(folder.path()).unwrap_err());
         assert!(error.contains("line 3") && error.contains("unknown field `reason`"), "{error}");
         assert!(Marks::read(&folder.path().join("elsewhere")).unwrap().is_none());
+    }
+
+    #[test]
+    fn waivers_do_not_surprise() {
+        let earned = |first: &str, second: &str| {
+            let mut class = class();
+            let text = format!(
+                "waive = [{{ test = 'part2 t01', why = '', {first} }}, {{ test = 'part2 t02', why = '', {second} }}]"
+            );
+            assert_eq!(marks(&text).apply(&mut class).problems, [""; 0]);
+            [0, 1].map(|at| class.graded[at].earned().to_string())
+        };
+        assert_eq!(earned("at_least = 2", "submissions = []"), ["5", "2"]);
+        assert_eq!(earned("earned = 1.1", "earned = 2.2"), ["3.3", "3.3"]);
+    }
+
+    #[test]
+    fn late_submissions_lose_a_share_unless_they_have_an_extension() {
+        let policy = "[late]\ndue = 2026-03-01T23:00:00-08:00\npercent_per_day = 10\nmax_percent = 50\n";
+        let extension = |rest: &str| format!("[[extension]]\nsubmissions = ['ada_1_2_work']\n{rest}");
+        for (at, more, earned, problems) in [
+            (Some("2026-03-02 07:00:00 Z"), String::new(), 5.0, 0),
+            (Some("2026-03-02 07:00:01 Z"), String::new(), 4.5, 0),
+            (Some("2026-03-01 23:15"), "grace_minutes = 15".to_owned(), 5.0, 0),
+            (Some("2026-03-03 23:30"), "percent = 3".to_owned(), 3.35, 0),
+            (Some("2026-04-01 00:00"), String::new(), 2.5, 0),
+            (Some("2026-03-03 23:30"), extension("days = 2"), 4.5, 0),
+            (Some("2026-03-03 23:30"), extension("until = 2026-03-04T00:00:00"), 5.0, 0),
+            (Some("3/3/26 23:30"), String::new(), 5.0, 1),
+            (None, String::new(), 4.5, 1),
+            (None, extension("why = 'ill'"), 5.0, 0),
+            (None, "[[submitted]]\nsubmission = 'ada'\nat = 2026-03-03T12:00:00".to_owned(), 4.0, 0),
+            (None, extension("[[deduct]]\nsubmissions = ['ada']\npoints = 9\nwhy = ''"), 0.0, 0),
+        ] {
+            let (mut class, mut applied) = (class(), Applied::default());
+            let origin = &mut class.graded[0].origin;
+            (origin.at, origin.late, origin.uploads) =
+                (at.map(str::to_owned), true, vec!["ada_1_2_work".to_owned()]);
+            marks(&format!("{policy}{more}")).deduct(&mut class, BTreeMap::new(), &mut applied);
+            assert_eq!(
+                (class.graded[0].earned(), applied.problems.len()),
+                (earned, problems),
+                "{at:?} {more} {applied:?}"
+            );
+        }
     }
 }

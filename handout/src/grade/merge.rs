@@ -9,6 +9,9 @@ use anyhow::{Context, Result, bail};
 
 use crate::grade::grades::{Graded, Grading};
 use crate::grade::log::{self, Log};
+use crate::grade::options::Outcome;
+use crate::grade::publish::publish;
+use crate::grade::roster::Roster;
 use crate::grade::shard::{self, Shard};
 use crate::grade::{earlier, marks};
 use crate::tree::Tree;
@@ -24,10 +27,11 @@ struct Part {
 }
 
 /// Merges folders of results, one of each shard, into a new one; returns true if all submissions have results.
-pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool) -> Result<bool> {
+pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outcome) -> Result<bool> {
     let started = Instant::now();
     let parts: Vec<Part> = folders.iter().map(|folder| Part::read(folder)).collect::<Result<_>>()?;
     let grading = check(&parts)?;
+    let roster = Roster::read(&outcome.gradebook, &[out, &parts[0].folder])?;
     fs::create_dir_all(out).with_context(|| format!("cannot make `{}`", out.display()))?;
     let mut log = Log::open(out, grading, resume)?;
     // Both are the same for all shards.
@@ -38,14 +42,16 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool) -> Result<bool>
         .iter()
         .flat_map(|part| part.graded.iter().map(move |(name, one)| (name, (part, one))))
         .collect();
+    log.withdraw(|old| !graded.contains_key(&old.name))?;
+    shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
-        if !log.has(name, &one.hash) {
+        if log.get(name) != Some(one) {
             let place = Path::new("submissions").join(name);
             Tree::read(&part.folder.join(&place), &|_| false)?.sync(&out.join(&place), &|_| false)?;
             log.add(one.clone())?;
         }
     }
-    super::finish(out, started, &BTreeMap::new())
+    Ok(publish(out, roster.as_ref(), &[])?.summarize(started, outcome.strict))
 }
 
 impl Part {
@@ -138,7 +144,7 @@ mod tests {
 
     fn merged(folders: &[PathBuf], dir: &Path) -> Result<Vec<String>> {
         let out = dir.join("class");
-        run(folders, &out, true)?;
+        run(folders, &out, true, &Outcome::default())?;
         let (_, graded) = log::read(&out.join(log::FILE))?;
         for name in graded.keys() {
             let output = fs::read_to_string(out.join("submissions").join(name).join("echo-output.txt"))?;

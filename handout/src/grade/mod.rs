@@ -6,25 +6,30 @@
 mod build;
 mod class;
 mod cluster;
+mod dates;
 mod earlier;
 mod exam;
 mod grades;
+mod intake;
+mod late;
 mod log;
 mod marks;
 mod merge;
 mod one;
 mod options;
+mod origin;
 mod prepare;
+mod publish;
+mod replay;
 mod report;
+mod roster;
 mod settle;
 mod shard;
 mod slot;
-mod submission;
 mod time;
 mod traces;
-mod unpack;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -32,7 +37,7 @@ use std::time::Instant;
 
 use anyhow::Result;
 
-use crate::console::{count, note, say};
+use crate::console::{count, listed, note, say};
 use crate::sandbox::Backend;
 use crate::sandbox::jail;
 
@@ -40,15 +45,20 @@ use class::Class;
 use earlier::Earlier;
 use exam::Exam;
 use grades::{Conditions, Graded, Grading};
+use intake::{Course, Intake, Submission};
 use log::Log;
-use marks::{Applied, Marks};
+use marks::Marks;
 use one::Grader;
 use prepare::{Prepared, prepare};
+use publish::publish;
+use roster::Roster;
 use slot::Slot;
-use submission::Submission;
 
+pub(crate) use grades::Shown;
+pub(crate) use intake::limits;
 pub(crate) use merge::run as merge;
-pub(crate) use options::Options;
+pub(crate) use options::{Options, Outcome};
+pub(crate) use replay::Replay;
 pub(crate) use shard::Shard;
 
 /// Grades; returns true if every submission has a result.
@@ -62,9 +72,20 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         marks::take_along(&earlier.folder, &options.out)?;
     }
     Marks::read(&options.out)?;
+    let folders: Vec<&Path> =
+        [&*options.out].into_iter().chain(earlier.as_ref().map(|earlier| &*earlier.folder)).collect();
+    let roster = Roster::read(&options.outcome.gradebook, &folders)?;
     let backend = Backend::named(&options.isolation)?;
     let exam = Exam::read(options, &backend)?;
-    let class = submission::find(&options.submissions)?;
+    let course = exam.course()?;
+    let given = [&options.outcome.gradebook.roster, &options.handout, &options.hidden];
+    let own: Vec<&Path> = folders.into_iter().chain(given.into_iter().filter_map(Option::as_deref)).collect();
+    let intake = if options.single {
+        intake::single(&options.submissions, &course)?
+    } else {
+        intake::find(&options.submissions, &own, &course)?
+    };
+    let class = &intake.submissions;
     let is_here = |one: &&Submission| options.shard.is_none_or(|shard| shard.has(&one.name));
     let submissions: Vec<Submission> = class.iter().filter(is_here).cloned().collect();
     let jobs = options.jobs.clamp(1, submissions.len().max(1));
@@ -74,66 +95,93 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         note(format!("shard {shard} of {}", count(class.len(), "submission")));
     }
     note(format!("isolation: {}", backend.describe()));
+    warn_of_other_handouts(&submissions, &course);
 
+    let _alone = prepare::lock(&options.out)?;
     let Prepared { slots, tests, lab } = prepare(options, &exam, &backend, jobs)?;
     let conditions = conditions(options, &backend);
     let grading = Grading::new(&exam.handout.edition, exam.hidden_hash(), &options.only, conditions, tests);
-    let grading = Grading { shard: options.shard, ..grading };
-    let log = Log::open(&options.out, &grading, options.resume)?;
-    if options.shard.is_some() {
-        shard::keep_class(class.iter().map(|one| one.name.as_str()), &options.out)?;
-    }
+    let grading = Grading { shard: options.shard, shown: options.shown, ..grading };
+    let mut log = Log::open(&options.out, &grading, options.resume)?;
+    withdraw_the_gone(&mut log, &intake)?;
+    shard::keep_class(class.iter().map(|one| one.name.as_str()), &options.out)?;
+    replay::keep_exam(options, &exam)?;
     Earlier::keep(earlier.as_ref(), &options.out)?;
-    let grader = Grader { options, exam: &exam, grading: &grading, lab: lab.as_deref() };
+    let grader = Grader { options, exam: &exam, course: &course, grading: &grading, lab: lab.as_deref() };
     let failures = grade_all(grader, &slots, &submissions, log);
-    finish(&options.out, started, &failures)
-}
-
-/// Writes the reports and prints the end; returns true if nothing failed.
-fn finish(out: &Path, started: Instant, failures: &BTreeMap<String, String>) -> Result<bool> {
-    let (class, marks) = publish(out)?;
-    say(report::summary(&class, out, started.elapsed().as_secs()));
-    // Marks for submissions of other shards fit once all are merged.
-    for problem in marks.problems.iter().filter(|_| class.grading.shard.is_none()) {
-        say(format!("{}: {problem}", marks::FILE));
-    }
-    for (name, error) in failures {
+    let is_settled =
+        publish(&options.out, roster.as_ref(), &intake.strays)?.summarize(started, options.outcome.strict);
+    for (name, error) in &failures {
         say(format!("not graded: {name}: {error}"));
     }
     if !failures.is_empty() {
         let failures = count(failures.len(), "submission");
-        say(format!("{failures} not graded; mend the cause and run the same with --resume"));
+        say(format!("{failures} not graded; fix the cause and run the same with --resume"));
     }
-    Ok(failures.is_empty())
+    Ok(is_settled && failures.is_empty())
+}
+
+/// Warns, before anything is compiled, if the students seem to have had another handout.
+fn warn_of_other_handouts(submissions: &[Submission], course: &Course) {
+    let mut others: BTreeMap<String, usize> = BTreeMap::new();
+    let mut unseen: BTreeSet<&str> = course.graded.iter().map(String::as_str).collect();
+    for content in submissions.iter().filter_map(|submission| submission.read(course).ok()) {
+        unseen.retain(|lab| !content.tree.labs.contains(*lab));
+        if let Some(edition) = content.other_handout {
+            *others.entry(edition.name()).or_default() += 1;
+        }
+    }
+    for (name, number) in others {
+        note(format!(
+            "warning: {} made with handout {}, which has other labs, parts or tests than {}; `--handout DIR` grades on the one that students had",
+            count(number, "submission"),
+            listed([name]),
+            course.handout.edition.name(),
+        ));
+    }
+    if !submissions.is_empty() && !unseen.is_empty() {
+        note(format!(
+            "warning: no submission has work in {}; `--handout`, `--labs` or `--suites` leave labs out",
+            listed(unseen)
+        ));
+    }
+}
+
+/// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name.
+fn withdraw_the_gone(log: &mut Log, intake: &Intake) -> Result<()> {
+    let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
+    let uploads: BTreeSet<&String> = intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
+    let gone = log.withdraw(|old| {
+        !names.contains(&old.name)
+            && (intake.downloads.contains(&old.origin.download) || uploads.contains(&old.name))
+    })?;
+    if !gone.is_empty() {
+        note(format!("no longer among the submissions: {}", gone.join(", ")));
+    }
+    Ok(())
 }
 
 /// Applies the marks in a folder of results, and writes the results again; returns true if all marks could be applied. Without a
 /// file of marks, it writes one to begin with.
-pub(crate) fn mark(out: &Path) -> Result<bool> {
+pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
+    let roster = Roster::read(&outcome.gradebook, &[out])?;
     if Marks::read(out)?.is_none() {
         let path = marks::begin(&Class::read(out)?, out)?;
         say(format!("wrote {}: fill it in, and run the same again", path.display()));
-        return Ok(true);
+        if roster.is_none() && !outcome.strict {
+            return Ok(true);
+        }
     }
-    let (class, marks) = publish(out)?;
-    for line in &marks.done {
+    let published = publish(out, roster.as_ref(), &[])?;
+    for line in &published.marks.done {
         say(line);
     }
-    let changed = class.graded.iter().filter(|graded| graded.is_marked()).count();
+    let changed = published.class.graded.iter().filter(|graded| graded.is_marked()).count();
     say(format!("{} with other points than the run gave", count(changed, "submission")));
-    for problem in &marks.problems {
+    for problem in &published.marks.problems {
         say(format!("FAIL  {problem}"));
     }
-    say(format!("the class: {}", out.join("index.html").display()));
-    Ok(marks.problems.is_empty())
-}
-
-/// Writes all reports of a folder of results. They are a function of its log, its earlier grading and its marks.
-fn publish(out: &Path) -> Result<(Class, Applied)> {
-    let mut class = Class::read(out)?;
-    let marks = Marks::read(out)?.unwrap_or_default().apply(&mut class);
-    report::write(&class, out)?;
-    Ok((class, marks))
+    Ok(published.conclude(outcome.strict) && published.marks.problems.is_empty())
 }
 
 fn conditions(options: &Options, backend: &Backend) -> Conditions {
@@ -176,10 +224,22 @@ fn grade_all(
 fn grade_one(grader: Grader<'_>, slot: &Slot, submission: &Submission, log: &Mutex<Log>) -> Result<()> {
     let started = Instant::now();
     let name = &submission.name;
-    let graded = match submission.read(&grader.exam.handout) {
-        Err(error) => Graded::refused(name, &format!("{error:#}"), grader.grading),
+    let graded = match submission.read(grader.course) {
+        Err(error) => Graded {
+            origin: submission.origin.clone(),
+            ..Graded::refused(name, &format!("{error:#}"), grader.grading)
+        },
         Ok(content) => {
-            if locked(log).has(name, &content.hash()) {
+            let is_current = |old: &Graded| {
+                old.hash == content.tree.hash()
+                    && content.doubts.iter().all(|doubt| old.doubts.contains(doubt))
+            };
+            let old = locked(log).get(name).cloned();
+            if let Some(old) = old.filter(is_current) {
+                // The same files may have been uploaded again, later.
+                if old.origin != content.origin {
+                    locked(log).add(Graded { origin: content.origin, ..old })?;
+                }
                 return Ok(());
             }
             grader.grade(slot, name, &content)?
@@ -193,8 +253,9 @@ fn grade_one(grader: Grader<'_>, slot: &Slot, submission: &Submission, log: &Mut
 }
 
 fn progress(graded: &Graded, grading: &Grading) -> String {
-    let points: f64 = grading.suites.values().flatten().map(|worth| worth.points).sum();
-    let detail = graded.refused.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
+    let points: f64 = grades::total(grading.suites.values().flatten().map(|worth| worth.points));
+    let detail =
+        graded.refused.as_deref().map(|why| format!(": {}", why.replace('\n', "\\n"))).unwrap_or_default();
     format!("{:24} {:>6} of {points} points, {}{detail}", graded.name, graded.earned(), graded.status())
 }
 

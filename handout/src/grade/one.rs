@@ -8,13 +8,13 @@ use format::{Judgement, LastRun};
 
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
-use crate::grade::grades::{Graded, Grading, SuiteGrade, Worth, cause};
+use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, Worth, cause, total};
+use crate::grade::intake::{Content, Course};
 use crate::grade::options::Options;
 use crate::grade::settle::settle;
 use crate::grade::slot::{Built, Refusal, Slot};
-use crate::grade::submission::Content;
 use crate::grade::time::{Budget, Deadline};
-use crate::grade::{report, traces};
+use crate::grade::{replay, report, traces};
 use crate::manifest::Suite;
 use crate::tree::Tree;
 
@@ -23,6 +23,7 @@ use crate::tree::Tree;
 pub(super) struct Grader<'a> {
     pub(super) options: &'a Options,
     pub(super) exam: &'a Exam,
+    pub(super) course: &'a Course,
     pub(super) grading: &'a Grading,
     /// The handout's own `lab`, which makes pages of traces.
     pub(super) lab: Option<&'a Path>,
@@ -52,19 +53,27 @@ impl Grader<'_> {
         }
         fs::create_dir_all(&folder)?;
         // A submission could read at compile time what others have handed in.
-        let packages = exam.handout.labs.iter().chain(exam.suites.iter().map(|suite| &suite.package));
-        slot.forget_submission(&packages.cloned().collect::<Vec<_>>())?;
+        slot.forget_submission(&exam.packages())?;
+        replay::keep_sources(&content.tree, &folder)?;
         let deadline = Deadline::after(options.budget);
         let tree = content.over(&exam.tree);
         let mut builder = Builder::new(slot, exam, &tree, Budget::seconds(options.compile_seconds, deadline));
         let work = Work { slot, tree: &tree, folder: &folder, deadline };
-        let mut graded = Graded { notes: content.notes.clone(), ..Graded::new(name, content.hash()) };
+        let mut graded = Graded {
+            origin: content.origin.clone(),
+            doubts: content.doubts.clone(),
+            notes: content.notes.clone(),
+            ..Graded::new(name, content.tree.hash())
+        };
         for suite in &exam.suites {
             let Some(tests) = grading.suites.get(&suite.name) else { continue };
             // If the grader is stopped during this suite, the results so far are there.
             report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
             let Some(grade) = self.suite(&work, &mut builder, suite, tests)? else { break };
-            graded.notes.extend(other_points(&grade, &content.claimed));
+            if let Some((note, has_lost)) = other_points(&grade, grading, &content.claimed) {
+                graded.doubts.extend(has_lost.then(|| note.clone()));
+                graded.notes.push(note);
+            }
             graded.suites.push(grade);
         }
         Ok(graded.complete(grading))
@@ -89,7 +98,7 @@ impl Grader<'_> {
         let program = match built {
             Built::Yes(program) => program,
             Built::No(Refusal { first, why, .. }) => {
-                fs::write(folder.join(format!("{}-compiler.txt", suite.name)), &why)?;
+                fs::write(folder.join(format!("{}-compiler.txt", suite.name)), &*portable::printable(&why))?;
                 let (name, verdict) = (&suite.name, Judgement::Fail);
                 let grade = SuiteGrade::without_run(name, tests, verdict, cause::NO_PROGRAM, &first);
                 return Ok(Some(SuiteGrade { problem: Some(why), ..grade }));
@@ -98,7 +107,7 @@ impl Grader<'_> {
         slot.set(tree)?;
         let run = slot.run(suite, &program, &self.grading.only, deadline)?;
         let output = [&*run.ended.stdout, &*run.ended.stderr].join("\n");
-        fs::write(folder.join(format!("{}-output.txt", suite.name)), output)?;
+        fs::write(folder.join(format!("{}-output.txt", suite.name)), &*portable::printable(&output))?;
         let mut grade = settle(&suite.name, tests, &run, deadline.is_over());
         for record in &mut grade.tests {
             traces::keep(slot, self.lab, record, &suite.name, folder)?;
@@ -107,13 +116,16 @@ impl Grader<'_> {
     }
 }
 
-/// Returns a note if the author's own run earned other points in the same tests.
-fn other_points(suite: &SuiteGrade, claimed: &[LastRun]) -> Option<String> {
+/// Returns a note if the author's own run earned other points in the same tests, and whether it earned more with the same code.
+/// Hidden tests do not count, since the author reads the note.
+fn other_points(suite: &SuiteGrade, grading: &Grading, claimed: &[LastRun]) -> Option<(String, bool)> {
     let claimed = claimed.iter().find(|run| run.suite == suite.suite)?;
-    let points: f64 = suite.tests.iter().map(|test| test.points).sum();
-    let earned: f64 = suite.tests.iter().map(|test| test.earned).sum();
-    let differs = claimed.points == points && claimed.earned != earned;
-    differs.then(|| {
-        format!("its author had {} of {points} points in {}, here {earned}", claimed.earned, suite.suite)
-    })
+    let public = || suite.tests.iter().filter(|record| !grading.is_hidden(&suite.suite, &record.test));
+    let (points, earned) = (total(public().map(|test| test.points)), total(public().map(|test| test.earned)));
+    let here =
+        if grading.shown.of(false) == Visibility::Visible { earned.to_string() } else { "others".to_owned() };
+    let note =
+        format!("its author had {} of {points} points in {}, here {here}", claimed.earned, suite.suite);
+    let differs = points > 0.0 && claimed.points == points && claimed.earned != earned;
+    differs.then_some((note, claimed.earned > earned && !claimed.stale))
 }

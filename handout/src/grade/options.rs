@@ -2,15 +2,34 @@
 
 use std::path::PathBuf;
 
+use format::Selection;
+
+use crate::grade::grades::Shown;
+use crate::grade::roster::GradebookOptions;
 use crate::grade::shard::Shard;
 
+/// The options that `grade` and `mark` share: they change no result of a test.
+#[derive(Clone, Debug, Default, clap::Args)]
+pub(crate) struct Outcome {
+    #[command(flatten)]
+    pub(crate) gradebook: GradebookOptions,
+    /// Exit with 1 if anything needs a person: a refused upload, a missing file, a student who is not in the roster
+    #[arg(long)]
+    pub(crate) strict: bool,
+}
+
 /// The submissions to grade, and how.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     pub(crate) source: PathBuf,
+    pub(crate) selection: Selection,
     /// A handout to grade on, in place of one made from the repository.
     pub(crate) handout: Option<PathBuf>,
     pub(crate) submissions: Vec<PathBuf>,
+    /// Whether each of these paths is one submission.
+    pub(crate) single: bool,
+    pub(crate) outcome: Outcome,
+    pub(crate) shown: Shown,
     /// The part of the submissions to grade; all unless given.
     pub(crate) shard: Option<Shard>,
     /// The folder of results.

@@ -17,7 +17,7 @@ use crate::grade::time::{Budget, Deadline};
 use crate::manifest::Suite;
 use crate::results::{self, Record};
 use crate::sandbox::Backend;
-use crate::sandbox::jail::Limits;
+use crate::sandbox::jail::{self, Limits};
 
 /// The seconds for compiling the handout itself: it is trusted, there is much of it, and the machine may be slow.
 const HANDOUT_SECONDS: u64 = 4 * 3600;
@@ -34,10 +34,33 @@ pub(super) struct Prepared {
     pub(super) lab: Option<PathBuf>,
 }
 
+/// Makes the folder of the slots, and keeps other graders out of it while the returned file is open.
+pub(super) fn lock(out: &Path) -> Result<fs::File> {
+    let scratch = out.join(".work");
+    fs::create_dir_all(&scratch).with_context(|| format!("cannot make `{}`", out.display()))?;
+    let file = fs::File::create(scratch.join("lock"))?;
+    // Some network file systems have no locks, which is no reason to stop.
+    if let Err(fs::TryLockError::WouldBlock) = file.try_lock() {
+        note(format!("waiting for another `grade` or `replay` in `{}` …", out.display()));
+        file.lock()?;
+    }
+    Ok(file)
+}
+
+/// Returns the first slot of a grading, and the viewer.
+pub(super) fn for_replay(options: &Options, exam: &Exam, backend: &Backend) -> Result<(Slot, PathBuf)> {
+    let scratch = options.out.join(".work");
+    let (mut slots, lab) = (slots(options, exam, backend, &scratch, 1)?, scratch.join("lab"));
+    if !lab.exists() {
+        note("compiling the handout …");
+        build_lab(&slots, exam, &lab)?;
+    }
+    Ok((slots.remove(0), lab.canonicalize().context("the handout has no viewer")?))
+}
+
 /// Prepares a grading with this number of jobs. Only a new handout is compiled, or one with new options.
 pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: usize) -> Result<Prepared> {
     let scratch = options.out.join(".work");
-    fs::create_dir_all(&scratch).with_context(|| format!("cannot make `{}`", options.out.display()))?;
     let slots = slots(options, exam, backend, &scratch, jobs)?;
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
@@ -99,10 +122,7 @@ fn slots(
         seed: options.seed,
         closed: options.hidden.is_some() && !backend.isolates(),
     };
-    let own: Vec<usize> = match rustix::thread::sched_getaffinity(None) {
-        Ok(set) => (0..rustix::thread::CpuSet::MAX_CPU).filter(|processor| set.is_set(*processor)).collect(),
-        Err(_) => Vec::new(),
-    };
+    let own = jail::processors();
     (0..jobs)
         .map(|number| {
             let share = (own.len() / jobs).max(1);

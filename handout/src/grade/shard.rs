@@ -56,7 +56,7 @@ impl Shard {
     }
 }
 
-/// Keeps the names of the whole class in a folder of results, so that a merge notices a missing submission.
+/// Keeps the names of the whole class in a folder of results, so that a submission without a result is noticed.
 pub(super) fn keep_class<'a>(names: impl Iterator<Item = &'a str>, out: &Path) -> Result<()> {
     let path = out.join(CLASS);
     let names: BTreeSet<&str> = names.collect();
@@ -67,8 +67,8 @@ pub(super) fn keep_class<'a>(names: impl Iterator<Item = &'a str>, out: &Path) -
 /// Reads the names that [`keep_class`] has kept.
 pub(super) fn read_class(out: &Path) -> Result<BTreeSet<String>> {
     let path = out.join(CLASS);
-    let bytes = fs::read(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
-    serde_json::from_slice(&bytes).with_context(|| format!("`{}` is damaged", path.display()))
+    let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+    serde_json::from_str(&text).with_context(|| format!("`{}` is damaged", path.display()))
 }
 
 #[cfg(test)]

@@ -7,12 +7,13 @@ use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use rustix::event::{PollFd, PollFlags};
-use rustix::mount::{MountFlags, MountPropagationFlags, UnmountFlags};
 use rustix::process::{Resource, Rlimit};
-use rustix::thread::{CapabilitySet, CpuSet};
 use serde::{Deserialize, Serialize};
+
+pub(crate) use super::linux::{close_memory, processors};
+use super::linux::{enter, give_up_rights, pin};
 
 /// A folder or file of the machine, with its path in the submission's view.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -91,6 +92,8 @@ pub(crate) fn enter_groups(entrances: &[PathBuf], command: &[OsString]) -> Resul
 /// Runs the program of a spec; returns its exit code, for a signal 128 and its number.
 pub(crate) fn main(spec: &Path) -> Result<i32> {
     let spec: Spec = serde_json::from_slice(&fs::read(spec).context("no spec")?).context("a damaged spec")?;
+    // Another user runs the programs that are built here, whatever the grader's umask.
+    rustix::process::umask(rustix::fs::Mode::from_raw_mode(0o022));
     if let Some(view) = &spec.view {
         enter(view).context("cannot make the sandbox")?;
         give_up_rights().context("cannot give up rights")?;
@@ -123,81 +126,6 @@ pub(crate) fn main(spec: &Path) -> Result<i32> {
     Ok(status.code().or_else(|| status.signal().map(|signal| 128 + signal)).unwrap_or(BROKEN))
 }
 
-/// Keeps other processes of this user out of the memory and the open files of this one.
-pub(crate) fn close_memory() -> Result<()> {
-    let closed = rustix::process::DumpableBehavior::NotDumpable;
-    rustix::process::set_dumpable_behavior(closed).context("cannot close this process's memory")
-}
-
-/// Makes `view` the whole file system.
-fn enter(view: &View) -> Result<()> {
-    let root = &view.root;
-    let no_rights = MountFlags::NOSUID | MountFlags::NODEV;
-    rustix::mount::mount_change("/", MountPropagationFlags::PRIVATE | MountPropagationFlags::REC)?;
-    rustix::mount::mount("tmpfs", root, "tmpfs", no_rights, c"size=1m,mode=755")?;
-    for (folder, mib) in &view.scratch {
-        let to = inside(root, folder)?;
-        fs::create_dir_all(&to)?;
-        let options = std::ffi::CString::new(format!("size={mib}m,mode=1777"))?;
-        rustix::mount::mount("tmpfs", &to, "tmpfs", no_rights | MountFlags::NOEXEC, options.as_c_str())?;
-    }
-    for mount in &view.mounts {
-        let to = inside(root, &mount.to)?;
-        let kind =
-            fs::symlink_metadata(&mount.from).with_context(|| format!("no `{}`", mount.from.display()))?;
-        if kind.is_symlink() {
-            // Such as /bin, which is /usr/bin today.
-            parent(&to)?;
-            std::os::unix::fs::symlink(fs::read_link(&mount.from)?, &to)?;
-            continue;
-        }
-        if kind.is_dir() {
-            fs::create_dir_all(&to)?;
-        } else {
-            parent(&to)?;
-            fs::write(&to, "")?;
-        }
-        rustix::mount::mount_bind_recursive(&mount.from, &to)
-            .with_context(|| format!("cannot show `{}`", mount.from.display()))?;
-        let mut flags = MountFlags::BIND | MountFlags::NOSUID;
-        // Devices are files that are shown one by one.
-        flags.set(MountFlags::NODEV, !mount.to.starts_with("/dev"));
-        flags.set(MountFlags::RDONLY, !mount.write);
-        flags.set(MountFlags::NOEXEC, !mount.execute);
-        rustix::mount::mount_remount(&to, flags, c"")
-            .with_context(|| format!("cannot protect `{}`", mount.from.display()))?;
-    }
-    let processes = root.join("proc");
-    fs::create_dir_all(&processes)?;
-    rustix::mount::mount("proc", &processes, "proc", no_rights | MountFlags::NOEXEC, None)?;
-    rustix::process::chdir(root)?;
-    rustix::process::pivot_root(".", ".")?;
-    rustix::mount::unmount(".", UnmountFlags::DETACH)?;
-    rustix::process::chdir("/")?;
-    rustix::mount::mount_remount("/", MountFlags::RDONLY | no_rights, c"size=1m,mode=755")?;
-    Ok(())
-}
-
-fn inside(root: &Path, path: &Path) -> Result<PathBuf> {
-    let relative = path.strip_prefix("/").with_context(|| format!("`{}` is relative", path.display()))?;
-    Ok(root.join(relative))
-}
-
-fn parent(path: &Path) -> Result<()> {
-    path.parent().map_or(Ok(()), |folder| Ok(fs::create_dir_all(folder)?))
-}
-
-fn give_up_rights() -> Result<()> {
-    for capability in CapabilitySet::all().iter() {
-        // An older kernel may not know it.
-        if rustix::thread::capability_is_in_bounding_set(capability).unwrap_or(false) {
-            rustix::thread::remove_capability_from_bounding_set(capability)?;
-        }
-    }
-    rustix::thread::set_no_new_privs(true)?;
-    Ok(())
-}
-
 fn set_limits(spec: &Spec) -> Result<()> {
     const MIB: u64 = 1 << 20;
     let limits = &spec.limits;
@@ -215,15 +143,5 @@ fn set_limits(spec: &Spec) -> Result<()> {
         rustix::process::setrlimit(resource, Rlimit { current: most, maximum: most })
             .with_context(|| format!("cannot set the limit {resource:?}"))?;
     }
-    if !spec.processors.is_empty() {
-        let mut set = CpuSet::new();
-        for processor in &spec.processors {
-            if *processor >= CpuSet::MAX_CPU {
-                bail!("this machine lacks processor {processor}");
-            }
-            set.set(*processor);
-        }
-        rustix::thread::sched_setaffinity(None, &set).context("cannot choose processors")?;
-    }
-    Ok(())
+    pin(&spec.processors)
 }

@@ -3,6 +3,8 @@
 mod channel;
 mod group;
 pub(crate) mod jail;
+#[cfg_attr(not(target_os = "linux"), path = "elsewhere.rs")]
+mod linux;
 mod usage;
 
 use std::collections::VecDeque;
@@ -45,7 +47,22 @@ impl Backend {
             status.is_ok_and(|status| status.success())
         };
         let namespaces = |user| works("unshare", &[&Self::unshare_options(user)[..], &["true"]].concat());
-        let bubblewrap = ["--unshare-all", "--ro-bind", "/", "/", "--proc", "/proc", "--dev", "/dev", "true"];
+        // An old bubblewrap lacks `--size`, which every job needs.
+        let bubblewrap = [
+            "--unshare-all",
+            "--ro-bind",
+            "/",
+            "/",
+            "--proc",
+            "/proc",
+            "--dev",
+            "/dev",
+            "--size",
+            "4096",
+            "--tmpfs",
+            "/tmp",
+            "true",
+        ];
         if is_root() && namespaces(false) {
             Self::Namespaces { user: false }
         } else if works("bwrap", &bubblewrap) {

@@ -65,6 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn counts_this_process_and_no_other() {
         let own = of(std::process::id());
         assert!(own.memory > 1 << 20 && own.threads >= 1, "{own:?}");

@@ -1,14 +1,18 @@
 //! A class of submissions, honest and hostile: each gets what it earns, and none touches another or the machine.
+// The sandbox needs Linux.
+#![cfg(target_os = "linux")]
 #![cfg(test)]
 
 #[path = "../common/mod.rs"]
 mod common;
+mod downloads;
 #[path = "../common/hidden.rs"]
 mod hidden;
 mod hostile;
 mod real;
 mod shards;
 mod submissions;
+mod term;
 
 use std::fs;
 use std::net::TcpListener;

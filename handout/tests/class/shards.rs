@@ -29,11 +29,10 @@ done
 
 /// Returns the commands of the first example in a section of the pages.
 fn example(section: &str) -> String {
-    let pages = include_str!("../../src/lib.rs");
-    let section = pages.split_once(&format!("//! # {section}\n")).expect("the section is there").1;
-    let example = section.split("//! ```").nth(1).expect("it has an example");
-    let lines = example.lines().skip(1).map(|line| line.trim_start_matches("//! "));
-    lines.collect::<Vec<_>>().join("\n").replace(SHARDS[0], SHARDS[1])
+    let page = include_str!("../../../docs/grading.md");
+    let section = page.split_once(&format!("## {section}\n")).expect("the section is there").1;
+    let example = section.split("```").nth(1).expect("it has an example");
+    example.lines().skip(1).collect::<Vec<_>>().join("\n").replace(SHARDS[0], SHARDS[1])
 }
 
 /// The files of a folder of results, apart from `.work`, without numbers that differ from run to run.

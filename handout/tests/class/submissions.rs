@@ -117,3 +117,24 @@ pub(crate) fn left_behind(marker: &str) -> Vec<String> {
     }
     found
 }
+
+/// Runs a script in a folder, with the program as `$HANDOUT`; returns its exit code and its output.
+pub(crate) fn shell(folder: &Path, script: &str) -> (i32, String) {
+    let mut bash = Command::new("bash");
+    bash.args(["-ec", script]).current_dir(folder).env("HANDOUT", env!("CARGO_BIN_EXE_handout"));
+    let output = bash
+        .env("COURSE", fixture())
+        .env("XDG_CACHE_HOME", folder.join("cache"))
+        .env_remove("CARGO_TARGET_DIR")
+        .output()
+        .unwrap();
+    (output.status.code().unwrap(), text(&output))
+}
+
+/// Runs a script that must succeed; returns its output.
+#[track_caller]
+pub(crate) fn succeeds(folder: &Path, script: &str) -> String {
+    let (code, printed) = shell(folder, script);
+    assert_eq!(code, 0, "{script}\n{printed}");
+    printed
+}

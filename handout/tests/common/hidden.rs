@@ -1,6 +1,7 @@
 //! Shared by tests of hidden tests: they need a sandbox.
 
 use std::fs;
+use std::io::{self, Write};
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
 
@@ -15,7 +16,9 @@ pub(crate) fn nothing_can_be_hidden(said: &str) -> bool {
     let nothing =
         refused && !is_root && !has("bwrap", &["--version"]) && !has("unshare", &["--user", "true"]);
     if nothing {
-        println!("this machine has no sandbox, so it cannot hide tests, and nothing is checked");
+        assert!(std::env::var_os("CI").is_none(), "CI needs a sandbox; install bubblewrap");
+        // The test harness captures `eprintln!`.
+        let _closed = writeln!(io::stderr(), "SKIPPED: this machine has no sandbox, so it cannot hide tests");
     }
     nothing
 }

@@ -162,6 +162,7 @@ fn the_packed_tool_compiles() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "the sandbox needs Linux")]
 fn a_small_autograder_sets_itself_up_and_grades() {
     let dir = tempfile::tempdir().unwrap();
     let course = fixture();
@@ -199,6 +200,14 @@ fn a_small_autograder_sets_itself_up_and_grades() {
     assert!(seen.contains("The tests that you see: ") && !seen.contains("secret"), "{seen}");
     let failed = tests.iter().find(|test| test["status"] == "failed").unwrap();
     assert!(failed["output"].as_str().unwrap().contains("The whole counterexample:"), "{failed}");
+
+    // Any upload is one submission, also an archive beside a report.
+    let (packed, _) = container.grade(&|folder| {
+        wrong(folder);
+        let script = "tar -czf 'my work.tgz' labs && rm -r labs && touch design.pdf bob_1_2_a.txt";
+        assert!(Command::new("sh").args(["-c", script]).current_dir(folder).status().unwrap().success());
+    });
+    assert_eq!(outcomes(&packed), outcomes(&results));
 
     // Even without time there are results.
     let settings = container.path("source/settings.sh");

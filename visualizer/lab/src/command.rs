@@ -17,7 +17,7 @@ use crate::{cluster, supervise};
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
 
 /// The commands of the viewer, and what they do.
-const OF_VIEWER: [(&str, &str); 7] = [
+const OF_VIEWER: [(&str, &str); 8] = [
     ("watch", "Run a suite's tests on every save, the first failing one first"),
     ("show", "Step through a saved trace; needs no lab"),
     ("export", "Write a saved trace as a page, a picture, or for another tool"),
@@ -25,6 +25,7 @@ const OF_VIEWER: [(&str, &str); 7] = [
     ("replay", "Run the events of a saved trace again with today's code, and continue from there"),
     ("submit", "Pack what you wrote, to hand it in"),
     ("update", "Bring your copy to a new version of the handout; what you wrote stays"),
+    ("choose", "Build lab 4 on your Raft or on your Paxos"),
 ];
 
 /// The command of the benchmark, and what it does.
@@ -143,7 +144,7 @@ fn definition() -> Command {
         .subcommand(Command::new(BENCH.0).about(BENCH.1))
         .subcommand(Command::new("schema").about("Print the JSON Schema of trace files"))
         .subcommand(Command::new("list").about("List the labs"))
-        .subcommands(["submit", "update"].map(of_viewer))
+        .subcommands(["submit", "update", "choose"].map(of_viewer))
 }
 
 /// Runs the driver of the demo, which is an example of the package `models`.

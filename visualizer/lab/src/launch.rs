@@ -1,6 +1,8 @@
 //! Builds programs of the workspace with `cargo build`: drivers, so that a lab that does not compile breaks only itself, and the
 //! viewer.
 
+mod packages;
+
 use std::env;
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader};
@@ -11,6 +13,8 @@ use std::process::{Command, Stdio};
 use serde::Deserialize;
 use shell::{Console, ExitCode, Workspace};
 
+use packages::{LabProgram, Packages};
+
 /// The profile of drivers: that of this program, so that both share compiled dependencies.
 const PROFILE: &[&str] = if cfg!(debug_assertions) { &[] } else { RELEASE };
 
@@ -19,10 +23,6 @@ const RELEASE: &[&str] = &["--release"];
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
-
-/// The lab whose programs are compiled only when somebody names them, since it takes minutes, and always optimized, since their
-/// speed is measured. It is not among the `default-members` of the workspace.
-const APART: &str = "etcd";
 
 /// The relevant part of a message from cargo.
 #[derive(Deserialize)]
@@ -44,9 +44,11 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
         console.error(error);
         ExitCode::Usage
     })?;
-    let name = format!("{lab}-driver");
-    let program = if lab == APART { Program::Apart(&name) } else { Program::Binary(&name) };
-    build(&workspace, program, console).inspect_err(|code| {
+    let Some(driver) = Packages::read(&workspace, console)?.program(lab, "driver") else {
+        console.error(format_args!("`labs/{lab}/driver` is no program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
+        return Err(ExitCode::Usage);
+    };
+    build(&workspace, Program::OfLab(&driver), console).inspect_err(|code| {
         if *code == ExitCode::DoesNotCompile {
             console.error(format_args!(
                 "the lab `{lab}` does not compile, so it cannot run; see above{otherwise}"
@@ -94,28 +96,33 @@ pub fn viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     }
 }
 
-/// The benchmark of the lab that is compiled [apart](APART): builds its program, and replaces this process by it. Commands of the
+/// The benchmark, the package `bench` of some lab: builds its program, and replaces this process by it. Commands of the
 /// benchmark that start clusters find the lab's own program beside theirs.
 ///
 /// Returns the exit code only if that fails.
 pub(crate) fn benchmark(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    let starts_clusters = args.first().is_some_and(|word| word == "pairs" || word == "experiment");
-    if starts_clusters && let Err(code) = driver_of(APART, "", console) {
-        return code;
-    }
-    let found =
-        Workspace::find(&console.here).and_then(|workspace| workspace.check(APART).map(|()| workspace));
-    let workspace = match found {
-        Ok(workspace) => workspace,
-        Err(error) => {
-            console.error(error);
-            return ExitCode::Usage;
-        }
-    };
-    match build(&workspace, Program::Apart(&format!("{APART}-bench")), console) {
+    match build_benchmark(args, console) {
         Ok(program) => become_program(&program, args, console),
         Err(code) => code,
     }
+}
+
+fn build_benchmark(args: &[OsString], console: &mut Console<'_>) -> Result<PathBuf, ExitCode> {
+    let workspace = Workspace::find(&console.here).map_err(|error| {
+        console.error(error);
+        ExitCode::Usage
+    })?;
+    let packages = Packages::read(&workspace, console)?;
+    let Some((bench, lab)) =
+        workspace.labs().into_iter().find_map(|lab| Some((packages.program(&lab, "bench")?, lab)))
+    else {
+        console.error("no lab of this workspace has a benchmark");
+        return Err(ExitCode::Usage);
+    };
+    if args.first().is_some_and(|word| word == "pairs" || word == "experiment") {
+        driver_of(&lab, "", console)?;
+    }
+    build(&workspace, Program::OfLab(&bench), console)
 }
 
 /// Replaces this process, so that the terminal and its signals belong to the program alone. Returns only if that fails.
@@ -134,8 +141,8 @@ pub(crate) enum Program<'a> {
     Binary(&'a str),
     /// An example.
     Example(&'a str),
-    /// A binary of the lab that is compiled [apart](APART), in a package of the same name.
-    Apart(&'a str),
+    /// A driver or a benchmark.
+    OfLab(&'a LabProgram),
     /// A binary that is compiled only when it is wanted, in a package of the same name.
     Wanted(&'a str),
 }
@@ -154,7 +161,9 @@ pub(crate) fn build(
     let (kind, folder, name, profile) = match program {
         Program::Binary(name) => ("--bin", "", name, PROFILE),
         Program::Example(name) => ("--example", "examples", name, PROFILE),
-        Program::Apart(name) => ("--bin", "", name, RELEASE),
+        Program::OfLab(program) => {
+            ("--bin", "", &*program.name, if program.release { RELEASE } else { PROFILE })
+        }
         Program::Wanted(name) => ("--bin", "", name, PROFILE),
     };
     // Cargo is silent if the program was compiled before; the first time it shows its progress.
@@ -163,9 +172,12 @@ pub(crate) fn build(
     let mut command = Command::new(&cargo);
     // Of no package: so all of the workspace decides on features, as when tests are built, and nothing is compiled twice.
     command.arg("build").args(compiled.then_some("--quiet")).args(profile);
-    if let Program::Apart(name) | Program::Wanted(name) = program {
-        command.args(["--package", name]);
-    }
+    let package = match program {
+        Program::Wanted(name) => Some(name),
+        Program::OfLab(program) => program.package.as_deref(),
+        _ => None,
+    };
+    command.args(package.into_iter().flat_map(|package| ["--package", package]));
     command.args(["--message-format", "json-render-diagnostics", "--manifest-path"]);
     command.arg(workspace.root.join("Cargo.toml")).args([kind, name]);
     let mut fail = |problem: std::io::Error| {

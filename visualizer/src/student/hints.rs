@@ -1,6 +1,5 @@
 //! Hints for one failing test, each longer than the one before. All of them are quotes from the pages of the labs.
 
-use std::fs;
 use std::path::Path;
 
 use format::{Header, TestRecord};
@@ -47,7 +46,7 @@ impl Failing<'_> {
         let lab = &self.run.lab;
         let pages = [format!("labs/{lab}/docs/{}.md", self.suite), format!("labs/{lab}/README.md")];
         pages.into_iter().find_map(|page| {
-            let text = fs::read_to_string(self.root.join(&page)).ok()?;
+            let text = portable::read_text(self.root.join(&page)).ok()?;
             Some((page, text))
         })
     }
@@ -100,7 +99,7 @@ impl Failing<'_> {
         }
         // The tables of symptoms: of the lab, and of all labs.
         for page in [format!("labs/{}/README.md", self.run.lab), "README.md".to_owned()] {
-            let Ok(text) = fs::read_to_string(self.root.join(&page)) else { continue };
+            let Ok(text) = portable::read_text(self.root.join(&page)) else { continue };
             for (sign, advice) in text.lines().filter_map(row) {
                 let names = codes(sign, "`", "`").chain(codes(sign, "*", "*"));
                 if self.says(names) {
@@ -199,6 +198,8 @@ fn plain(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use format::Judgement;
     use tempfile::TempDir;
 
@@ -292,7 +293,7 @@ mod tests {
     fn symptoms_name_tests_that_their_page_lists() {
         let labs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../labs/raft/docs");
         for part in 1..=8 {
-            let Ok(page) = fs::read_to_string(labs.join(format!("part{part}.md"))) else { continue };
+            let Ok(page) = portable::read_text(labs.join(format!("part{part}.md"))) else { continue };
             let all = symptoms(&page);
             assert!(all.iter().all(|symptom| !symptom.body.is_empty()), "{all:?}");
             for symptom in &all {

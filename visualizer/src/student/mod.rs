@@ -1,6 +1,8 @@
-//! The commands for a student's copy of the handout: `submit`, `update` and `watch`.
+//! The commands for a student's copy of the handout: `choose`, `submit`, `update` and `watch`.
 
+pub(crate) mod choose;
 mod hints;
+mod rehearsal;
 pub(crate) mod submit;
 pub(crate) mod update;
 pub(crate) mod watch;

@@ -1,4 +1,4 @@
-//! `cargo lab submit`: packs the student's files, and nothing else, and lists them.
+//! `cargo lab submit`: checks that the student's files compile for a grader, packs them, and lists them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -6,11 +6,13 @@ use std::io::{self, Cursor, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use clap::{Arg, ArgMatches, Command, value_parser};
-use format::{Handout, HandoutError, LastRun, Results, SubmissionInfo, hash_files};
+use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+use format::{Files, GradedTree, Handout, HandoutError, LastRun, Results, SubmissionInfo, is_graded};
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::{bytes, counted};
 use zip::write::SimpleFileOptions;
+
+use super::rehearsal;
 
 /// The largest file, and the largest sum of all: a right solution has a tenth of it.
 const FILE_MAX: usize = 250_000;
@@ -23,10 +25,14 @@ const ARCHIVE: &str = "submission.zip";
 pub(crate) fn definition() -> Command {
     Command::new("submit")
         .about(lab::about("submit"))
-        .after_help(
-            "Only the files under `student_files` in HANDOUT.json and new .rs files in `labs/<lab>/src` are in it: graders\n\
-             take nothing else. The same sources give the same bytes.",
-        )
+        .after_help(format!(
+            "Graders take the files under `student_files` in HANDOUT.json, new .rs files in `labs/<lab>/src` with their\n\
+             `mod` lines, and your `cargo lab choose`. These are compiled on a clean handout first; if that fails,\n\
+             nothing is packed. The same sources give the same bytes. Limits: {} a file, {} in all.",
+            bytes(FILE_MAX as u64),
+            bytes(ALL_MAX as u64),
+        ))
+        .arg(Arg::new("no-check").long("no-check").action(ArgAction::SetTrue).help("Pack without compiling"))
         .arg(
             Arg::new("out")
                 .long("out")
@@ -45,8 +51,16 @@ enum SubmitError {
     Unreadable { path: String, error: io::Error },
     #[error("`{path}` is a link or a special file; put the file itself there")]
     Link { path: String },
-    #[error("`{path}` is not UTF-8; save it as UTF-8")]
-    NotText { path: String },
+    #[error(
+        "nothing was packed: this would not compile for the graders, and its suites would get 0 points.\n{errors}\n{advice}\n\
+         Fix it and submit again; `--no-check` packs it as it is."
+    )]
+    DoesNotCompile { errors: String, advice: String },
+    #[error(
+        "cannot compile your files in `{}`: {error}; `--no-check` packs them unchecked",
+        rehearsal::FOLDER
+    )]
+    Unchecked { error: io::Error },
     #[error("`{path}` is larger than {}; a solution has a tenth of that. Is it generated?", bytes(FILE_MAX as u64))]
     LargeFile { path: String },
     #[error("your sources are larger than {} together; a solution has a tenth of that", bytes(ALL_MAX as u64))]
@@ -59,11 +73,11 @@ enum SubmitError {
     Unwritable { path: String, error: io::Error },
 }
 
-/// The files to hand in.
+/// The files of a copy.
 #[derive(Debug)]
 struct Submission {
-    /// Paths with `/`, and their bytes.
-    files: BTreeMap<String, Vec<u8>>,
+    /// The student's sources, and the course's files as they are in the copy.
+    files: Files,
     /// Files beside them that stay, with the reason.
     left_out: Vec<(String, &'static str)>,
     /// For each lab the time of the last change.
@@ -81,7 +95,11 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     };
     let out = matches.get_one::<PathBuf>("out").map(|out| console.here.join(out));
     let out = out.unwrap_or_else(|| workspace.root.join(ARCHIVE));
-    match pack(&workspace.root, &out) {
+    let check = !matches.get_flag("no-check");
+    if check && console.progress {
+        let _closed = writeln!(console.err, "compiling your files as the graders will …");
+    }
+    match pack(&workspace.root, &out, check) {
         Ok((size, report)) => {
             let name = console.relative(&out);
             let mut lines = vec![format!("{name}: {}", bytes(size as u64))];
@@ -93,7 +111,8 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         Err(error) => {
             console.error(&error);
             match error {
-                SubmitError::Unwritable { .. } => ExitCode::Internal,
+                SubmitError::Unwritable { .. } | SubmitError::Unchecked { .. } => ExitCode::Internal,
+                SubmitError::DoesNotCompile { .. } => ExitCode::DoesNotCompile,
                 _ => ExitCode::BadFile,
             }
         }
@@ -104,33 +123,43 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
 const GRADES: &str = "target/grades";
 
 /// Writes the archive; returns its size, and a report in lines.
-fn pack(root: &Path, out: &Path) -> Result<(usize, Vec<String>), SubmitError> {
+fn pack(root: &Path, out: &Path, check: bool) -> Result<(usize, Vec<String>), SubmitError> {
     let handout = Handout::read(root)?;
     let submission = Submission::collect(root, &handout)?;
-    if submission.files.iter().all(|(path, bytes)| handout.is_skeleton(path, bytes)) {
+    let originals = rehearsal::originals(root, &handout);
+    let tree = GradedTree::new(&handout, &originals, &submission.files);
+    if tree.labs.is_empty() {
         let example = handout.student_files.keys().next().cloned().unwrap_or_default();
         return Err(SubmitError::Untouched { example });
     }
+    if check {
+        let is_tidy = submission.left_out.iter().all(|(path, _)| path.contains("/."));
+        let errors = rehearsal::compile(root, &handout, originals, &tree, is_tidy);
+        if let Some(errors) = errors.map_err(|error| SubmitError::Unchecked { error })? {
+            let mut advice = differences(&submission, &tree);
+            advice.push("Graders take your .rs files in labs/<lab>/src, and no new dependency: move the code that you need there.".to_owned());
+            return Err(SubmitError::DoesNotCompile { errors, advice: advice.join("\n") });
+        }
+    }
     let about = SubmissionInfo {
-        schema: 1,
+        schema: SubmissionInfo::SCHEMA,
         handout: handout.edition.clone(),
-        content: submission.hash(),
+        content: tree.hash(),
         runs: handout.suites.iter().filter_map(|suite| last_run(root, suite, &submission.changed)).collect(),
     };
-    let archive = submission.zip(&about).and_then(|archive| fs::write(out, &archive).map(|()| archive.len()));
+    let archive =
+        zip(&tree.taken, &about).and_then(|archive| fs::write(out, &archive).map(|()| archive.len()));
     let size = archive.map_err(|error| SubmitError::Unwritable { path: out.display().to_string(), error })?;
-    Ok((size, report(root, &handout, &submission, &about)))
+    Ok((size, [report(root, &handout, &tree, &about), differences(&submission, &tree)].concat()))
 }
 
-fn report(root: &Path, handout: &Handout, submission: &Submission, about: &SubmissionInfo) -> Vec<String> {
-    let width = submission.files.keys().map(String::len).max().unwrap_or_default();
+fn report(root: &Path, handout: &Handout, tree: &GradedTree, about: &SubmissionInfo) -> Vec<String> {
+    let width = tree.taken.keys().map(String::len).max().unwrap_or_default();
     let mut lines = Vec::new();
-    for (path, text) in &submission.files {
+    for (path, text) in &tree.taken {
         let note = if handout.is_skeleton(path, text) { "  as it was handed out" } else { "" };
         lines.push(format!("  {path:width$}  {:>11}{note}", bytes(text.len() as u64)));
     }
-    let missing = handout.student_files.keys().filter(|path| !submission.files.contains_key(*path));
-    lines.extend(missing.map(|path| format!("  {path:width$}  is gone: graders put the skeleton there")));
     lines.push(format!("content {:.12}, handout {}", about.content, about.handout.name()));
     lines.push("your last runs (the graders run all tests again):".to_owned());
     for suite in &handout.suites {
@@ -155,9 +184,14 @@ fn report(root: &Path, handout: &Handout, submission: &Submission, about: &Submi
             None => format!("  {suite}: not run; `cargo test --test {suite}` says what you have"),
         });
     }
-    // Cargo may touch the lock file, and a deleted file is back for the graders.
-    let changed = handout.changed_course_files(root).into_iter();
-    for path in changed.filter(|path| path != "Cargo.lock" && root.join(path).exists()) {
+    lines
+}
+
+/// Returns the differences between the copy and the graded tree, in lines.
+fn differences(submission: &Submission, tree: &GradedTree) -> Vec<String> {
+    let mut lines = [&tree.notes[..], &tree.doubts].concat();
+    lines.extend(tree.missing.iter().map(|path| format!("{path} is gone: graders put the skeleton there")));
+    for path in &tree.ignored {
         lines.push(format!("not in it: {path}, the course's: graders use their own, without your change"));
     }
     lines.extend(submission.left_out.iter().map(|(path, why)| format!("not in it: {path}: {why}")));
@@ -183,7 +217,7 @@ fn last_run(root: &Path, suite: &str, changed: &BTreeMap<String, SystemTime>) ->
 
 /// Whether a lab is built on another one, as its manifest says. A lab without a manifest could use any.
 fn uses(root: &Path, lab: &str, other: &str) -> bool {
-    let Ok(manifest) = fs::read_to_string(root.join("labs").join(lab).join("Cargo.toml")) else {
+    let Ok(manifest) = portable::read_text(root.join("labs").join(lab).join("Cargo.toml")) else {
         return true;
     };
     let mut names = manifest.lines().map(|line| line.split(['.', ' ', '=']).next().unwrap_or_default());
@@ -194,11 +228,16 @@ impl Submission {
     /// Collects the student's files.
     fn collect(root: &Path, handout: &Handout) -> Result<Self, SubmitError> {
         let mut submission = Self { files: BTreeMap::new(), left_out: Vec::new(), changed: BTreeMap::new() };
-        for lab in &handout.labs {
-            submission.folder(root, &format!("labs/{lab}/src"), handout)?;
+        let folders = handout.labs.iter().map(|lab| format!("labs/{lab}/src"));
+        for folder in folders.filter(|folder| root.join(folder).exists()) {
+            submission.folder(root, &folder, handout)?;
         }
         if submission.files.values().map(Vec::len).sum::<usize>() > ALL_MAX {
             return Err(SubmitError::Large);
+        }
+        // Cargo may touch the lock file, and a deleted file is back for the graders.
+        for path in handout.course_files.keys().filter(|path| is_graded(path) && *path != "Cargo.lock") {
+            submission.files.extend(fs::read(root.join(path)).ok().map(|bytes| (path.clone(), bytes)));
         }
         Ok(submission)
     }
@@ -220,7 +259,7 @@ impl Submission {
             let data = fs::symlink_metadata(&place).map_err(unreadable(&path))?;
             if data.is_dir() {
                 self.folder(root, &path, handout)?;
-            } else if handout.may_be_students(&path) {
+            } else if handout.may_be_students(&path) || handout.may_be_students(&path.to_lowercase()) {
                 if !data.is_file() {
                     return Err(SubmitError::Link { path });
                 }
@@ -228,9 +267,6 @@ impl Submission {
                     return Err(SubmitError::LargeFile { path });
                 }
                 let bytes = fs::read(&place).map_err(unreadable(&path))?;
-                if std::str::from_utf8(&bytes).is_err() {
-                    return Err(SubmitError::NotText { path });
-                }
                 if let (Some(lab), Ok(modified)) = (path.split('/').nth(1), data.modified()) {
                     let latest = self.changed.entry(lab.to_owned()).or_insert(modified);
                     *latest = modified.max(*latest);
@@ -247,26 +283,21 @@ impl Submission {
         }
         Ok(())
     }
+}
 
-    /// Returns the hash of all paths and bytes, which `cargo handout grade` notes as well.
-    fn hash(&self) -> String {
-        hash_files(self.files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice(), false)))
+/// The archive: sorted, without dates and owners. Not compressed: it is small, and packing it needs nothing then.
+fn zip(files: &Files, about: &SubmissionInfo) -> io::Result<Vec<u8>> {
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    let plain = SimpleFileOptions::default()
+        .compression_method(zip::CompressionMethod::Stored)
+        .unix_permissions(0o644);
+    let about = serde_json::to_vec_pretty(about)?;
+    let about = std::iter::once((SubmissionInfo::FILE, &about));
+    for (path, bytes) in about.chain(files.iter().map(|(path, bytes)| (path.as_str(), bytes))) {
+        zip.start_file(path, plain).map_err(io::Error::other)?;
+        zip.write_all(bytes)?;
     }
-
-    /// The archive: sorted, without dates and owners. Not compressed: it is small, and packing it needs nothing then.
-    fn zip(&self, about: &SubmissionInfo) -> io::Result<Vec<u8>> {
-        let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
-        let plain = SimpleFileOptions::default()
-            .compression_method(zip::CompressionMethod::Stored)
-            .unix_permissions(0o644);
-        let about = serde_json::to_vec_pretty(about)?;
-        let about = std::iter::once((SubmissionInfo::FILE, &about));
-        for (path, bytes) in about.chain(self.files.iter().map(|(path, bytes)| (path.as_str(), bytes))) {
-            zip.start_file(path, plain).map_err(io::Error::other)?;
-            zip.write_all(bytes)?;
-        }
-        Ok(zip.finish().map_err(io::Error::other)?.into_inner())
-    }
+    Ok(zip.finish().map_err(io::Error::other)?.into_inner())
 }
 
 #[cfg(test)]
@@ -298,7 +329,7 @@ mod tests {
 
     fn packed(root: &Path) -> Result<String, String> {
         let out = root.join(ARCHIVE);
-        pack(root, &out)
+        pack(root, &out, true)
             .map(|(_, lines)| lines.join("\n"))
             .map_err(|error| error.to_string().replace(&root.display().to_string(), "COPY"))
     }
@@ -371,8 +402,6 @@ mod tests {
         let server = root.join("labs/a/src/server.rs");
         fs::write(&server, vec![b' '; FILE_MAX + 1]).unwrap();
         insta::assert_snapshot!(packed(root).unwrap_err(), @"`labs/a/src/server.rs` is larger than 250 kB; a solution has a tenth of that. Is it generated?");
-        fs::write(&server, b"\xff\xfe").unwrap();
-        insta::assert_snapshot!(packed(root).unwrap_err(), @"`labs/a/src/server.rs` is not UTF-8; save it as UTF-8");
         for number in 0..5 {
             fs::write(root.join(format!("labs/a/src/large{number}.rs")), vec![b' '; FILE_MAX]).unwrap();
         }
@@ -387,5 +416,54 @@ mod tests {
         fs::remove_file(root.join("HANDOUT.json")).unwrap();
         insta::assert_snapshot!(packed(root).unwrap_err(), @"`COPY` is not a copy of a handout: it has no `HANDOUT.json`; the folder that the course gave you has one");
         assert!(!root.join(ARCHIVE).exists(), "nothing is written when something is refused");
+    }
+
+    #[test]
+    fn only_a_tree_that_compiles_for_the_graders_is_packed() {
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path();
+        let put = |path: &str, text: &str| {
+            fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
+            fs::write(root.join(path), text).unwrap();
+        };
+        let mut handout =
+            Handout { labs: vec!["a".to_owned()], suites: vec!["a".to_owned()], ..Handout::default() };
+        let mut originals =
+            tar::Builder::new(flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast()));
+        for (path, text) in [
+            ("Cargo.toml", "[workspace]\nresolver = \"3\"\nmembers = [\"labs/a\"]\n"),
+            ("Cargo.lock", "version = 4\n\n[[package]]\nname = \"a\"\nversion = \"0.0.0\"\n"),
+            ("labs/a/Cargo.toml", "[package]\nname = \"a\"\nedition = \"2024\"\n[[test]]\nname = \"a\"\n"),
+            ("labs/a/tests/a.rs", "use a::answer;\n"),
+            ("labs/a/src/lib.rs", "mod server;\npub use server::answer;\n"),
+            ("labs/a/src/server.rs", "pub fn answer() { todo!() }\n"),
+        ] {
+            put(path, text);
+            originals.append_path_with_name(root.join(path), format!("handout/{path}")).unwrap();
+            let files =
+                if text.contains("todo") { &mut handout.student_files } else { &mut handout.course_files };
+            files.insert(path.to_owned(), hash(text.as_bytes()));
+        }
+        fs::write(root.join(Handout::ORIGINALS), originals.into_inner().unwrap().finish().unwrap()).unwrap();
+        put(Handout::FILE, &handout.to_json().unwrap());
+
+        put("labs/a/src/server.rs", "pub fn answer() { crate::helper() }\n");
+        assert!(packed(root).unwrap_err().contains("E0425") && !root.join(rehearsal::FOLDER).exists());
+        // This compiles at home.
+        put("labs/a/src/lib.rs", "mod server;\npub use server::answer;\nfn helper() {}\n");
+        let error = packed(root).unwrap_err();
+        assert!(error.contains("E0425") && error.contains("not in it: labs/a/src/lib.rs"), "{error}");
+        assert!(!root.join(ARCHIVE).exists());
+        pack(root, &root.join(ARCHIVE), false).unwrap();
+
+        put("labs/a/src/lib.rs", "mod server;\nmod util;\npub use server::answer;\nuse util::helper;\n");
+        put("labs/a/src/util.rs", "pub fn helper() {}\n");
+        put("labs/a/src/server/mod.rs", "pub fn answer() { crate::helper() }\n");
+        fs::remove_file(root.join("labs/a/src/server.rs")).unwrap();
+        packed(root).unwrap();
+        assert_eq!(
+            entries(root)[1..],
+            ["labs/a/src/lib.rs", "labs/a/src/server/mod.rs", "labs/a/src/util.rs"]
+        );
     }
 }

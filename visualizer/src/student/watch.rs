@@ -126,7 +126,12 @@ fn suites(root: &Path) -> Vec<String> {
 
 /// The suites of a lab.
 fn suites_of<'k>(root: &Path, lab: &str, known: &'k [String]) -> Option<Vec<&'k String>> {
-    let manifest = fs::read_to_string(root.join("labs").join(lab).join("Cargo.toml")).ok()?;
+    let folder = root.join("labs").join(lab);
+    let mut manifest = portable::read_text(folder.join("Cargo.toml")).ok()?;
+    // A lab may consist of several packages.
+    let packages = fs::read_dir(folder).ok()?.flatten();
+    manifest
+        .extend(packages.filter_map(|package| portable::read_text(package.path().join("Cargo.toml")).ok()));
     let of_lab = |suite: &&String| manifest.lines().any(|line| line.trim() == format!("name = \"{suite}\""));
     Some(known.iter().filter(of_lab).collect())
 }

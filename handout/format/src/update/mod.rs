@@ -10,9 +10,9 @@ use std::fs;
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use crate::handout::{Handout, HandoutError};
-use crate::hash::hash;
-use crate::vendor::{self, without_vendored};
+use crate::choice::Choice;
+use crate::handout::{Handout, HandoutError, original};
+use crate::vendor;
 
 pub use news::{CHANGES, sections};
 use plan::Plan;
@@ -111,7 +111,8 @@ impl Update {
             return Err(UpdateError::Itself);
         }
         let (old, handout) = (Handout::read(&self.copy)?, Handout::read(new)?);
-        let files = read_files(new, &handout)?;
+        let mut files = read_files(new, &handout)?;
+        self.keep_choices(&handout, &mut files);
         let plan = Plan::new(&self.copy, &old, &handout, &files);
         if !dry_run {
             plan.carry_out(&self.copy, &files, &self.dependencies(new, &files)?)?;
@@ -119,6 +120,18 @@ impl Update {
         let mut lines = vec![format!("{} → {}", old.edition.name(), handout.edition.name())];
         lines.extend(plan.report(dry_run));
         Ok(lines)
+    }
+
+    /// Builds the new manifests on the labs that the student has chosen.
+    fn keep_choices(&self, handout: &Handout, files: &mut Files) {
+        for (path, file) in files {
+            if let Some(choice) = Choice::of(path, &file.bytes)
+                && let Some(lab) = fs::read(self.copy.join(path)).ok().and_then(|own| choice.stated_in(&own))
+                && handout.labs.iter().any(|known| known == lab)
+            {
+                file.bytes = choice.switched_to(lab).into_bytes();
+            }
+        }
     }
 
     fn dependencies(&self, new: &Path, files: &Files) -> Result<Dependencies, UpdateError> {
@@ -159,10 +172,10 @@ fn read_files(root: &Path, handout: &Handout) -> Result<Files, UpdateError> {
             return Err(altered());
         }
         let bytes = fs::read(&place).map_err(at("read", &place))?;
-        let bytes = without_vendored(path, &bytes).to_vec();
-        if expected.is_some_and(|expected| *expected != hash(&bytes)) {
-            return Err(altered());
-        }
+        let bytes = match expected {
+            Some(expected) => original(path, &bytes, expected).ok_or_else(altered)?,
+            None => bytes,
+        };
         files.insert(path.to_owned(), NewFile { bytes, executable: is_executable(&data) });
     }
     Ok(files)

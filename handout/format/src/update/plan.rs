@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 
 use super::news::{CHANGES, news};
 use super::{Dependencies, Files, NewFile, UpdateError, at, write};
-use crate::handout::{Handout, is_graded};
+use crate::choice::Choice;
+use crate::handout::{Handout, is_graded, is_own_test, original};
 use crate::hash::hash;
-use crate::vendor::{self, SETTINGS, VENDORED, without_vendored};
+use crate::vendor::{self, SETTINGS, VENDORED};
 
 /// The folder that keeps replaced files which the student had changed, and new skeletons of files that the student has changed.
 const ASIDE: &str = "target/handout-update";
@@ -50,7 +51,7 @@ impl Plan {
             grading.dedup();
             grading
         });
-        let old_changes = fs::read_to_string(copy.join(CHANGES)).ok();
+        let old_changes = portable::read_text(copy.join(CHANGES)).ok();
         let news = files
             .get(CHANGES)
             .map(|file| news(old_changes.as_deref(), &String::from_utf8_lossy(&file.bytes)));
@@ -107,7 +108,7 @@ impl Plan {
     pub(super) fn report(&self, dry_run: bool) -> Vec<String> {
         let (would, will, place) =
             if dry_run { ("would be ", "would go to", "would lie in") } else { ("", "are in", "is") };
-        let is_written = |step: &&Step| matches!(step, Step::Write(_) | Step::Renew(_));
+        let is_written = |step: &&Step| matches!(step, Step::Write(path) | Step::Renew(path) if path != Handout::ORIGINALS);
         let written = self.steps.iter().filter(is_written).count();
         let many = if written == 1 { "" } else { "s" };
         let removed = self.steps.iter().filter(|step| matches!(step, Step::Remove(_))).count();
@@ -136,19 +137,17 @@ impl Plan {
 }
 
 fn steps(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Vec<Step> {
-    let here = |path: &str| {
-        let bytes = fs::read(copy.join(path)).ok()?;
-        Some(hash(without_vendored(path, &bytes)))
-    };
+    let here = |path: &str| fs::read(copy.join(path)).ok();
     let mut steps = Vec::new();
     for (path, file) in files.iter().filter(|(path, _)| *path != Handout::FILE) {
         let new_hash = hash(&file.bytes);
         let before = old.course_files.get(path).or_else(|| old.student_files.get(path));
         let here = here(path);
-        let untouched = here.is_none() || here.as_ref() == before;
-        let step = if here.as_ref() == Some(&new_hash) {
+        let untouched =
+            here.as_ref().is_none_or(|here| before.is_some_and(|before| is_untouched(path, here, before)));
+        let step = if here.as_ref().is_some_and(|here| original(path, here, &new_hash).is_some()) {
             continue;
-        } else if new.student_files.contains_key(path) {
+        } else if new.student_files.contains_key(path) || is_own_test(path) {
             match before {
                 // Deleted on purpose, or the skeleton is the same as before: nothing to report.
                 Some(before) if here.is_none() || *before == new_hash => continue,
@@ -165,12 +164,22 @@ fn steps(copy: &Path, old: &Handout, new: &Handout, files: &Files) -> Vec<Step> 
     }
     for (path, before) in old.course_files.iter().filter(|(path, _)| !files.contains_key(*path)) {
         if let Some(here) = here(path) {
-            let step = if here == *before { Step::Remove } else { Step::Replace };
-            steps.push(step(path.clone()));
+            if is_untouched(path, &here, before) {
+                steps.push(Step::Remove(path.clone()));
+            } else if !is_own_test(path) {
+                steps.push(Step::Replace(path.clone()));
+            }
         }
     }
     steps.sort();
     steps
+}
+
+/// Returns whether a file is as it was handed out, apart from a choice.
+fn is_untouched(path: &str, bytes: &[u8], before: &str) -> bool {
+    let only_chosen =
+        |choice: Choice| choice.labs().any(|lab| hash(choice.switched_to(lab).as_bytes()) == before);
+    original(path, bytes, before).is_some() || Choice::of(path, bytes).is_some_and(only_chosen)
 }
 
 /// Copies a file without overwriting the one that an earlier update has kept there.

@@ -187,3 +187,29 @@ fn refusals_say_what_to_do() {
     let before = texts(1);
     assert!(before.iter().all(|(path, text)| fs::read_to_string(copy.join(path)).unwrap() == **text));
 }
+
+#[test]
+fn a_choice_and_own_tests_stay_and_line_ends_are_no_change() {
+    let dir = tempfile::tempdir().unwrap();
+    let (copy, new) = (dir.path().join("copy"), dir.path().join("new"));
+    let (replica, own) = ("labs/c/replica/Cargo.toml", "labs/a/examples/my_a.rs");
+    let manifest = |version: u32, lab: &str| {
+        format!(
+            "# {version}: \"../../a/src/x.rs\", \"../../b/src/x.rs\"\n[lib]\npath = \"../../{lab}/src/x.rs\"\n"
+        )
+    };
+    for (root, version) in [(&copy, 1), (&new, 2)] {
+        let mut texts = texts(version);
+        texts.extend([(replica, manifest(version, "b")), (own, "given".to_owned())]);
+        handout(root, &version.to_string(), &texts);
+        for (path, text) in texts {
+            put(root, path, &text.replace('\n', "\r\n"));
+        }
+    }
+    put(&copy, replica, &manifest(1, "a"));
+    put(&copy, own, "mine");
+    let report = update(&copy, &new, false).unwrap().join("\n");
+    assert!(report.contains("5 files written") && !report.contains("you"), "{report}");
+    let read = |path: &str| fs::read_to_string(copy.join(path)).unwrap();
+    assert_eq!([read(replica), read(own)], [&*manifest(2, "a"), "mine"]);
+}

@@ -3,9 +3,10 @@
 use format::csv::row;
 
 use crate::grade::class::Class;
+use crate::grade::grades::total;
 
-/// Returns the table.
-pub(super) fn report(class: &Class) -> String {
+/// Returns the table. `absent` are the students without a submission.
+pub(super) fn report(class: &Class, absent: &[String]) -> String {
     let tests = class.tests();
     let hides = class.grading.hides();
     let mut head = vec!["submission".to_owned(), "points".to_owned(), "of".to_owned(), "status".to_owned()];
@@ -13,7 +14,11 @@ pub(super) fn report(class: &Class) -> String {
         head.extend(["visible", "of visible", "hidden", "of hidden"].map(str::to_owned));
     }
     head.extend(tests.iter().map(|(suite, worth)| format!("{suite} {}", worth.test)));
-    let mut table = row(head);
+    let deducts = class.graded.iter().any(|graded| graded.origin.late || !graded.deductions.is_empty());
+    if deducts {
+        head.extend(["late", "deducted"].map(str::to_owned));
+    }
+    let mut table = row(&head);
     for graded in &class.graded {
         let mut cells = vec![
             graded.name.clone(),
@@ -31,7 +36,15 @@ pub(super) fn report(class: &Class) -> String {
             let record = graded.tests().find(|(of, record)| of == suite && record.test == worth.test);
             record.map(|(_, record)| record.earned.to_string()).unwrap_or_default()
         }));
+        if deducts {
+            cells.push(if graded.origin.late { "late" } else { "" }.to_owned());
+            cells.push(total(graded.deductions.iter().map(|one| one.points)).to_string());
+        }
         table.push_str(&row(cells));
+    }
+    for student in absent {
+        let cells = [student.clone(), "0".to_owned(), class.points().to_string(), "no submission".to_owned()];
+        table.push_str(&row(cells.into_iter().chain(std::iter::repeat(String::new())).take(head.len())));
     }
     table
 }
@@ -44,12 +57,12 @@ mod tests {
     #[test]
     fn hidden_tests_have_a_sum_of_their_own() {
         let mut class = class(&[("ada", &[("t01_run_a", "pass", 5.0), ("t02_search_b", "fail", 0.0)])]);
-        insta::assert_snapshot!(report(&class), @"
+        insta::assert_snapshot!(report(&class, &[]), @"
         submission,points,of,status,part2 t01_run_a,part2 t02_search_b
         ada,5,10,graded,5,0
         ");
         class.grading.suites.get_mut("part2").unwrap()[1].hidden = true;
-        insta::assert_snapshot!(report(&class), @"
+        insta::assert_snapshot!(report(&class, &[]), @"
         submission,points,of,status,visible,of visible,hidden,of hidden,part2 t01_run_a,part2 t02_search_b
         ada,5,10,graded,5,5,0,5,5,0
         ");

@@ -8,7 +8,7 @@ use anyhow::Result;
 use format::gradescope;
 use serde_json::{Value, json};
 
-use crate::grade::grades::{Graded, Grading, SuiteGrade};
+use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, total};
 use crate::results::Record;
 
 /// The largest part of a counterexample that is shown, in bytes and in lines.
@@ -18,35 +18,56 @@ const MOST_LINES: usize = 300;
 /// Returns the file. The traces are in `folder`.
 pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Result<String> {
     let mut tests = Vec::new();
-    let mut problems: BTreeSet<String> = graded.refused.iter().cloned().collect();
+    let mut problems: BTreeSet<String> = BTreeSet::new();
     let (mut earned, mut points, mut seconds) = (0.0, 0.0, 0.0);
     let mut any_hidden = false;
     for suite in &graded.suites {
         let hidden = hidden_tests(suite, grading);
-        any_hidden |= !hidden.is_empty();
+        let section = section(&suite.suite, grading);
         // Students do not know the names of hidden suites.
         if suite.tests.iter().any(|record| !hidden.contains(record.test.as_str())) {
             problems.extend(problem(suite, !hidden.is_empty()));
         }
-        for record in &suite.tests {
+        for (record, position) in suite.tests.iter().zip(1..) {
             let is_hidden = hidden.contains(record.test.as_str());
-            if !is_hidden {
-                earned += record.earned;
-                points += record.points;
+            let visibility = grading.shown.of(is_hidden);
+            if visibility == Visibility::Visible {
+                (earned, points) = (total([earned, record.earned]), total([points, record.points]));
+            } else {
+                any_hidden = true;
             }
             seconds += record.seconds.unwrap_or_default();
-            tests.push(test(suite, record, is_hidden, !hidden.is_empty(), folder));
+            let mut test = test(suite, record, visibility, !hidden.is_empty(), folder);
+            test["number"] = json!(format!("{section}.{}", record.number.unwrap_or(position)));
+            tests.push(test);
         }
     }
-    let mut output = vec![format!("Graded with handout {} ({}).", grading.version, short(&grading.hash))];
-    if any_hidden {
+    let mut output = graded.remarks();
+    output.push(format!("Graded with handout {} ({}).", grading.version, short(&grading.hash)));
+    if any_hidden && points > 0.0 {
         // Gradescope itself shows no total where a test is hidden.
         output.push(format!("The tests that you see: {earned} of {points} points."));
     }
     output.extend(problems);
     output.extend(graded.comments.iter().map(|comment| format!("\n{comment}")));
     let extra = json!({ "handout": grading.version, "hash": grading.hash, "submission": graded.hash });
-    Ok(gradescope::file(&output.join("\n"), seconds, tests, extra)?)
+    let file = gradescope::file(&output.join("\n"), seconds, tests, extra)?;
+    if graded.deductions.is_empty() {
+        return Ok(file);
+    }
+    // This overrides the sum of the tests.
+    let mut file: Value = serde_json::from_str(&file)?;
+    file["score"] = json!(graded.earned());
+    Ok(serde_json::to_string_pretty(&file)? + "\n")
+}
+
+/// Returns the number of a suite, the 3 of test `3.7`: that of its part, or one after all parts.
+fn section(suite: &str, grading: &Grading) -> usize {
+    let part = |name: &str| name.strip_prefix("part")?.parse::<usize>().ok();
+    let last = grading.suites.keys().filter_map(|name| part(name)).max().unwrap_or(0);
+    part(suite).unwrap_or_else(|| {
+        last + grading.suites.keys().filter(|name| part(name).is_none() && name.as_str() <= suite).count()
+    })
 }
 
 fn hidden_tests<'a>(suite: &SuiteGrade, grading: &'a Grading) -> BTreeSet<&'a str> {
@@ -54,12 +75,22 @@ fn hidden_tests<'a>(suite: &SuiteGrade, grading: &'a Grading) -> BTreeSet<&'a st
     tests.filter(|worth| worth.hidden).map(|worth| worth.test.as_str()).collect()
 }
 
-/// Returns one test. A hidden one has no text at all; instructors find the text in the grader's own files.
-fn test(suite: &SuiteGrade, record: &Record, is_hidden: bool, beside_hidden: bool, folder: &Path) -> Value {
+/// Returns one test. One that is never shown has no text at all; instructors find the text in the grader's own files.
+fn test(
+    suite: &SuiteGrade,
+    record: &Record,
+    visibility: Visibility,
+    beside_hidden: bool,
+    folder: &Path,
+) -> Value {
     let name = format!("{} {}", suite.suite, record.test);
-    let output = if is_hidden { String::new() } else { output(suite, record, beside_hidden, folder) };
+    let output = if visibility == Visibility::Hidden {
+        String::new()
+    } else {
+        output(suite, record, beside_hidden, folder)
+    };
     let mut test = gradescope::test(&name, record, &output);
-    test["visibility"] = json!(if is_hidden { "hidden" } else { "visible" });
+    test["visibility"] = json!(visibility);
     test
 }
 
@@ -218,6 +249,14 @@ mod tests {
         assert!(!seen(&file).contains("secret"), "{}", seen(&file));
         assert!(seen(&file).contains("The tests that you see: 5 of 5 points."), "{}", seen(&file));
         assert_eq!(whole["execution_time"], 3.0);
+        assert_eq!(of("number"), ["1.1", "1.5", "2.5"]);
+
+        let mut later = grading();
+        later.shown.hidden_visibility = Some(Visibility::AfterPublished);
+        let file = results(&graded, &later, Path::new("/nowhere")).unwrap();
+        let test = &serde_json::from_str::<Value>(&file).unwrap()["tests"][1];
+        assert_eq!([&test["visibility"], &test["output"]], ["after_published", "  The secret claim."]);
+        assert!(!seen(&file).contains("secret"), "{file}");
     }
 
     #[test]

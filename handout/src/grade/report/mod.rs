@@ -23,8 +23,9 @@ fn save(path: &Path, text: &str) -> Result<()> {
     fs::write(path, text).with_context(|| format!("cannot write `{}`", path.display()))
 }
 
-/// Writes the reports of a class: those of each submission, and those of all together.
-pub(super) fn write(class: &Class, out: &Path) -> Result<()> {
+/// Writes the reports of a class: those of each submission, and those of all together. `absent` are the students without a
+/// submission, `attention` the things that need a person.
+pub(super) fn write(class: &Class, absent: &[String], attention: &[String], out: &Path) -> Result<()> {
     for graded in &class.graded {
         write_one(graded, &class.grading, out)?;
     }
@@ -38,8 +39,8 @@ pub(super) fn write(class: &Class, out: &Path) -> Result<()> {
         let _never_fails = writeln!(text, "{line}");
     }
     save(&out.join("results.jsonl"), &text)?;
-    save(&out.join("grades.csv"), &csv::report(class))?;
-    save(&out.join("index.html"), &html::page(class))
+    save(&out.join("grades.csv"), &csv::report(class, absent))?;
+    save(&out.join("index.html"), &html::page(class, attention))
 }
 
 /// Writes the reports of one submission, which may still be running.
@@ -55,7 +56,7 @@ pub(super) fn write_one(graded: &Graded, grading: &Grading, out: &Path) -> Resul
 }
 
 /// Returns the text that is printed at the end.
-pub(super) fn summary(class: &Class, out: &Path, seconds: u64) -> String {
+pub(super) fn summary(class: &Class, seconds: u64) -> String {
     let mut text = String::new();
     let all = class.points();
     let mut points: Vec<f64> = class.graded.iter().map(Graded::earned).collect();
@@ -73,6 +74,11 @@ pub(super) fn summary(class: &Class, out: &Path, seconds: u64) -> String {
         if !names.is_empty() {
             let _never_fails = writeln!(text, "{status}: {}", names.join(", "));
         }
+    }
+    let late: Vec<&str> =
+        class.graded.iter().filter(|one| one.origin.late).map(|one| one.name.as_str()).collect();
+    if !late.is_empty() {
+        let _never_fails = writeln!(text, "late: {}", late.join(", "));
     }
     for cluster in cluster::clusters(class).iter().filter(|cluster| cluster.members.len() > 1).take(10) {
         let detector = cluster.detector.map(|name| format!(", {name}")).unwrap_or_default();
@@ -105,7 +111,6 @@ pub(super) fn summary(class: &Class, out: &Path, seconds: u64) -> String {
             );
         }
     }
-    let _never_fails = write!(text, "the class: {}", out.join("index.html").display());
     text
 }
 
@@ -122,7 +127,7 @@ mod tests {
         let (grading, graded) = log::read(&dir.path().join("results.jsonl")).unwrap();
         let class = Class { grading, graded: graded.into_values().collect(), earlier: None };
         save(&dir.path().join("submissions/ada/traces/t02.txt"), "1. server1 votes\n").unwrap();
-        write(&class, dir.path()).unwrap();
+        write(&class, &[], &[], dir.path()).unwrap();
         let read = |path: &str| format!("== {path}\n{}", fs::read_to_string(dir.path().join(path)).unwrap());
         let each = |file: &str| {
             ["ada", "bob b", "cy", "dee"].map(|name| read(&format!("submissions/{name}/{file}")))

@@ -61,12 +61,19 @@ impl Slot {
             fs::create_dir_all(folder.join(name))
                 .with_context(|| format!("cannot make `{}`", folder.display()))?;
         }
+        // Whatever the umask: tests run as another user. The folder of results decides who gets in.
+        for shared in [scratch, &folder, &folder.join("work"), &folder.join("target")] {
+            fs::set_permissions(shared, fs::Permissions::from_mode(0o755))?;
+        }
         let folder = folder.canonicalize()?;
         if *backend == Backend::LimitsOnly && backend.may_choose_user() {
             // The tests' user has to get there.
             for above in folder.ancestors() {
                 if above.metadata()?.permissions().mode() & 0o001 == 0 {
-                    bail!("only you may enter `{}`; give another folder with `--out`", above.display());
+                    bail!(
+                        "only you may enter `{}`; give another folder with `--out`, or run `chmod o+x` on it",
+                        above.display()
+                    );
                 }
             }
         }

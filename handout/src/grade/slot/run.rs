@@ -1,6 +1,7 @@
 //! Runs compiled tests in a slot, and reads the files that they leave.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -101,25 +102,61 @@ impl Slot {
         format: &str,
         most: u64,
     ) -> Result<Option<Vec<u8>>> {
-        let folder = self.empty("page")?;
-        fs::write(folder.join("trace.json"), trace)?;
+        let mut job = self.viewer(lab, trace, "export")?;
+        let exported = self.seen("page").join("exported").display().to_string();
+        job.arguments.extend(["--to", format, "-o", &exported].map(str::to_owned));
+        job.limits = Limits { seconds: 60, processor_seconds: 60, output_mib: 1, ..job.limits };
+        self.sandbox.run(&job, &mut || true)?;
+        Ok(plain_file(&self.folder.join("page"), "exported", most))
+    }
+
+    /// Replays a trace with a suite's program, which the viewer starts inside the sandbox.
+    pub(crate) fn replay(
+        &self,
+        lab: &Path,
+        suite: &Suite,
+        program: &Path,
+        trace: &[u8],
+        options: &[&str],
+    ) -> Result<Ended> {
+        self.empty("tmp")?;
+        let mut job = self.viewer(lab, trace, "replay")?;
+        job.arguments.extend(options.iter().map(|word| (*word).to_owned()));
+        job.mounts.push(Mount {
+            from: self.on_host(program),
+            to: program.to_owned(),
+            write: false,
+            execute: true,
+        });
+        job.variables = self.test_variables(suite);
+        job.variables.retain(|(name, _)| !matches!(name.as_str(), "TESTKIT_OUT" | "TESTKIT_CHANNEL"));
+        job.variables.push(("LAB_DRIVER".to_owned(), program.display().to_string()));
+        let folder = self.folder.join("page");
+        let mut limit = FolderLimit::new(&folder, job.limits.file_mib << 20);
+        self.sandbox.run(&job, &mut || limit.holds())
+    }
+
+    /// Prepares a command of the viewer on a trace. It runs in the workspace, where it finds the sources that the trace refers to.
+    fn viewer(&self, lab: &Path, trace: &[u8], command: &str) -> Result<Job> {
+        let file = self.empty("page")?.join("trace.json");
+        fs::write(&file, trace)?;
+        fs::set_permissions(file, fs::Permissions::from_mode(0o644))?;
         let mut mounts = of_the_machine(&MACHINE);
-        mounts.push(self.mount("page", true, false));
-        mounts.push(Mount { from: lab.to_owned(), to: lab.to_owned(), write: false, execute: true });
-        let job = Job {
-            program: lab.to_owned(),
-            arguments: ["export", "trace.json", "--to", format, "-o", "exported"].map(str::to_owned).to_vec(),
-            folder: self.seen("page"),
+        mounts.extend([self.mount("page", true, false), self.mount("work", false, false)]);
+        let program = if self.sandbox.backend.isolates() { self.seen("viewer") } else { lab.to_owned() };
+        mounts.push(Mount { from: lab.to_owned(), to: program.clone(), write: false, execute: true });
+        Ok(Job {
+            program,
+            arguments: vec![command.to_owned(), self.seen("page").join("trace.json").display().to_string()],
+            folder: self.seen("work"),
             variables: Vec::new(),
             mounts,
-            scratch: vec![(PathBuf::from("/tmp"), 16)],
-            limits: Limits { seconds: 60, processor_seconds: 60, output_mib: 1, ..self.settings.limits },
+            scratch: vec![(PathBuf::from("/tmp"), 64)],
+            limits: self.settings.limits,
             user: Some(self.user),
             processors: self.processors.clone(),
             channel: false,
-        };
-        self.sandbox.run(&job, &mut || true)?;
-        Ok(plain_file(&folder, "exported", most))
+        })
     }
 }
 

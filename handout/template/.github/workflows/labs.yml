@@ -4,7 +4,8 @@ on: [push]
 permissions:
   contents: read
 jobs:
-  test:
+  # GitHub Classroom gives this name to the job whose points it reads.
+  run-autograding-tests:
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -15,6 +16,7 @@ jobs:
             ~/.cargo/registry
             target
           key: ${{ hashFiles('Cargo.lock', 'rust-toolchain.toml') }}
+      - run: rm -rf target/grades
       # The labs, with tests of your own. The libraries under them were tested before you got them.
       - name: tests
         run: >
@@ -27,6 +29,12 @@ jobs:
         if: always()
         run: |
           { echo '```'; cargo --quiet lab submit --out target/submission.zip 2>&1 || true; echo '```'; } >> "$GITHUB_STEP_SUMMARY"
+      - name: points for GitHub Classroom
+        if: always()
+        run: |
+          { cat target/grades/*/results.jsonl || true; } | jq --slurp --raw-output '
+            { totalPoints: (map(.earned) | add // 0), maxPoints: (map(select(.record == "run").points) | add // 0) }
+            | "::notice title=Autograding complete::Points \(.totalPoints)/\(.maxPoints)", "::notice title=Autograding report::\(tojson)"'
       - if: always()
         uses: actions/upload-artifact@v4
         with:

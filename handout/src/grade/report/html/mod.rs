@@ -34,7 +34,7 @@ fn address(text: &str) -> String {
 }
 
 /// Returns the page.
-pub(super) fn page(class: &Class) -> String {
+pub(super) fn page(class: &Class, attention: &[String]) -> String {
     let mut page =
         String::from("<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Grades</title>\n");
     let _never_fails =
@@ -69,6 +69,12 @@ pub(super) fn page(class: &Class) -> String {
             escaped(&regraded.version),
             escaped(regraded.hash.get(..12).unwrap_or(&regraded.hash)),
         );
+    }
+    if !attention.is_empty() {
+        let items: Vec<String> =
+            attention.iter().map(|line| format!("<li>{}</li>\n", escaped(line))).collect();
+        let _never_fails =
+            writeln!(page, "<h2>Needs a person: {}</h2>\n<ul>\n{}</ul>", items.len(), items.concat());
     }
     distribution(&mut page, class);
     groups(&mut page, class);
@@ -131,7 +137,7 @@ fn groups(page: &mut String, class: &Class) {
             members.iter().map(|name| submission_link(name)).collect::<Vec<_>>().join(", "),
             submission_link(&graded.name),
             trace_links(&folder(graded), record),
-            remarks(record),
+            remarks(record) + &replay(graded, record),
             escaped(&said(record)),
             cluster.id,
         );
@@ -149,6 +155,20 @@ fn remarks(record: &Record) -> String {
         let _never_fails = writeln!(text, "<blockquote>{}</blockquote>", escaped(comment));
     }
     text
+}
+
+/// Returns the command that replays a failure's trace. Names of submissions and traces have no quotes in them.
+fn replay(graded: &Graded, record: &Record) -> String {
+    let command = record
+        .trace
+        .as_ref()
+        .map(|trace| format!("cargo handout replay 'submissions/{}/{trace}'", graded.name));
+    let advice = "with <code>--out</code> as you graded";
+    command
+        .map(|command| {
+            format!("<p>Replay it in the sandbox, {advice}: <code>{}</code></p>\n", escaped(&command))
+        })
+        .unwrap_or_default()
 }
 
 /// Returns the folder of a submission, relative to the page of the class.
@@ -307,7 +327,7 @@ fn submissions(page: &mut String, class: &Class) {
         } else {
             graded.earned().to_string()
         };
-        let notes: Vec<&str> = graded.refused.iter().chain(&graded.notes).map(String::as_str).collect();
+        let notes = graded.remarks();
         let _never_fails = writeln!(
             page,
             "<tr><td>{}<td class=n>{}<td>{}<td>{cells}<td>{}</tr>",

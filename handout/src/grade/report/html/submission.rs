@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::{STYLE, escaped, outcome, remarks, said, trace_links};
+use super::{STYLE, escaped, outcome, remarks, replay, said, trace_links};
 use crate::grade::grades::{Graded, Grading, cause};
 
 /// Returns the page.
@@ -33,11 +33,11 @@ pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> Stri
     for comment in &graded.comments {
         let _never_fails = writeln!(page, "<blockquote>{}</blockquote>", escaped(comment));
     }
-    let notes: Vec<&str> = graded.refused.iter().chain(&graded.notes).map(String::as_str).collect();
+    let notes = graded.remarks();
     if !notes.is_empty() {
         page.push_str("<ul>\n");
         for note in notes {
-            let _never_fails = writeln!(page, "<li>{}</li>", escaped(note));
+            let _never_fails = writeln!(page, "<li>{}</li>", escaped(&note));
         }
         page.push_str("</ul>\n");
     }
@@ -65,7 +65,7 @@ pub(in crate::grade::report) fn page(graded: &Graded, grading: &Grading) -> Stri
                 record.points,
                 escaped(word),
                 trace_links("", record),
-                remarks(record),
+                remarks(record) + &replay(graded, record),
             );
         }
         page.push_str("</table>\n");

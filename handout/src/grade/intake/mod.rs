@@ -1,0 +1,30 @@
+//! Turns a course platform's download into submissions, and each submission into its graded tree.
+//!
+//! `find` splits the download by student, with the names that `platform` knows. `layout` finds the project in an upload. Both see
+//! folders and archives alike, as the nodes of `node`.
+
+mod find;
+mod layout;
+mod node;
+mod platform;
+mod submission;
+#[cfg(test)]
+mod tests;
+mod unpack;
+
+pub(crate) use find::{Intake, find, single};
+pub(crate) use layout::Course;
+pub(crate) use submission::{Content, Submission};
+
+/// Returns the limits of a submission, for the help.
+pub(crate) fn limits() -> String {
+    format!(
+        "Limits of a submission: {} MiB a source file, {} MiB in all, {} source files, archives nested {} deep, a tar archive of {} \
+         GiB unpacked. Other files, such as `target/`, are skipped.",
+        node::MOST_FILE >> 20,
+        layout::MOST_BYTES >> 20,
+        layout::MOST_SOURCES,
+        layout::MOST_NESTED,
+        unpack::MOST_STREAMED >> 30,
+    )
+}

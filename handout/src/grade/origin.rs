@@ -1,0 +1,68 @@
+//! The origin of a submission, as far as its download tells: the authors, the time, and the uploads.
+
+use serde::{Deserialize, Serialize};
+
+use crate::grade::dates;
+
+/// See the module.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Origin {
+    /// The folder or archive in which it was found.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) download: String,
+    /// The names of its uploads. Older gradings and their marks call the submission so.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) uploads: Vec<String>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) people: Vec<Person>,
+    /// Whether it is late, by the platform or by the late policy.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) late: bool,
+    /// The time, as the platform wrote it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) at: Option<String>,
+    /// Canvas's number of the file; later files have higher ones.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) attachment: Option<u64>,
+}
+
+/// An author, or a team that the platform treats as one.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Person {
+    pub(crate) name: String,
+    /// Student numbers, e-mail addresses and logins.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) ids: Vec<String>,
+    /// Canvas's user ID.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) canvas: Option<u64>,
+    /// Moodle's participant number, which differs from assignment to assignment.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) moodle: Option<u64>,
+}
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+impl Origin {
+    pub(crate) fn of(person: Person) -> Self {
+        Self { people: vec![person], ..Self::default() }
+    }
+
+    /// Returns a key that is larger for a later upload, if the platform tells.
+    pub(crate) fn order(&self) -> (Option<i64>, Option<u64>) {
+        (self.at.as_deref().and_then(|at| dates::parse(at, 0).ok()), self.attachment)
+    }
+
+    /// Returns the other names by which instructors may refer to the submission.
+    pub(crate) fn aliases(&self) -> impl Iterator<Item = String> {
+        let of_people = self.people.iter().flat_map(|person| {
+            let numbers = person.canvas.iter().chain(&person.moodle).map(u64::to_string);
+            numbers.chain(person.ids.iter().chain([&person.name]).cloned())
+        });
+        self.uploads.iter().cloned().chain(of_people)
+    }
+}

@@ -1,0 +1,188 @@
+//! A roster as a table: read from any CSV that a platform or a spreadsheet saves, and written for import.
+
+use anyhow::{Context, Result, ensure};
+use unicode_normalization::UnicodeNormalization;
+
+/// The number of rows among which the header is sought.
+const MOST_TITLE_ROWS: usize = 30;
+
+/// The meaning of a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    /// A number, login or e-mail address.
+    Id,
+    Name,
+    FirstName,
+    LastName,
+    /// Its members share a submission.
+    Team,
+    /// A team or just a tutorial group.
+    Group,
+    Submitted,
+    DaysLate,
+    Status,
+    Grade,
+    Maximum,
+    Other,
+}
+
+impl Role {
+    fn of(heading: &str) -> Self {
+        match folded(heading).as_str() {
+            "id" | "sid" | "uid" | "netid" | "userid" | "studentid" | "studentnumber" | "idnumber"
+            | "sisuserid" | "sisloginid" | "canvasid" | "identifier" | "rosteridentifier" | "login"
+            | "loginid" | "user" | "username" | "github" | "githubusername" | "submission" => Self::Id,
+            heading if heading.starts_with("email") || heading.ends_with("email") || heading == "mail" => {
+                Self::Id
+            }
+            "student" | "name" | "fullname" | "studentname" => Self::Name,
+            "firstname" | "givenname" | "first" => Self::FirstName,
+            "lastname" | "surname" | "familyname" | "last" => Self::LastName,
+            "team" | "teamname" | "groupname" => Self::Team,
+            "group" => Self::Group,
+            "submitted" | "submittedat" | "submissiontime" | "submissiontimestamp" => Self::Submitted,
+            "dayslate" | "latedays" => Self::DaysLate,
+            "status" => Self::Status,
+            "grade" | "points" | "score" => Self::Grade,
+            "maximumgrade" | "maxpoints" => Self::Maximum,
+            _ => Self::Other,
+        }
+    }
+
+    pub(super) fn identifies(self) -> bool {
+        matches!(self, Self::Id | Self::Name | Self::FirstName | Self::LastName)
+    }
+}
+
+/// Returns the letters and digits of a text, in lower case and without accents.
+pub(super) fn folded(text: &str) -> String {
+    text.nfkd().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+/// Reads a number with a decimal point or comma.
+pub(super) fn number(cell: &str) -> Option<f64> {
+    cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
+}
+
+/// See the module. All rows are as long as the header.
+#[derive(Clone, Debug)]
+pub(super) struct Table {
+    pub(super) header: Vec<String>,
+    pub(super) roles: Vec<Role>,
+    pub(super) rows: Vec<Vec<String>>,
+    pub(super) delimiter: u8,
+}
+
+fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
+    let reader = csv::ReaderBuilder::new()
+        .delimiter(delimiter)
+        .has_headers(false)
+        .flexible(true)
+        .from_reader(text.as_bytes());
+    // With valid UTF-8 and rows of any length, there is no error left.
+    let rows = reader.into_records().flatten().map(|record| Vec::from_iter(record.iter().map(str::to_owned)));
+    rows.filter(|row| row.iter().any(|cell| !cell.trim().is_empty()))
+}
+
+impl Table {
+    /// Finds the delimiter and the header: those that give the most columns that identify students.
+    pub(super) fn parse(text: &str) -> Result<Self> {
+        let candidates = [b',', b';', b'\t', b'|'].into_iter().flat_map(|delimiter| {
+            records(text, delimiter).take(MOST_TITLE_ROWS).enumerate().map(move |(at, row)| {
+                let is_heading =
+                    |cell: &&String| !cell.contains(['@', ',', ';', '\t']) && Role::of(cell).identifies();
+                (row.iter().filter(is_heading).count(), at, delimiter)
+            })
+        });
+        let best = candidates
+            .filter(|(known, ..)| *known > 0)
+            .min_by_key(|(known, at, _)| (std::cmp::Reverse(*known), *at));
+        let (_, at, delimiter) =
+            best.context("it has no header row with a column such as `id`, `email`, `username` or `name`")?;
+        let mut rows: Vec<Vec<String>> = records(text, delimiter).skip(at).collect();
+        let mut header: Vec<String> =
+            rows.remove(0).iter().map(|heading| heading.trim().to_owned()).collect();
+        rows.retain(|row| *row != header && !row[0].starts_with('#'));
+        for row in &mut rows {
+            let fits = row.iter().skip(header.len()).all(|cell| cell.trim().is_empty());
+            ensure!(
+                fits,
+                "the row of `{}` has more cells than the header; put quotes directly around a cell with a `{}` in it",
+                row[0],
+                char::from(delimiter)
+            );
+            row.resize(header.len(), String::new());
+        }
+        // Spreadsheets leave empty columns at the edges.
+        for at in (0..header.len()).rev() {
+            if header[at].is_empty() && rows.iter().all(|row| row[at].trim().is_empty()) {
+                rows.iter_mut().chain([&mut header]).for_each(|row| drop(row.remove(at)));
+            }
+        }
+        let table =
+            Self { roles: header.iter().map(|heading| Role::of(heading)).collect(), header, rows, delimiter };
+        ensure!(table.students().next().is_some(), "it has no student below its header");
+        Ok(table)
+    }
+
+    pub(super) fn column(&self, heading: &str) -> Option<usize> {
+        self.header.iter().position(|other| folded(other) == folded(heading))
+    }
+
+    /// Returns the filled cells of a row that have a role.
+    pub(super) fn cells(&self, row: usize, role: Role) -> impl Iterator<Item = &str> {
+        let cells = self.rows[row].iter().zip(&self.roles).filter(move |(_, other)| **other == role);
+        cells.map(|(cell, _)| cell.trim()).filter(|cell| !matches!(*cell, "" | "-"))
+    }
+
+    /// Returns whether a row is Canvas's row of maximum points.
+    pub(super) fn is_points_possible(&self, row: usize) -> bool {
+        self.rows[row].iter().any(|cell| cell.trim() == "Points Possible")
+    }
+
+    /// Returns the rows that are students.
+    pub(super) fn students(&self) -> impl Iterator<Item = usize> {
+        (0..self.rows.len()).filter(|row| !self.is_points_possible(*row) && !self.student(*row).is_empty())
+    }
+
+    /// Returns the name in a row, or else an ID.
+    pub(super) fn student(&self, row: usize) -> String {
+        let parts: Vec<&str> =
+            self.cells(row, Role::FirstName).chain(self.cells(row, Role::LastName)).collect();
+        let name = self
+            .cells(row, Role::Name)
+            .map(str::to_owned)
+            .chain((!parts.is_empty()).then(|| parts.join(" ")))
+            .next();
+        name.or_else(|| self.cells(row, Role::Id).next().map(str::to_owned)).unwrap_or_default()
+    }
+
+    /// Returns whether it is an export of Canvas's gradebook.
+    pub(super) fn is_canvas(&self) -> bool {
+        ["ID", "Section"].iter().all(|heading| self.column(heading).is_some())
+            && (self.column("SIS Login ID").is_some()
+                || (0..self.rows.len().min(3)).any(|row| self.is_points_possible(row)))
+    }
+
+    /// Returns whether it is a grading worksheet of Moodle.
+    pub(super) fn is_worksheet(&self) -> bool {
+        self.column("Identifier").is_some() && self.roles.contains(&Role::Maximum)
+    }
+
+    /// Returns the file, in UTF-8. Excel needs a byte order mark to read it as that.
+    pub(super) fn to_csv(&self) -> Result<Vec<u8>> {
+        let mut writer = csv::WriterBuilder::new().delimiter(self.delimiter).from_writer(Vec::new());
+        for row in [&self.header].into_iter().chain(&self.rows) {
+            // Students choose their own names, and a spreadsheet would run a formula.
+            let is_formula = |cell: &str| {
+                cell.len() > 1 && cell.starts_with(['=', '+', '-', '@']) && number(cell).is_none()
+            };
+            writer.write_record(
+                row.iter()
+                    .map(|cell| if is_formula(cell.trim()) { format!("'{cell}") } else { cell.clone() }),
+            )?;
+        }
+        let bytes = writer.into_inner()?;
+        Ok(if bytes.is_ascii() { bytes } else { ["\u{feff}".as_bytes(), &bytes].concat() })
+    }
+}

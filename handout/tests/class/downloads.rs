@@ -1,0 +1,103 @@
+//! The small course, from a platform's download to the gradebook.
+
+use std::fs;
+
+use crate::submissions::{Class, shell, succeeds};
+
+/// Packs one solution in five ways.
+const DOWNLOAD: &str = r#"
+mv class/solved/labs . && rmdir class/solved && rm labs/echo/src/*.stub.rs
+n=0; for file in labs/echo/src/*; do cp "$file" "class/ada_1_$((++n))_${file##*/}"; done
+mkdir 'class/Bob B_72_assignsubmission_file' && tar -cJf 'class/Bob B_72_assignsubmission_file/work' labs
+tar -cf class/cyd_3_20_work.tar labs/echo/src/tally.rs
+tar -cf class/cyd_LATE_3_21_work-1.tar -C labs echo
+mkdir labs/echo/src/server && mv labs/echo/src/server{,/mod}.rs && mv labs/echo/src/{t,T}ally.rs
+printf '// \xe9' > labs/echo/src/old.rs
+tar -czf class/dee.zip labs
+sed -i 's/add(1)/add(2)/' labs/echo/src/server/mod.rs && tar -czf class/eve.tgz labs
+touch $'class/notes\e[2J.txt'
+printf '\xef\xbb\xbfSpring\r\nname;id\r\nAda;1\r\nBob B;2\r\nCyd;3\r\nDee;4\r\nEve;5\r\nFay;6\r\n' > class/roster.csv
+"#;
+
+#[test]
+fn a_download_becomes_a_gradebook() {
+    let class = Class::new();
+    class.reference("solved");
+    let (here, read) = (class.dir.path(), |path: &str| fs::read_to_string(class.path(path)).unwrap());
+    succeeds(here, DOWNLOAD);
+    let grade = r#"umask 077; "$HANDOUT" grade class --source "$COURSE" --out out --roster class/roster.csv --strict"#;
+    let (code, printed) = shell(here, grade);
+    assert!(
+        code == 1 && printed.contains("needs a person: 1\n  notes\\u{1b}[2J.txt: not graded"),
+        "{printed}"
+    );
+    assert_eq!(
+        read("out/gradebook.csv"),
+        "name;id;Points\nAda;1;41\nBob B;2;41\nCyd;3;41\nDee;4;41\nEve;5;31\nFay;6;0\n"
+    );
+    assert!(
+        read("out/submissions/dee/results.json")
+            .contains(r#""output": "labs/echo/src/Tally.rs is graded as"#)
+    );
+
+    // The report's command replays a failure, also with a fix.
+    let page = read("out/index.html");
+    let command =
+        page.split("<code>cargo handout ").nth(1).unwrap().split('<').next().unwrap().replace("&#39;", "'");
+    let replay = format!(r#""$HANDOUT" {command} --out out"#);
+    let (code, printed) = shell(here, &replay);
+    assert_eq!(code, 1, "{printed}");
+    succeeds(
+        here,
+        &format!(
+            "sed -i 's/add(2)/add(1)/' out/submissions/eve/sources/labs/echo/src/server/mod.rs; {replay}"
+        ),
+    );
+
+    let marks = "[late]\npercent = 10\n[[extension]]\nsubmissions = ['Bob B', 'dee']\n[[team]]\nsubmission = 'dee'\nmembers = ['Dee', '6']\n";
+    fs::write(class.path("out/marks.toml"), marks).unwrap();
+    let printed = succeeds(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
+    assert!(
+        printed.contains("no longer among the submissions: eve") && !printed.contains("points, graded"),
+        "{printed}"
+    );
+    assert!(read("out/grades.csv").ends_with("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\nEve,0,41,no submission,,,,,,\n"));
+    assert!(read("out/submissions/cyd_3/results.json").contains(r#""score": 36.9"#));
+    succeeds(here, r#""$HANDOUT" mark out --out-of 100 --column Lab --strict"#);
+    assert_eq!(
+        read("out/gradebook.csv"),
+        "name;id;Lab\nAda;1;100\nBob B;2;100\nCyd;3;90\nDee;4;100\nEve;5;0\nFay;6;100\n"
+    );
+}
+
+#[test]
+fn a_new_lab_is_checked_and_graded_as_it_is() {
+    let dir = tempfile::tempdir().unwrap();
+    let script = r#"
+        cp -r "$COURSE" course && git -C course init -q && git -C course add .
+        "$HANDOUT" new-lab two-phase --source course
+        "$HANDOUT" check --labs two-phase --source course
+        "$HANDOUT" generate --labs two-phase --source course --out ada
+        cp {course,ada}/labs/two-phase/src/lib.rs
+        "$HANDOUT" grade ada --labs two-phase --source course --out out --strict"#;
+    let printed = succeeds(dir.path(), script);
+    assert!(
+        printed.contains("1 seeded bug killed")
+            && printed.contains("10 of 10 points")
+            && !printed.contains("warning:"),
+        "{printed}"
+    );
+
+    let printed = succeeds(dir.path(), r#""$HANDOUT" grade ada --source course --out all --budget 0"#);
+    let (before, _) = printed.split_once("compiling the handout").unwrap();
+    assert!(
+        before.contains("warning: 1 submission made with handout 2026.1")
+            && before.contains("no submission has work in echo"),
+        "{printed}"
+    );
+
+    for name in ["two_phase", "support", "match", "Abd", "../x", "2pc"] {
+        let (code, printed) = shell(dir.path(), &format!(r#""$HANDOUT" new-lab {name} --source course"#));
+        assert!(code == 2 && printed.contains("name") && !printed.contains("created"), "{printed}");
+    }
+}
