@@ -3,6 +3,9 @@
 //! The folder has two files. `states` only grows. `checkpoint` says how much of it counts, and has everything else that is
 //! needed; it is replaced as a whole, so there is a complete one at any moment. The tables of components are not saved:
 //! they follow from the steps that were worked out, in this order, so these are worked out again.
+//!
+//! `checkpoint` is a sequence of postcard values: the [`Identity`]; since version 2 the [`Mode`] and the hash of all steps; the
+//! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write};
@@ -10,23 +13,22 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use framework::testing::ReadSet;
-use rayon::prelude::*;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use crate::bfs::{Bfs, Position};
 use crate::disk::{CHECKPOINT, Disk, DiskError};
-use crate::engine::Engine;
+use crate::engine::{Engine, Learned};
+use crate::plan::{Mode, Plan};
 use crate::settings::Settings;
-use crate::space::{ComponentId, EventId, Miss, Space};
+use crate::space::{Miss, Space};
 use crate::state::State;
-use crate::visited::{LevelPart, Section, Shard, ShardParts, StateIndex, Store};
+use crate::visited::{Section, Store};
 
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 1;
+const VERSION: u32 = 2;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -35,22 +37,12 @@ pub(crate) struct Files {
     identity: Identity,
     interval: Duration,
     saved: Instant,
-    /// The steps that were worked out since the last checkpoint.
-    learned: Vec<Learned>,
-    /// The earlier ones.
-    learned_before: Vec<Section>,
-    /// Whether states only rest in the file, because memory has no room for all.
-    pub(crate) at_rest: bool,
-    /// The difference between servers because of which the search began again without symmetry.
-    pub(crate) difference: Option<String>,
-}
-
-/// Steps that were worked out together.
-#[derive(Serialize, Deserialize)]
-enum Learned {
-    Steps(Vec<Miss>),
-    /// A step that the monitors were shown: state, node, event, successor.
-    Shown(Vec<ComponentId>, usize, EventId, ComponentId),
+    /// The changes to the tables up to the last checkpoint.
+    learned: Vec<Section>,
+    /// The reductions that the search in the folder uses.
+    pub(crate) plan: Plan,
+    /// The checkpoint to resume from.
+    last: Option<Checkpoint>,
 }
 
 /// Everything on which the states, their order and the findings of a search depend.
@@ -63,42 +55,42 @@ struct Identity {
     settings: String,
 }
 
-/// The content of the file `checkpoint`. In a new search it is only the identity.
+/// The recipe for the tables of components.
 #[derive(Serialize, Deserialize)]
-struct Checkpoint {
-    identity: Identity,
-    difference: Option<String>,
-    saved: Option<Saved>,
-}
-
-#[derive(Serialize, Deserialize)]
-pub(crate) struct Saved {
+struct Tables {
     /// The end of the part of `states` that counts.
     end: u64,
     learned: Vec<Section>,
-    /// The hash of the tables that follow from them.
-    tables: u64,
-    shards: Vec<ShardParts>,
-    at_rest: bool,
-    position: Position,
-    roots: Vec<(StateIndex, usize)>,
-    levels: Vec<u64>,
-    first_of_depth: Vec<Vec<(u32, u32)>>,
-    digests: Vec<u64>,
-    generated: u64,
-    states: u64,
-    pruned: Vec<u64>,
-    reads: Vec<Option<ReadSet>>,
-    elapsed: Duration,
+    /// The hash of the components that follow from them.
+    components: u64,
+}
+
+/// A checkpoint that was read.
+struct Checkpoint {
+    tables: Tables,
+    /// The hash of all known steps. Version 1 has none.
+    steps: Option<u64>,
+    is_other_build: bool,
+    search: Vec<u8>,
+}
+
+/// The progress that a search has saved.
+pub(crate) struct Resumed<T> {
+    pub(crate) search: T,
+    /// Whether another build wrote it, whose predicates may have been different.
+    pub(crate) is_other_build: bool,
+    /// The number of replayed steps whose handlers are faulty.
+    pub(crate) faults: usize,
 }
 
 impl Files {
-    /// Opens the folder of a search. Returns its last checkpoint, if the search is to continue.
+    /// Opens the folder of a search. `plan` is the one with which a new search begins.
     pub(crate) fn open(
         disk: &Disk,
         starts: &[State],
         settings: &Settings,
-    ) -> Result<(Self, Option<Saved>), DiskError> {
+        plan: Plan,
+    ) -> Result<Self, DiskError> {
         let folder = disk.folder.clone();
         let io = |path: &Path| {
             let path = path.to_owned();
@@ -119,10 +111,9 @@ impl Files {
         if !disk.resume && (checkpoint.exists() || file.metadata().map_err(io(&states))?.len() > 0) {
             return Err(DiskError::Occupied(folder));
         }
-        let identity = Identity::of(starts, settings)?;
-        let (difference, saved) =
-            if disk.resume { read(&folder, &checkpoint, &identity)? } else { (None, None) };
-        let end = saved.as_ref().map_or(0, |saved| saved.end);
+        let identity = Identity::of(starts, settings, plan.mode != Mode::Plain)?;
+        let (plan, last) = if disk.resume { read(&folder, &checkpoint, &identity)? } else { (plan, None) };
+        let end = last.as_ref().map_or(0, |last| last.tables.end);
         let len = file.metadata().map_err(io(&states))?.len();
         if len < end {
             return Err(DiskError::Damaged(states));
@@ -138,39 +129,78 @@ impl Files {
             interval: disk.interval,
             saved: Instant::now(),
             learned: Vec::new(),
-            learned_before: Vec::new(),
-            at_rest: false,
-            difference,
+            plan,
+            last,
         };
-        if saved.is_none() {
-            files.write(None)?;
+        if files.last.is_none() {
+            files.write(None, 0, &())?;
         }
-        Ok((files, saved))
+        Ok(files)
     }
 
-    /// Empties the files, so that the search can begin again without symmetry.
-    pub(crate) fn begin_again(&mut self, difference: String) -> Result<(), DiskError> {
-        self.difference = Some(difference);
-        (self.at_rest, self.learned, self.learned_before) = (false, Vec::new(), Vec::new());
+    /// Empties the files, so that the search can begin again with another plan.
+    pub(crate) fn begin_again(&mut self, plan: Plan) -> Result<(), DiskError> {
+        (self.plan, self.learned) = (plan, Vec::new());
         // In this order: a process that ends in between leaves a checkpoint that needs nothing of the other file.
-        self.write(None)?;
+        self.write(None, 0, &())?;
         self.store.clear()
     }
 
-    /// Notes steps that were worked out.
-    pub(crate) fn note_steps(&mut self, misses: &[Miss]) {
-        self.learned.push(Learned::Steps(misses.to_vec()));
+    /// Writes a checkpoint: the engine's tables, and the progress of the search.
+    pub(crate) fn save(&mut self, engine: &mut Engine<'_>, search: &impl Serialize) -> Result<(), DiskError> {
+        let learned = engine.learned.replace(Vec::new()).unwrap_or_default();
+        let learned = postcard::to_stdvec(&learned).expect("numbers can be serialized");
+        self.learned.push(self.store.append(&learned)?);
+        self.store.sync()?;
+        let tables = Tables {
+            end: self.store.end(),
+            learned: self.learned.clone(),
+            components: hash_of_tables(&engine.space),
+        };
+        self.write(Some(tables), hash_of_steps(&engine.space), search)
     }
 
-    /// Notes a step that the monitors were shown.
-    pub(crate) fn note_shown(
+    /// Rebuilds the engine's tables from the last checkpoint, if there is one. Every handler runs again on the same inputs, and
+    /// must have the same effect.
+    pub(crate) fn resume<T: DeserializeOwned>(
         &mut self,
-        ids: &[ComponentId],
-        node: usize,
-        event: EventId,
-        successor: ComponentId,
-    ) {
-        self.learned.push(Learned::Shown(ids.to_vec(), node, event, successor));
+        engine: &mut Engine<'_>,
+    ) -> Result<Option<Resumed<T>>, DiskError> {
+        engine.learned = Some(Vec::new());
+        let Some(Checkpoint { tables, steps, is_other_build, search }) = self.last.take() else {
+            return Ok(None);
+        };
+        let (mut bytes, mut faults) = (Vec::new(), 0);
+        for section in &tables.learned {
+            self.store.read(*section, &mut bytes)?;
+            let learned: Vec<Learned> =
+                postcard::from_bytes(&bytes).map_err(|_| DiskError::Damaged(self.folder.join(STATES)))?;
+            for learned in learned {
+                faults += replay(engine, learned).ok_or_else(|| self.other_handlers())?;
+            }
+        }
+        let space = &engine.space;
+        if hash_of_tables(space) != tables.components
+            || steps.is_some_and(|steps| steps != hash_of_steps(space))
+        {
+            return Err(self.other_handlers());
+        }
+        self.learned = tables.learned;
+        let search =
+            postcard::from_bytes(&search).map_err(|_| DiskError::Damaged(self.folder.join(CHECKPOINT)))?;
+        Ok(Some(Resumed { search, is_other_build, faults }))
+    }
+
+    /// Returns the error for a checkpoint that the handlers contradict.
+    pub(crate) fn other_handlers(&self) -> DiskError {
+        let difference = "a handler does not do the same as before; it was changed, or it is not a function of the node and the event";
+        DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
+    }
+
+    /// Returns the error for a checkpoint that the predicates contradict.
+    pub(crate) fn other_predicates(&self) -> DiskError {
+        let difference = "an invariant, goal or prune judges a visited state differently than before";
+        DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
     }
 
     /// Returns whether it is time for a checkpoint.
@@ -179,9 +209,14 @@ impl Files {
     }
 
     /// Replaces the last checkpoint.
-    fn write(&mut self, saved: Option<Saved>) -> Result<(), DiskError> {
-        let (identity, difference) = (self.identity.clone(), self.difference.clone());
-        let checkpoint = Checkpoint { identity, difference, saved };
+    fn write(
+        &mut self,
+        tables: Option<Tables>,
+        steps: u64,
+        search: &impl Serialize,
+    ) -> Result<(), DiskError> {
+        let checkpoint =
+            (&self.identity, (&self.plan.mode, Some(steps)), (&self.plan.difference, tables), search);
         let mut bytes = postcard::to_stdvec(&checkpoint).expect("numbers and texts can be serialized");
         bytes.extend(xxh3_64(&bytes).to_le_bytes());
         let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join("checkpoint.new"));
@@ -196,12 +231,8 @@ impl Files {
     }
 }
 
-/// Reads a checkpoint of a search with this identity, and the difference between servers that this search has met.
-fn read(
-    folder: &Path,
-    path: &Path,
-    identity: &Identity,
-) -> Result<(Option<String>, Option<Saved>), DiskError> {
+/// Reads a checkpoint of a search with this identity, and the plan of that search.
+fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option<Checkpoint>), DiskError> {
     let bytes = fs::read(path).map_err(|error| DiskError::io(path, error))?;
     let damaged = || DiskError::Damaged(path.to_owned());
     let (bytes, checksum) = bytes.split_last_chunk().ok_or_else(damaged)?;
@@ -213,11 +244,19 @@ fn read(
     if let Some(difference) = found.difference(identity) {
         return Err(DiskError::Different { folder: folder.to_owned(), difference });
     }
-    postcard::from_bytes(rest).map_err(|_| damaged())
+    let ((mode, steps), rest) = match found.version {
+        1 => ((Mode::Plain, None), rest),
+        _ => postcard::take_from_bytes(rest).map_err(|_| damaged())?,
+    };
+    let ((difference, tables), search): ((_, Option<Tables>), _) =
+        postcard::take_from_bytes(rest).map_err(|_| damaged())?;
+    let is_other_build = found.program != identity.program;
+    let last = tables.map(|tables| Checkpoint { tables, steps, is_other_build, search: search.to_vec() });
+    Ok((Plan { mode, difference }, last))
 }
 
 impl Identity {
-    fn of(starts: &[State], settings: &Settings) -> Result<Self, DiskError> {
+    fn of(starts: &[State], settings: &Settings, reduce: bool) -> Result<Self, DiskError> {
         let mut hash = Xxh3::new();
         for start in starts {
             hash.update(&start.depth().to_le_bytes());
@@ -233,18 +272,19 @@ impl Identity {
             ..settings.clone()
         };
         let Settings { commutation, symmetry, max_goal_states, .. } = settings;
+        let reduce = if reduce { ", reduce" } else { "" };
         Ok(Self {
             version: VERSION,
             program: program()?,
             starts: hash.digest(),
-            settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}"),
+            settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}{reduce}"),
         })
     }
 
     /// Returns the difference to the search that wants to continue this one.
     fn difference(&self, other: &Self) -> Option<String> {
-        let difference = if self.version != other.version || self.program != other.program {
-            "another build of this program began it"
+        let difference = if self.version > other.version {
+            "a later version of this program began it"
         } else if self.starts != other.starts {
             "it began in another state"
         } else if self.settings != other.settings {
@@ -294,109 +334,39 @@ fn hash_of_tables(space: &Space) -> u64 {
     hash.digest()
 }
 
-impl<'s> Bfs<'s> {
-    /// Prepares a search in a folder. Returns also the place from which it continues.
-    pub(crate) fn on_disk(
-        engine: Engine<'s>,
-        starts: &[State],
-        files: Files,
-        saved: Option<Saved>,
-    ) -> Result<(Self, Position), DiskError> {
-        let mut bfs = Self::new(engine);
-        bfs.files = Some(files);
-        let position = match saved {
-            Some(saved) => bfs.restore(saved)?,
-            None => Position::new(starts),
-        };
-        Ok((bfs, position))
+/// Returns a hash of all known steps. A changed handler may connect the same components differently.
+fn hash_of_steps(space: &Space) -> u64 {
+    let mut hash = Xxh3::new();
+    for (node, layout) in space.nodes.iter().zip(&space.layouts) {
+        for id in (0..).take(node.components.len()) {
+            node.components.for_each_successor(layout, id, |event, successor| {
+                hash.update([id, event.number(), successor].map(u32::to_le_bytes).as_flattened());
+            });
+        }
     }
+    space.residual_hashes().for_each(|residual| hash.update(&residual.to_le_bytes()));
+    hash.digest()
+}
 
-    /// Ends a search in a folder, and returns its files.
-    pub(crate) fn into_files(self) -> Files {
-        self.files.expect("the search has a folder")
-    }
-
-    /// Writes a checkpoint if it is time for one.
-    pub(crate) fn save(&mut self, position: &Position) {
-        let Some(files) = self.files.as_mut().filter(|files| files.is_due()) else { return };
-        let (shards, store) = (self.shards.par_iter_mut().zip(&position.frontier), &files.store);
-        let supervision = self.engine.settings.supervision;
-        let file = |(shard, part): (&mut Shard, &LevelPart)| {
-            supervision.still_works();
-            shard.file(store, part);
-        };
-        self.engine.pool.run(|| shards.for_each(file));
-        let learned = postcard::to_stdvec(&std::mem::take(&mut files.learned));
-        let learned = learned.expect("numbers can be serialized");
-        files.learned_before.push(files.store.append(&learned));
-        files.store.sync();
-        let saved = Saved {
-            end: files.store.end(),
-            learned: files.learned_before.clone(),
-            tables: hash_of_tables(&self.engine.space),
-            shards: self.shards.iter().map(|shard| shard.parts()).collect(),
-            at_rest: files.at_rest,
-            position: position.for_checkpoint(&self.shards),
-            roots: self.roots.clone(),
-            levels: self.levels.clone(),
-            first_of_depth: self.first_of_depth.clone(),
-            digests: self.digests.clone(),
-            generated: self.generated,
-            states: self.states,
-            pruned: self.engine.pruned.clone(),
-            reads: self.engine.properties.reads.clone(),
-            elapsed: self.engine.elapsed(),
-        };
-        files.write(Some(saved)).unwrap_or_else(|error| error.end_search());
-    }
-
-    /// Continues from a checkpoint.
-    fn restore(&mut self, saved: Saved) -> Result<Position, DiskError> {
-        let files = self.files.as_mut().expect("the checkpoint was in its folder");
-        let engine = &mut self.engine;
-        let mut bytes = Vec::new();
-        for section in &saved.learned {
-            files.store.read(*section, &mut bytes);
-            let learned: Vec<Learned> = postcard::from_bytes(&bytes).expect("the checksum is right");
-            for learned in learned {
-                match learned {
-                    Learned::Steps(misses) => {
-                        engine.space.resolve(&misses, &mut engine.pool, engine.settings.handler_time);
-                    }
-                    Learned::Shown(ids, node, event, successor) => {
-                        // It succeeded, or there would be no checkpoint after it.
-                        let _known = engine.space.show_monitors(&ids, node, event, successor);
-                    }
-                }
-            }
+/// Repeats a change to the tables. Returns the number of faulty steps, or `None` if the change no longer fits.
+fn replay(engine: &mut Engine<'_>, learned: Learned) -> Option<usize> {
+    let space = &mut engine.space;
+    match learned {
+        Learned::Steps(misses) => {
+            misses.iter().all(|miss| space.has_step(*miss)).then_some(())?;
+            let faults = space.resolve(&misses, &mut engine.pool, engine.settings.handler_time);
+            let is_fatal = faults.iter().any(|fault| fault.kind.ends_at_once());
+            (!is_fatal && space.difference().is_none()).then_some(faults.len())
         }
-        if hash_of_tables(&engine.space) != saved.tables {
-            let folder = files.folder.clone();
-            let difference =
-                "a handler does not do the same as before; it is not a function of the node and the event"
-                    .to_owned();
-            return Err(DiskError::Different { folder, difference });
+        Learned::Shown(ids, node, event, successor) => {
+            let has = |component| space.has_step(Miss { node: node as u32, component, event });
+            (has(ids[node]) && has(successor) && space.has_residuals(&ids)).then_some(())?;
+            space.show_monitors(&ids, node, event, successor).ok().map(|()| 0)
         }
-        files.learned_before = saved.learned;
-        for (shard, parts) in self.shards.iter_mut().zip(saved.shards) {
-            shard.restore(&files.store, parts);
+        Learned::Bare(node, component) => {
+            ((component as usize) < space.nodes[node].components.len()).then_some(())?;
+            space.bare(node, component);
+            Some(0)
         }
-        files.at_rest = true;
-        (self.roots, self.levels, self.first_of_depth) = (saved.roots, saved.levels, saved.first_of_depth);
-        (self.digests, self.generated, self.states) = (saved.digests, saved.generated, saved.states);
-        (engine.pruned, engine.properties.reads) = (saved.pruned, saved.reads);
-        engine.elapsed_before = saved.elapsed;
-        if !saved.at_rest {
-            files.at_rest = false;
-            let space = &engine.space;
-            let (shards, supervision) = (&mut self.shards, engine.settings.supervision);
-            let wake = |shard: &mut Shard| {
-                supervision.still_works();
-                shard.wake(&|ids: &[ComponentId]| space.hash_of(ids));
-            };
-            // By the threads that free this memory later, for which the allocator keeps it.
-            engine.pool.run(|| shards.par_iter_mut().for_each(wake));
-        }
-        Ok(saved.position)
     }
 }

@@ -1,9 +1,8 @@
 //! The folder of a search that may outgrow memory: its settings, and everything that can be wrong with it.
 
-use std::any::Any;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{io, panic};
 
 /// The name of the file with the last checkpoint.
 pub(crate) const CHECKPOINT: &str = "checkpoint";
@@ -14,8 +13,8 @@ pub(crate) const CHECKPOINT: &str = "checkpoint";
 pub struct Disk {
     /// The folder. It is made if it does not exist. The search leaves its files there.
     pub folder: PathBuf,
-    /// Whether to continue the search in the folder. Limits, threads and memory may differ from before; all other settings and
-    /// the program must be the same.
+    /// Whether to continue the search in the folder. Limits, threads and memory may differ from before; all other settings
+    /// must be the same. The program may be another build, if its handlers and predicates behave as before.
     pub resume: bool,
     /// The time between two checkpoints, at least.
     pub interval: Duration,
@@ -71,16 +70,5 @@ pub enum DiskError {
 impl DiskError {
     pub(crate) fn io(path: &Path, source: io::Error) -> Self {
         Self::Io { path: path.to_owned(), source }
-    }
-
-    /// Ends the search. States are read wherever the search looks at one, and nothing works without them, so the error
-    /// unwinds to the function that began the search.
-    pub(crate) fn end_search(self) -> ! {
-        panic::resume_unwind(Box::new(self))
-    }
-
-    /// Returns the error that ended a search, or continues to unwind if something else did.
-    pub(crate) fn that_ended(cause: Box<dyn Any + Send>) -> Self {
-        cause.downcast().map_or_else(|cause| panic::resume_unwind(cause), |error| *error)
     }
 }

@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use framework::testing::{Event, Outcome, ignored_fields};
+use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 use supervisor::{Activity, FatalInput};
 
 use crate::guard;
+use crate::peers::{Lost, Peers};
 use crate::pool::Pool;
 use crate::profile::varied::most_varied;
 use crate::properties::Properties;
 use crate::results::{Budget, Coverage, HandlerFault, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::shorten::shorten;
-use crate::space::{ComponentId, EventId, FaultKind, MessageSource, Space, SpaceError};
+use crate::space::{ComponentId, EventId, Fault, FaultKind, MessageSource, Miss, Space, SpaceError};
 use crate::state::State;
 use crate::stuck;
 use crate::tally::Tally;
@@ -28,6 +30,20 @@ const TABLES_MIN: u64 = 64 << 20;
 
 /// A search with fewer states than this is too small for an invariant that saw nothing change to be suspicious.
 pub(crate) const VACUITY_STATES: u64 = 10;
+
+/// The steps that are worked out before the budgets are looked at again.
+pub(crate) const RESOLVE_MAX: usize = 1 << 15;
+
+/// A change to the tables. A checkpoint has these in place of the tables.
+#[derive(Serialize, Deserialize)]
+pub(crate) enum Learned {
+    /// Steps that were computed together.
+    Steps(Vec<Miss>),
+    /// A step that the monitors were shown: state, node, event, successor.
+    Shown(Vec<ComponentId>, usize, EventId, ComponentId),
+    /// A component of a node that was interned again without its messages.
+    Bare(usize, ComponentId),
+}
 
 /// A way through the system: the number of the start, and events by node and number.
 pub(crate) type Path = (usize, Vec<(usize, EventId)>);
@@ -73,6 +89,14 @@ pub(crate) struct Engine<'s> {
     pub(crate) pruned: Vec<u64>,
     pub(crate) stats: Stats,
     max_memory: u64,
+    /// The number of handler calls after which the budget of states counts as spent.
+    pub(crate) max_handler_calls: u64,
+    /// Whether the search stops as soon as [`Space::is_reducible`].
+    pub(crate) until_reducible: bool,
+    /// The changes to the tables since the last checkpoint, if the search writes any.
+    pub(crate) learned: Option<Vec<Learned>>,
+    /// The numbers of components and messages that were already compared with those of other processes.
+    compared: Vec<usize>,
 }
 
 impl<'s> Engine<'s> {
@@ -114,8 +138,52 @@ impl<'s> Engine<'s> {
             pruned: vec![0; settings.prunes.len()],
             stats: Stats::default(),
             max_memory: settings.max_memory.unwrap_or_else(supervisor::default_limit),
+            max_handler_calls: u64::MAX,
+            until_reducible: false,
+            learned: None,
+            compared: Vec::new(),
             settings,
         })
+    }
+
+    /// Computes steps, as [`Space::resolve`]. All processes compute the same ones, and must get the same results.
+    pub(crate) fn resolve(&mut self, misses: &[Miss], peers: &Peers) -> Result<Vec<Fault>, Lost> {
+        let found = self.space.resolve(misses, &mut self.pool, self.settings.handler_time);
+        if let Some(learned) = &mut self.learned {
+            learned.push(Learned::Steps(misses.to_vec()));
+        }
+        // A handler may be too slow in one process only.
+        let hung = found.iter().find(|fault| fault.kind == FaultKind::Hung).cloned();
+        let digest = if peers.is_alone() { 0 } else { self.space.digest_of_new(&mut self.compared) };
+        let (hung, digests): (Vec<_>, Vec<_>) = peers.all((hung, digest))?.into_iter().unzip();
+        match hung.into_iter().flatten().next() {
+            Some(hung) => Ok(vec![hung]),
+            None => peers.compare(&digests).map(|()| found),
+        }
+    }
+
+    /// Shows a step to the monitors, as [`Space::show_monitors`].
+    pub(crate) fn show_monitors(
+        &mut self,
+        ids: &[ComponentId],
+        node: usize,
+        event: EventId,
+        successor: ComponentId,
+    ) -> Result<(), (String, String)> {
+        if let Some(learned) = &mut self.learned {
+            learned.push(Learned::Shown(ids.to_vec(), node, event, successor));
+        }
+        self.space.show_monitors(ids, node, event, successor)
+    }
+
+    /// Returns a component without its messages, as [`Space::bare`].
+    pub(crate) fn bare(&mut self, node: usize, component: ComponentId) -> ComponentId {
+        let count = self.space.nodes[node].components.len();
+        let bare = self.space.bare(node, component);
+        if let Some(learned) = self.learned.as_mut().filter(|_| bare as usize >= count) {
+            learned.push(Learned::Bare(node, component));
+        }
+        bare
     }
 
     /// Returns the time that the search has taken, in all processes.
@@ -136,8 +204,13 @@ impl<'s> Engine<'s> {
     /// Returns the verdict if a budget other than depth and states is spent. `on_disk` says whether states can rest in a file:
     /// then the tables alone must fit into memory, and leave room for states.
     pub(crate) fn budget_spent(&self, shards: &[Shard], on_disk: bool) -> Option<Verdict> {
-        if self.settings.cancel.is_canceled() || self.space.difference().is_some() {
+        let begins_again =
+            self.space.difference().is_some() || (self.until_reducible && self.space.is_reducible());
+        if self.settings.cancel.is_canceled() || begins_again {
             return Some(Verdict::Canceled);
+        }
+        if self.space.handler_calls > self.max_handler_calls {
+            return Some(Verdict::BudgetSpent(Budget::States));
         }
         if self.settings.max_time.is_some_and(|max| self.begun.elapsed() >= max) {
             return Some(Verdict::BudgetSpent(Budget::Time));

@@ -6,6 +6,7 @@ use framework::testing::Event;
 use rayon::prelude::*;
 
 use crate::bfs::Bfs;
+use crate::failure::{Fallible, IN_MEMORY};
 use crate::results::Trace;
 use crate::space::{ComponentId, EventId};
 use crate::state::State;
@@ -22,12 +23,21 @@ pub(crate) struct Visit<'a> {
 
 impl Bfs<'_> {
     /// Calls `visit` with every state of a shard, in the order in which they were found.
-    pub(crate) fn for_each_state_of(&self, shard: usize, mut visit: impl FnMut(Visit<'_>)) {
-        let states = &self.shards[shard];
+    pub(crate) fn for_each_state_of(&self, shard: usize, visit: impl FnMut(Visit<'_>)) {
+        self.try_for_each_state_of(shard, visit).expect(IN_MEMORY);
+    }
+
+    /// Does the same for states that may be on disk.
+    pub(crate) fn try_for_each_state_of(
+        &self,
+        shard: usize,
+        mut visit: impl FnMut(Visit<'_>),
+    ) -> Fallible<()> {
+        let states = &self.storage.shards[shard];
         // The states of an unfinished level, if there is one, come last.
         let filling = states.first_of_level();
         let last_depth = u32::try_from(self.levels.len().saturating_sub(1)).expect("a depth fits 32 bits");
-        let mut depths = self.first_of_depth[shard].iter().peekable();
+        let mut depths = self.storage.first_of_depth[shard].iter().peekable();
         let mut depth = 0;
         states.for_each(|record, ids| {
             while let Some((_, of)) = depths.next_if(|(first, _)| *first <= record) {
@@ -35,10 +45,11 @@ impl Bfs<'_> {
             }
             let depth = if record >= filling { last_depth } else { depth };
             let state = state_index(shard, record);
-            if self.cut_off.binary_search(&state).is_err() {
+            if self.storage.cut_off.binary_search(&state).is_err() {
                 visit(Visit { state, depth, ids });
             }
-        });
+        })?;
+        Ok(())
     }
 
     /// Returns the state after a step, if it was visited. `after` is room for its components.
@@ -59,17 +70,22 @@ impl Bfs<'_> {
         }
         let hash = space.hash_of(after);
         let shard = shard_of_hash(hash);
-        let state = state_index(shard, self.shards[shard].find(hash, after)?);
-        self.cut_off.binary_search(&state).is_err().then_some(state)
+        let state = state_index(shard, self.storage.shards[shard].find(hash, after)?);
+        self.storage.cut_off.binary_search(&state).is_err().then_some(state)
     }
 
     /// Returns the way by which the search found a state, and the whole state.
     pub(crate) fn way_to(&self, state: StateIndex, starts: &[State]) -> (Trace, State) {
-        let path = self.path(state);
+        self.try_way_to(state, starts).expect(IN_MEMORY)
+    }
+
+    /// Does the same for states that may be on disk or in other processes.
+    pub(crate) fn try_way_to(&self, state: StateIndex, starts: &[State]) -> Fallible<(Trace, State)> {
+        let path = self.path(state)?;
         let events: Vec<Event> =
             path.1.iter().map(|(node, event)| self.engine.space.event(*node, *event)).collect();
         let whole = self.engine.walk(&path, starts, &events);
-        (Trace { start: starts[path.0].clone(), found_len: events.len(), events }, whole)
+        Ok((Trace { start: starts[path.0].clone(), found_len: events.len(), events }, whole))
     }
 
     /// Calls `work` for every shard, on all threads, each with its own `T`. Returns every `T`.
@@ -78,16 +94,28 @@ impl Bfs<'_> {
         make: impl Fn() -> T + Sync,
         work: impl Fn(&mut T, usize) + Sync,
     ) -> Vec<T> {
+        let work = |own: &mut T, shard| {
+            work(own, shard);
+            Ok(())
+        };
+        self.try_for_each_shard(make, work).expect(IN_MEMORY)
+    }
+
+    /// Does the same with work that may fail.
+    pub(crate) fn try_for_each_shard<T: Send>(
+        &self,
+        make: impl Fn() -> T + Sync,
+        work: impl Fn(&mut T, usize) -> Fallible<()> + Sync,
+    ) -> Fallible<Vec<T>> {
         let idle: Mutex<Vec<T>> = Mutex::new(Vec::new());
         let lock = || idle.lock().unwrap_or_else(PoisonError::into_inner);
         self.engine.pool.run(|| {
-            (0..SHARDS).into_par_iter().for_each(|shard| {
+            (0..SHARDS).into_par_iter().try_for_each(|shard| {
                 let lent = lock().pop();
                 let mut own = lent.unwrap_or_else(&make);
-                work(&mut own, shard);
-                lock().push(own);
-            });
-        });
-        idle.into_inner().unwrap_or_else(PoisonError::into_inner)
+                work(&mut own, shard).map(|()| lock().push(own))
+            })
+        })?;
+        Ok(idle.into_inner().unwrap_or_else(PoisonError::into_inner))
     }
 }

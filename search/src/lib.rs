@@ -63,7 +63,7 @@
 //! # Where to read next
 //!
 //! - [`bfs`](fn@bfs), [`bfs_from`] and [`random_dfs`](fn@random_dfs): the strategies. A search can start from the goal states of another.
-//!   [`bfs_on_disk`] is for searches that outgrow memory or take hours.
+//!   [`bfs_on_disk`] is for searches that outgrow memory or take hours. [`BreadthFirst::reduce`] drops dominated states.
 //! - [`Settings`] and [`Delivery`]: the properties to check, the possible events, and the limits.
 //! - [`Results`], [`Verdict`], [`Coverage`]: the output. [`replay`](fn@replay), [`shorten`](fn@shorten) and
 //!   [`minimize`](fn@minimize): tools for a [`Trace`].
@@ -78,6 +78,7 @@ mod digest;
 mod disk;
 mod engine;
 mod explored;
+mod failure;
 mod faults;
 mod finish;
 mod handler;
@@ -87,6 +88,7 @@ mod missed;
 mod near_miss;
 mod observe;
 mod peers;
+mod plan;
 mod pool;
 mod predecessors;
 mod prefetch;
@@ -94,6 +96,7 @@ mod profile;
 mod properties;
 mod random_dfs;
 pub mod record;
+mod reduce;
 mod replay;
 mod results;
 mod settings;
@@ -118,7 +121,7 @@ use framework::testing::guard;
 pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
-pub use breadth_first::{bfs, bfs_from, bfs_on_disk, bfs_with};
+pub use breadth_first::{BreadthFirst, Reduction, Searched, bfs, bfs_from, bfs_on_disk, bfs_with};
 pub use disk::{Disk, DiskError};
 pub use faults::Faults;
 pub use finish::{CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from};
@@ -135,3 +138,7 @@ pub use settings::Settings;
 pub use shorten::shorten;
 pub use space::NODES_MAX;
 pub use state::{State, StepError};
+
+// Former paths, kept for existing programs.
+#[doc(hidden)]
+pub use ::supervisor::{self, Activity, FatalInput, Journal, Note};

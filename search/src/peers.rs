@@ -4,10 +4,8 @@
 //! everywhere. At fixed points of a search each waits for what the others say: the steps that are to be worked out, the states that
 //! were reached, the findings. A process that searches alone is answered by itself, at once.
 
-use std::any::Any;
 use std::io::{self, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
-use std::panic::{self, AssertUnwindSafe};
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -15,6 +13,7 @@ use std::time::{Duration, Instant};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::results::Verdict;
 use crate::visited::SHARDS;
 
 /// The greatest number of processes that share a search: each has at least one shard.
@@ -98,29 +97,59 @@ impl Peers {
     }
 
     /// Returns what each process says, in the order of their numbers. Here, as in all methods below, each waits for all.
-    pub(crate) fn all<T: Serialize + DeserializeOwned>(&self, own: T) -> Vec<T> {
+    pub(crate) fn all<T: Serialize + DeserializeOwned>(&self, own: T) -> Result<Vec<T>, Lost> {
         if self.is_alone() {
-            return vec![own];
+            return Ok(vec![own]);
         }
-        self.exchange(&[encoded(&own)]).iter().map(|said| decoded(said)).collect()
+        self.exchange(&[encoded(&own)])?.iter().map(|said| decoded(said)).collect()
     }
 
     /// Returns the sum of what the processes say.
-    pub(crate) fn sum(&self, own: u64) -> u64 {
-        self.all(own).into_iter().sum()
+    pub(crate) fn sum(&self, own: u64) -> Result<u64, Lost> {
+        Ok(self.all(own)?.into_iter().sum())
     }
 
     /// Returns the list that begins with what the first process says.
-    pub(crate) fn concat<T: Serialize + DeserializeOwned>(&self, own: Vec<T>) -> Vec<T> {
-        let mut lists = self.all(own).into_iter();
+    pub(crate) fn concat<T: Serialize + DeserializeOwned>(&self, own: Vec<T>) -> Result<Vec<T>, Lost> {
+        let mut lists = self.all(own)?.into_iter();
         let mut all = lists.next().unwrap_or_default();
         lists.for_each(|more| all.extend(more));
-        all
+        Ok(all)
     }
 
     /// Returns the answer of the one process that has it.
-    pub(crate) fn only<T: Serialize + DeserializeOwned>(&self, own: Option<T>) -> T {
-        self.all(own).into_iter().flatten().next().expect("some process has it")
+    pub(crate) fn only<T: Serialize + DeserializeOwned>(&self, own: Option<T>) -> Result<T, Lost> {
+        Ok(self.all(own)?.into_iter().flatten().next().expect("some process has it"))
+    }
+
+    /// Returns the verdict of the first process that has spent a budget or was canceled.
+    pub(crate) fn first_spent(&self, own: Option<Verdict>) -> Result<Option<Verdict>, Lost> {
+        let own = own.map(|verdict| match verdict {
+            Verdict::BudgetSpent(budget) => Some(budget),
+            _ => None,
+        });
+        let spent = self.all(own)?.into_iter().flatten().next();
+        Ok(spent.map(|budget| budget.map_or(Verdict::Canceled, Verdict::BudgetSpent)))
+    }
+
+    /// Sends each item to the process that has its shard. Returns those for this process, in the order of their senders.
+    pub(crate) fn route<T: Serialize + DeserializeOwned>(
+        &self,
+        items: Vec<T>,
+        shard: impl Fn(&T) -> usize,
+    ) -> Result<Vec<T>, Lost> {
+        if self.is_alone() {
+            return Ok(items);
+        }
+        let mut parcels: Vec<Vec<T>> = (0..self.count).map(|_| Vec::new()).collect();
+        for item in items {
+            parcels[self.owner(shard(&item))].push(item);
+        }
+        let mut own = Vec::new();
+        for parcel in self.exchange(&parcels.iter().map(encoded).collect::<Vec<_>>())? {
+            own.extend(decoded::<Vec<T>>(&parcel)?);
+        }
+        Ok(own)
     }
 
     /// Returns for each shard what the process that has it said. The list of each process has an element for every shard.
@@ -134,24 +163,22 @@ impl Peers {
     }
 
     /// Moves reached states to the processes that have their shards. `reached` has the states of each block by shard.
-    pub(crate) fn deliver(&self, mut reached: Vec<&mut [Vec<u32>; SHARDS]>) {
+    pub(crate) fn deliver(&self, reached: &mut [&mut [Vec<u32>; SHARDS]]) -> Result<(), Lost> {
         if self.is_alone() {
-            return;
+            return Ok(());
         }
-        let mut parcels: Vec<Vec<(usize, usize, Vec<u32>)>> = vec![Vec::new(); self.count];
+        let mut foreign = Vec::new();
         for (block, shards) in reached.iter_mut().enumerate() {
             for (shard, states) in shards.iter_mut().enumerate() {
                 if !self.has(shard) && !states.is_empty() {
-                    parcels[self.owner(shard)].push((block, shard, std::mem::take(states)));
+                    foreign.push((block, shard, std::mem::take(states)));
                 }
             }
         }
-        let parcels: Vec<Vec<u8>> = parcels.iter().map(encoded).collect();
-        for parcel in self.exchange(&parcels) {
-            for (block, shard, states) in decoded::<Vec<(usize, usize, Vec<u32>)>>(&parcel) {
-                reached[block][shard] = states;
-            }
+        for (block, shard, states) in self.route(foreign, |(_, shard, _)| *shard)? {
+            reached[block][shard] = states;
         }
+        Ok(())
     }
 
     /// Returns whether this process searches alone.
@@ -159,19 +186,20 @@ impl Peers {
         self.link.is_none()
     }
 
-    /// Ends the search if the processes have not computed the same. `digests` has one of each.
-    pub(crate) fn compare(&self, digests: &[u64]) {
+    /// Fails if the processes have not computed the same. `digests` has one of each.
+    pub(crate) fn compare(&self, digests: &[u64]) -> Result<(), Lost> {
         if let Some(other) = digests.iter().position(|digest| *digest != digests[0]) {
-            give_up(Lost(format!(
+            return Err(Lost(format!(
                 "process {other} computes something else than process 0: they run different programs, or a handler depends on more \
                  than the node's fields and the event"
             )));
         }
+        Ok(())
     }
 
     /// Returns the part that each process had in a search, or nothing if there is only one.
-    pub(crate) fn shares(&self, states: u64, elapsed: Duration) -> Vec<Share> {
-        let Some(link) = &self.link else { return Vec::new() };
+    pub(crate) fn shares(&self, states: u64, elapsed: Duration) -> Result<Vec<Share>, Lost> {
+        let Some(link) = &self.link else { return Ok(Vec::new()) };
         let (sent, waited) = {
             let mut link = link.lock().unwrap_or_else(PoisonError::into_inner);
             (std::mem::take(&mut link.sent), std::mem::take(&mut link.waited))
@@ -180,14 +208,14 @@ impl Peers {
     }
 
     /// Sends a parcel to each process, or the same one to all. Returns theirs.
-    fn exchange(&self, parcels: &[Vec<u8>]) -> Vec<Vec<u8>> {
+    fn exchange(&self, parcels: &[Vec<u8>]) -> Result<Vec<Vec<u8>>, Lost> {
         let link = self.link.as_ref().expect("a process alone answers itself");
         let mut link = link.lock().unwrap_or_else(PoisonError::into_inner);
         link.sent += match parcels {
             [parcel] => (parcel.len() * (self.count - 1)) as u64,
             parcels => parcels.iter().map(|parcel| parcel.len() as u64).sum(),
         };
-        link.exchange(parcels).unwrap_or_else(|lost| give_up(lost))
+        link.exchange(parcels)
     }
 }
 
@@ -236,26 +264,10 @@ impl Link {
     }
 }
 
-/// Runs a search that ends early if another process is lost.
-pub(crate) fn unless_lost<R>(search: impl FnOnce() -> R) -> Result<R, Lost> {
-    panic::catch_unwind(AssertUnwindSafe(search)).map_err(|payload: Box<dyn Any + Send>| {
-        match payload.downcast::<Lost>() {
-            Ok(lost) => *lost,
-            Err(panic) => panic::resume_unwind(panic),
-        }
-    })
-}
-
-/// Leaves the search, from wherever it is: without the others, nothing that it could still do has a meaning.
-fn give_up(lost: Lost) -> ! {
-    panic::resume_unwind(Box::new(lost))
-}
-
 fn encoded(said: &impl Serialize) -> Vec<u8> {
     postcard::to_stdvec(said).expect("numbers and text can always be encoded")
 }
 
-fn decoded<T: DeserializeOwned>(said: &[u8]) -> T {
-    postcard::from_bytes(said)
-        .unwrap_or_else(|_| give_up(Lost("another process runs a different program".to_owned())))
+fn decoded<T: DeserializeOwned>(said: &[u8]) -> Result<T, Lost> {
+    postcard::from_bytes(said).map_err(|_| Lost("another process runs a different program".to_owned()))
 }

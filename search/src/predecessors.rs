@@ -52,7 +52,7 @@ impl Numbers {
     pub(crate) fn new(bfs: &Bfs<'_>) -> Result<Self, Problem> {
         let mut count = 0_u64;
         let mut first_of_shard = Vec::new();
-        for shard in &bfs.shards {
+        for shard in &bfs.storage.shards {
             first_of_shard.push(u32::try_from(count).map_err(|_| Problem::Memory(count * 4))?);
             count += u64::from(shard.len());
         }
@@ -91,7 +91,7 @@ impl Predecessors {
     ) -> Result<Self, Problem> {
         let fits = |steps: u64| {
             let bytes = u64::from(numbers.count) * (4 + more) + steps * 4;
-            let (used, limit) = (bfs.engine.bytes(&bfs.shards) + bytes, bfs.engine.max_memory());
+            let (used, limit) = (bfs.engine.bytes(&bfs.storage.shards) + bytes, bfs.engine.max_memory());
             if used <= limit { Ok(()) } else { Err(Problem::Memory(used - limit)) }
         };
         fits(0)?;

@@ -64,7 +64,7 @@ impl Graph {
         let mut graph = Self::default();
         let mut least: Option<(u32, u64, StateIndex)> = None;
         let mut open: Vec<(bool, u64, StateIndex)> = Vec::new();
-        for shard in 0..bfs.shards.len() {
+        for shard in 0..bfs.storage.shards.len() {
             bfs.for_each_state_of(shard, |visit| {
                 let marks = marks[numbers.of(visit.state) as usize];
                 graph.goal_states += u64::from(marks & GOAL != 0);

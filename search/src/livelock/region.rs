@@ -47,7 +47,7 @@ impl<'a> Region<'a> {
     pub(super) fn least_fair(bfs: &'a Bfs<'a>, numbers: &'a Numbers, components: &'a [u32]) -> Option<Self> {
         let of = |component, begin| Self { bfs, numbers, components, component, begin };
         let mut summaries: AHashMap<u32, Summary> = AHashMap::new();
-        for shard in 0..bfs.shards.len() {
+        for shard in 0..bfs.storage.shards.len() {
             bfs.for_each_state_of(shard, |here| {
                 let component = components[numbers.of(here.state) as usize];
                 if component == ALONE {
@@ -89,7 +89,7 @@ impl<'a> Region<'a> {
     }
 
     fn steps_of(self, state: StateIndex) -> Vec<(Place, Option<StateIndex>)> {
-        self.steps(self.bfs.shards[shard_of(state)].components(record_of(state)))
+        self.steps(self.bfs.storage.shards[shard_of(state)].components(record_of(state)))
     }
 
     /// Returns a way round in which every event has its turn: it happens, or somewhere it is impossible or changes nothing. Each part

@@ -10,6 +10,7 @@ use score::{Distance, Goal, Scorer};
 use crate::bfs::Bfs;
 use crate::engine::Engine;
 use crate::explored::Visit;
+use crate::failure::Fallible;
 use crate::guard;
 use crate::near_miss::{GoalPart, Missed, NearMiss, Obstacles};
 use crate::results::{Coverage, Verdict};
@@ -43,32 +44,40 @@ impl Nearest<'_> {
 }
 
 /// Returns the near misses of a finished search, or `None` if no goal was missed.
-pub(crate) fn near_misses(bfs: &Bfs<'_>, verdict: &Verdict, starts: &[State]) -> Option<Vec<NearMiss>> {
+pub(crate) fn near_misses(
+    bfs: &Bfs<'_>,
+    verdict: &Verdict,
+    starts: &[State],
+) -> Fallible<Option<Vec<NearMiss>>> {
     let settings = bfs.engine.settings;
     let missed = matches!(verdict, Verdict::Exhausted | Verdict::BudgetSpent(_));
     if !missed || settings.goals.is_empty() || !settings.explain_missed || bfs.states == 0 {
-        return None;
+        return Ok(None);
     }
-    Some(settings.goals.iter().map(|goal| near_miss(bfs, goal, starts)).collect())
+    settings.goals.iter().map(|goal| near_miss(bfs, goal, starts)).collect::<Fallible<_>>().map(Some)
 }
 
-fn near_miss(bfs: &Bfs<'_>, predicate: &framework::testing::Predicate, starts: &[State]) -> NearMiss {
+fn near_miss(
+    bfs: &Bfs<'_>,
+    predicate: &framework::testing::Predicate,
+    starts: &[State],
+) -> Fallible<NearMiss> {
     let space = &bfs.engine.space;
     let goal = Goal::new(predicate, space.len());
     let make = || Nearest { scorer: Scorer::new(&goal), best: None, states: 0 };
-    let nearest = bfs.for_each_shard(make, |nearest, shard| {
-        bfs.for_each_state_of(shard, |Visit { state, depth, ids }| {
+    let nearest = bfs.try_for_each_shard(make, |nearest, shard| {
+        bfs.try_for_each_state_of(shard, |Visit { state, depth, ids }| {
             let distance = nearest.scorer.distance(space, ids);
             if nearest.best.is_none_or(|(best, ..)| distance <= best) {
                 let place = (distance, space.can_change(ids), depth, space.hash_of(ids), state);
                 nearest.join(place, 1);
             }
-        });
-    });
+        })
+    })?;
     let nearest = nearest.into_iter().map(|nearest| (nearest.scorer.counts, nearest.best, nearest.states));
     let mut counts = vec![(0, 0); goal.parts.len()];
     let mut all = make();
-    for (of_thread, best, states) in bfs.peers.concat(nearest.collect()) {
+    for (of_thread, best, states) in bfs.storage.peers.concat(nearest.collect())? {
         for (count, more) in counts.iter_mut().zip(of_thread) {
             *count = (count.0 + more.0, count.1 + more.1);
         }
@@ -77,7 +86,7 @@ fn near_miss(bfs: &Bfs<'_>, predicate: &framework::testing::Predicate, starts: &
         }
     }
     let (_, can_change, .., state) = all.best.expect("a search visits the state it starts from");
-    let (trace, state) = bfs.way_to(state, starts);
+    let (trace, state) = bfs.try_way_to(state, starts)?;
     let view: View<'_> = state.view();
     let parts = goal.parts.iter().zip(counts).filter(|(_, (asked, _))| *asked > 0);
     let parts = parts.map(|(part, (asked, holds))| GoalPart {
@@ -86,14 +95,14 @@ fn near_miss(bfs: &Bfs<'_>, predicate: &framework::testing::Predicate, starts: &
         asked,
         holds,
     });
-    NearMiss {
+    Ok(NearMiss {
         goal: predicate.name().to_owned(),
         parts: parts.collect(),
         states: all.states,
         at_rest: !can_change,
         trace,
         state: state.clone(),
-    }
+    })
 }
 
 /// Adds the obstacles that do not depend on the goal.

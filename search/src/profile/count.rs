@@ -26,7 +26,7 @@ impl States {
             nodes: space.len(),
             occurs: space.nodes.iter().map(|node| vec![false; node.components.len()]).collect(),
         };
-        for shard in 0..bfs.shards.len() {
+        for shard in 0..bfs.storage.shards.len() {
             bfs.for_each_state_of(shard, |visit| {
                 states.words.extend_from_slice(visit.ids);
                 for (id, occurs) in visit.ids.iter().zip(&mut states.occurs) {

@@ -6,6 +6,7 @@
 
 mod memory;
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
@@ -117,6 +118,8 @@ pub(crate) struct Properties<'s> {
     idle: Mutex<Vec<Evaluator>>,
     /// Whether the search has met a predicate that is known to end the process. After that, no predicate is evaluated.
     over: AtomicBool,
+    /// The names of the predicates that have read the network, if a reduction needs to know.
+    pub(crate) network_readers: Option<Mutex<BTreeSet<String>>>,
 }
 
 /// Whether a predicate holds, or its name and the message if it panicked.
@@ -170,6 +173,7 @@ impl<'s> Properties<'s> {
             reads: vec![None; count],
             idle: Mutex::new(Vec::new()),
             over: AtomicBool::new(false),
+            network_readers: None,
         }
     }
 
@@ -280,6 +284,13 @@ pub(crate) fn is_vacuous(
 }
 
 impl Properties<'_> {
+    /// Notes a predicate that has read the network, whether or not it returned.
+    fn note_reader(&self, predicate: &str, read: ReadSet) {
+        if let Some(readers) = self.network_readers.as_ref().filter(|_| read.network()) {
+            readers.lock().unwrap_or_else(PoisonError::into_inner).insert(predicate.to_owned());
+        }
+    }
+
     /// Like [`guarded`], but evaluates nothing more after a predicate that must not run.
     fn guarded<R>(
         &self,
@@ -439,7 +450,10 @@ impl Evaluator {
         let state = space.state_ref(ids);
         for (number, invariant) in properties.settings.invariants.iter().enumerate() {
             let view = View::new(&state);
-            match properties.guarded(invariant.name(), space, &[ids], || invariant.check(&view).is_ok()) {
+            let holds =
+                properties.guarded(invariant.name(), space, &[ids], || invariant.check(&view).is_ok());
+            properties.note_reader(invariant.name(), view.read_set());
+            match holds {
                 Ok(true) => {}
                 Ok(false) => return Some(Finding::Violates(number)),
                 Err((predicate, panic)) => return Some(Finding::Panics(predicate, panic)),
@@ -558,7 +572,9 @@ impl Evaluator {
         }
         let state = space.state_ref(ids);
         let view = View::new(&state);
-        let holds = properties.guarded(predicate.name(), space, &[ids], || predicate.check(&view).is_ok())?;
+        let holds = properties.guarded(predicate.name(), space, &[ids], || predicate.check(&view).is_ok());
+        properties.note_reader(predicate.name(), view.read_set());
+        let holds = holds?;
         memory.note_read(view.read_set());
         if useful && memory.is_useful() {
             key_of(&mut self.key, space, ids, memory.read.unwrap_or_default());
@@ -612,13 +628,15 @@ impl Evaluator {
                     let (view_before, view_after) = (View::new(&state_before), View::new(&state_after));
                     let step = Step { before: &view_before, event: &happened, after: &view_after };
                     let check = || predicate.check(&step).is_ok();
-                    let holds =
-                        match properties.guarded(predicate.name(), space, &[before, &ids_after], check) {
-                            Ok(holds) => holds,
-                            Err(panic) => return Some(Err(panic)),
-                        };
+                    let holds = properties.guarded(predicate.name(), space, &[before, &ids_after], check);
+                    let read = view_before.read_set().union(view_after.read_set());
+                    properties.note_reader(predicate.name(), read);
+                    let holds = match holds {
+                        Ok(holds) => holds,
+                        Err(panic) => return Some(Err(panic)),
+                    };
                     if !of_node {
-                        memory.note_read(view_before.read_set().union(view_after.read_set()));
+                        memory.note_read(read);
                     }
                     if useful && memory.is_useful() {
                         step_key(&mut self.key, memory.read);

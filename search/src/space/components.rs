@@ -197,10 +197,12 @@ impl Components {
         self.locals.len()
     }
 
+    #[inline]
     pub(crate) fn local(&self, id: ComponentId) -> LocalId {
         self.locals[id as usize]
     }
 
+    #[inline]
     pub(crate) fn hash(&self, id: ComponentId) -> u64 {
         self.hashes[id as usize]
     }

@@ -266,7 +266,7 @@ impl Space {
     }
 
     /// Returns an event's layer, and the event of the first layer that it is or interrupts.
-    fn layer_of(&self, event: EventId) -> (usize, EventId) {
+    pub(crate) fn layer_of(&self, event: EventId) -> (usize, EventId) {
         let groups = self.groups();
         (event.group() / groups, EventId::new(event.group() % groups, event.bit()))
     }
@@ -503,12 +503,60 @@ impl Space {
         component
     }
 
+    /// Returns the component of node `i` that has the same local and has sent nothing.
+    pub(crate) fn bare(&mut self, i: usize, component: ComponentId) -> ComponentId {
+        let bare = self.intern_component(i, self.local_of(i, component), None, &[]);
+        let bare = bare.expect("without a base there is always a component");
+        self.include_successor(i, bare);
+        bare
+    }
+
+    /// Returns whether some local has occurred with two sets of sent messages. Until then, no state can dominate another.
+    pub(crate) fn is_reducible(&self) -> bool {
+        self.nodes.iter().any(|node| node.components.len() > node.locals.len())
+    }
+
+    /// Returns whether the tables have the component and the event of a step.
+    pub(crate) fn has_step(&self, Miss { node, component, event }: Miss) -> bool {
+        let (tables, (layer, base)) = (&self.nodes[node as usize], self.layer_of(event));
+        let events = if base.group() == self.own_group() {
+            tables.own_events.len()
+        } else {
+            self.messages.count(base.group(), node as usize)
+        };
+        (component as usize) < tables.components.len() && layer < self.layers && base.bit() < events
+    }
+
+    /// Returns the timers that may fire at a component of node `i`, and its crash or restart.
+    pub(crate) fn own_events(&self, i: usize, component: ComponentId) -> impl Iterator<Item = EventId> {
+        let bits = &self.nodes[i].locals[self.local_of(i, component) as usize].own_events;
+        bits.iter().map(|bit| EventId::new(self.own_group(), *bit as usize))
+    }
+
+    /// Returns the event of a layer that is or interrupts an event of the first layer.
+    #[inline]
+    pub(crate) fn in_layer(&self, event: EventId, layer: usize) -> EventId {
+        EventId::new(layer * self.groups() + event.group(), event.bit())
+    }
+
+    /// Returns whether the budgets of faults allow an event in a state.
+    #[inline]
+    pub(crate) fn allows(&self, ids: &[ComponentId], event: EventId) -> bool {
+        let bit = match self.faults_of(event) {
+            0 => return true,
+            Used::CRASH => CRASH_BIT,
+            _ => RESTART_BIT,
+        };
+        self.within_budget(FaultyEvents::CrashAndRestart, ids) & (1 << bit) != 0
+    }
+
     /// Returns a view of a state.
     pub(crate) fn state_ref<'a>(&'a self, ids: &'a [ComponentId]) -> StateRef<'a> {
         StateRef { space: self, ids }
     }
 
     /// Returns the local of a component.
+    #[inline]
     pub(crate) fn local_of(&self, i: usize, component: ComponentId) -> LocalId {
         self.nodes[i].components.local(component)
     }

@@ -93,6 +93,17 @@ impl Space {
         Ok(())
     }
 
+    /// Returns whether the tables have the residuals of a state.
+    pub(crate) fn has_residuals(&self, ids: &[ComponentId]) -> bool {
+        let mut residuals = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+        residuals.all(|(table, id)| *id == VIOLATED || (*id as usize) < table.residuals.len())
+    }
+
+    /// Returns the hashes of all residuals, in the order of their numbers.
+    pub(crate) fn residual_hashes(&self) -> impl Iterator<Item = u64> {
+        self.monitors.iter().flat_map(|table| table.hashes.iter().copied())
+    }
+
     /// Returns whether a monitor looks at the steps of a node.
     pub(crate) fn is_observed(&self, node: usize) -> bool {
         self.observed.get(node) == Some(&true)

@@ -106,6 +106,7 @@ impl Images {
         (orbit as usize * group.len(), &group.after[from_first as usize])
     }
 
+    #[inline]
     fn image(&self, group: &Group, thing: Thing, permutation: Permutation) -> u32 {
         let (start, places) = self.orbit(group, thing);
         self.images[start + usize::from(places[permutation])]
@@ -415,7 +416,7 @@ impl Space {
     }
 
     /// Returns the messages of a component: receiver and number.
-    fn sent_by(&self, i: usize, component: ComponentId) -> Vec<(u16, u32)> {
+    pub(crate) fn sent_by(&self, i: usize, component: ComponentId) -> Vec<(u16, u32)> {
         let layout = &self.layouts[i];
         let record = self.nodes[i].components.record(layout, component);
         let mut sent = Vec::new();
@@ -699,6 +700,25 @@ impl Space {
             let place = symmetry.group.places[permutation][i];
             out[start + place] = symmetry.components.image(&symmetry.group, (i, *id), permutation);
         }
+    }
+
+    /// Returns the number of permutations: 1 without symmetry.
+    pub(crate) fn permutations(&self) -> usize {
+        self.symmetry.as_ref().map_or(1, |symmetry| symmetry.group.len())
+    }
+
+    /// Returns the image of a node and one of its components.
+    pub(crate) fn component_image(&self, thing: Thing, permutation: Permutation) -> Thing {
+        self.symmetry.as_deref().map_or(thing, |Symmetry { group, components, .. }| {
+            (group.places[permutation][thing.0], components.image(group, thing, permutation))
+        })
+    }
+
+    /// Returns the image of a node and an event there.
+    pub(crate) fn event_image(&self, at: (usize, EventId), permutation: Permutation) -> (usize, EventId) {
+        self.symmetry.as_ref().map_or(at, |symmetry| {
+            (symmetry.group.places[permutation][at.0], symmetry.event(self, at, permutation))
+        })
     }
 
     /// Returns the images of a state under all permutations that exchange something.

@@ -4,12 +4,14 @@
 //! order and looked up among the latest ones; those that are not found again are new. They stay in the order in which they were
 //! reached, so their numbers are the same as in memory.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::records::Filed;
-use super::{LevelPart, Moved, SLOTS_MIN, Shard, Steps, Store, mix};
+use super::{LevelPart, Moved, SLOTS_MIN, Shard, StateIndex, Steps, Store, mix};
+use crate::disk::DiskError;
 use crate::space::ComponentId;
 
 /// The parts of a shard that a checkpoint keeps. All others are in the file, or follow from them.
@@ -24,10 +26,13 @@ pub(crate) struct ShardParts {
 
 impl Shard {
     /// Removes the latest states that are also among those at rest.
-    pub(crate) fn forget_known(&mut self, hash_of_state: &impl Fn(&[ComponentId]) -> u64) {
+    pub(crate) fn forget_known(
+        &mut self,
+        hash_of_state: &impl Fn(&[ComponentId]) -> u64,
+    ) -> Result<(), DiskError> {
         let (base, len) = (self.base, self.len());
         if base == len {
-            return;
+            return Ok(());
         }
         let mut is_known = vec![false; (len - base) as usize];
         self.records.for_each(base, |_, words| {
@@ -35,7 +40,7 @@ impl Shard {
             if let Some(record) = self.find(hash_of_state(key), key) {
                 is_known[(record - base) as usize] = true;
             }
-        });
+        })?;
         let mut kept = base;
         let mut rounds = self.rounds.iter_mut().peekable();
         let first_moved = len - u32::try_from(self.moved.len()).expect("a shard's records fit 26 bits");
@@ -57,10 +62,11 @@ impl Shard {
         self.moved.truncate((kept - first_moved) as usize);
         // The slots have the numbers from before.
         self.slots = vec![0; SLOTS_MIN];
+        Ok(())
     }
 
     /// Writes the states that are not in the file yet, except for the last few.
-    pub(crate) fn file(&mut self, store: &Arc<Store>, frontier: &LevelPart) {
+    pub(crate) fn file(&mut self, store: &Arc<Store>, frontier: &LevelPart) -> Result<(), DiskError> {
         let (len, moved) = (self.len() as usize, &self.moved);
         self.records.file(store, |record| {
             let of_level = (record as usize + moved.len()).checked_sub(len);
@@ -69,12 +75,12 @@ impl Shard {
                 .and_then(|place| moved.get(place))
                 .or_else(|| frontier.moved(record))
                 .unwrap_or(Moved::START)
-        });
+        })
     }
 
     /// Puts all states to rest. From now on the slots know later states only.
-    pub(crate) fn rest(&mut self, store: &Arc<Store>, frontier: &LevelPart) {
-        self.file(store, frontier);
+    pub(crate) fn rest(&mut self, store: &Arc<Store>, frontier: &LevelPart) -> Result<(), DiskError> {
+        self.file(store, frontier)?;
         self.records.rest();
         self.base = self.len();
         self.slots = vec![0; SLOTS_MIN];
@@ -82,6 +88,19 @@ impl Shard {
         let in_file = self.moved.len().saturating_sub(in_memory);
         self.open += self.moved.open(..in_file);
         self.moved.forget(..in_file);
+        Ok(())
+    }
+
+    /// Loads states of the frontier from disk, as far as they are not in memory.
+    pub(crate) fn load_frontier(&self, frontier: &LevelPart, records: Range<u32>) -> Result<(), DiskError> {
+        let steps = frontier.moved(records.start).is_none();
+        self.records.load(records, steps)
+    }
+
+    /// Returns the components and the predecessor of a state that may be on disk.
+    pub(crate) fn read(&self, record: u32) -> Result<(Vec<ComponentId>, StateIndex), DiskError> {
+        self.records.load(record..record + 1, false)?;
+        Ok((self.components(record).to_vec(), self.predecessor(record)))
     }
 
     /// Frees the memory of states at rest that somebody looked at, before `record`.
@@ -112,10 +131,11 @@ impl Shard {
     }
 
     /// Brings all states back into memory and into the slots.
-    pub(crate) fn wake(&mut self, hash_of_state: &impl Fn(&[ComponentId]) -> u64) {
-        self.records.wake();
+    pub(crate) fn wake(&mut self, hash_of_state: &impl Fn(&[ComponentId]) -> u64) -> Result<(), DiskError> {
+        self.records.wake()?;
         self.base = 0;
         self.fill_slots(hash_of_state);
+        Ok(())
     }
 }
 

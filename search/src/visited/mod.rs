@@ -16,6 +16,7 @@ use moved::Steps;
 use records::Records;
 use serde::{Deserialize, Serialize};
 
+use crate::disk::DiskError;
 use crate::prefetch::prefetch;
 use crate::space::ComponentId;
 pub(crate) use at_rest::ShardParts;
@@ -35,7 +36,7 @@ pub(crate) type StateIndex = u32;
 pub(crate) const NO_PREDECESSOR: StateIndex = u32::MAX;
 
 /// The number of states at which a shard is full: a round may still add some before that is noticed.
-const SHARD_MAX: u32 = (1 << INDEX_BITS) - (1 << 23);
+pub(crate) const SHARD_MAX: u32 = (1 << INDEX_BITS) - (1 << 23);
 
 pub(crate) fn shard_of_hash(hash: u64) -> usize {
     usize::try_from(hash >> 58).expect("six bits")
@@ -371,9 +372,9 @@ impl Shard {
     }
 
     /// Calls `visit` with the components of each state, in order.
-    pub(crate) fn for_each(&self, mut visit: impl FnMut(u32, &[ComponentId])) {
+    pub(crate) fn for_each(&self, mut visit: impl FnMut(u32, &[ComponentId])) -> Result<(), DiskError> {
         let nodes = self.records.nodes();
-        self.records.for_each(self.len(), |record, words| visit(record, &words[..nodes]));
+        self.records.for_each(self.len(), |record, words| visit(record, &words[..nodes]))
     }
 
     /// Notes that all states of a round are there.

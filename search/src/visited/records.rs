@@ -1,9 +1,11 @@
 //! Records of states in pieces of fixed size, so that nothing is moved when more are added. Full pieces can rest in a file.
 
+use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Serialize};
 
+use crate::disk::DiskError;
 use crate::prefetch::prefetch;
 use crate::space::ComponentId;
 use crate::visited::packing::{pack, unpack};
@@ -84,7 +86,7 @@ impl Records {
         let start = (record % PIECE) as usize * stride;
         let piece = (record / PIECE) as usize;
         let in_memory = self.pieces[piece].get(start..start + stride);
-        in_memory.unwrap_or_else(|| &self.load(piece).records[start..start + stride])
+        in_memory.unwrap_or_else(|| &self.loaded(piece).records[start..start + stride])
     }
 
     #[inline]
@@ -172,7 +174,7 @@ impl Records {
     }
 
     /// Writes the full pieces that are not in the file yet. `moved` returns the last step to a state.
-    pub(super) fn file(&mut self, store: &Arc<Store>, moved: impl Fn(u32) -> Moved) {
+    pub(super) fn file(&mut self, store: &Arc<Store>, moved: impl Fn(u32) -> Moved) -> Result<(), DiskError> {
         let words = self.words();
         let first = self.filed();
         let pieces = &self.pieces[self.filed.len()..(self.len / PIECE) as usize];
@@ -181,7 +183,7 @@ impl Records {
             let table = piece.chunks_exact(words + 1).flat_map(|record| &record[..words]);
             store.append(&pack(&table.copied().collect::<Vec<u32>>(), words))
         });
-        let tables: Vec<Section> = tables.collect();
+        let tables: Vec<Section> = tables.collect::<Result<_, _>>()?;
         let ways = pieces.iter().zip((first..).step_by(PIECE as usize)).map(|(piece, first)| {
             let records = piece.chunks_exact(words + 1).zip(first..);
             let ways = records.flat_map(|(record, number)| {
@@ -191,10 +193,12 @@ impl Records {
             });
             store.append(&pack(&ways.collect::<Vec<u32>>(), WAY))
         });
+        let ways: Vec<Section> = ways.collect::<Result<_, _>>()?;
         let filed =
             tables.into_iter().zip(ways).map(|(words, ways)| Filed { words, ways, loaded: OnceLock::new() });
         self.filed.extend(filed);
         self.store = Some(Arc::clone(store));
+        Ok(())
     }
 
     /// Frees the memory of all pieces in the file.
@@ -213,47 +217,63 @@ impl Records {
         self.store.as_ref().expect("there is a file if something is in it")
     }
 
-    #[cold]
-    fn load(&self, piece: usize) -> &Loaded {
-        let filed = &self.filed[piece];
-        filed.loaded.get_or_init(|| {
-            let (mut bytes, mut records, mut ways) = (Vec::new(), Vec::new(), vec![0; PIECE as usize * WAY]);
-            let words = self.words();
-            self.read(piece, &mut bytes, &mut records);
-            self.store().read(filed.ways, &mut bytes);
-            unpack(&bytes, WAY, &mut ways, WAY);
-            let mut moved = Vec::with_capacity(PIECE as usize);
-            for (record, way) in records.chunks_exact_mut(words + 1).zip(ways.chunks_exact(WAY)) {
-                record[words] = way[0];
-                #[expect(clippy::cast_possible_truncation, reason = "it was a byte")]
-                moved.push(Moved { node: (way[1] as u8).wrapping_sub(1), before: way[2] });
+    /// Reads those of the records that are only on disk, until they are [released](Self::release). With `steps`, reads the last
+    /// steps to them even if the records are in memory.
+    pub(super) fn load(&self, records: Range<u32>, steps: bool) -> Result<(), DiskError> {
+        let end = (records.end.div_ceil(PIECE) as usize).min(self.filed.len());
+        for piece in (records.start / PIECE) as usize..end {
+            let loaded = &self.filed[piece].loaded;
+            if (steps || self.pieces[piece].is_empty()) && loaded.get().is_none() {
+                let _another_thread_was_first = loaded.set(self.read_whole(piece)?);
             }
-            Loaded { records, moved }
-        })
+        }
+        Ok(())
+    }
+
+    #[cold]
+    fn loaded(&self, piece: usize) -> &Loaded {
+        self.filed[piece].loaded.get().expect("states on disk are loaded before they are used")
+    }
+
+    fn read_whole(&self, piece: usize) -> Result<Loaded, DiskError> {
+        let filed = &self.filed[piece];
+        let (mut bytes, mut records, mut ways) = (Vec::new(), Vec::new(), vec![0; PIECE as usize * WAY]);
+        let words = self.words();
+        self.read(piece, &mut bytes, &mut records)?;
+        self.store().read(filed.ways, &mut bytes)?;
+        unpack(&bytes, WAY, &mut ways, WAY);
+        let mut moved = Vec::with_capacity(PIECE as usize);
+        for (record, way) in records.chunks_exact_mut(words + 1).zip(ways.chunks_exact(WAY)) {
+            record[words] = way[0];
+            #[expect(clippy::cast_possible_truncation, reason = "it was a byte")]
+            moved.push(Moved { node: (way[1] as u8).wrapping_sub(1), before: way[2] });
+        }
+        Ok(Loaded { records, moved })
     }
 
     /// Reads the records of a piece in the file, without their predecessors.
-    fn read(&self, piece: usize, bytes: &mut Vec<u8>, records: &mut Vec<u32>) {
+    fn read(&self, piece: usize, bytes: &mut Vec<u8>, records: &mut Vec<u32>) -> Result<(), DiskError> {
         let words = self.words();
-        self.store().read(self.filed[piece].words, bytes);
+        self.store().read(self.filed[piece].words, bytes)?;
         records.resize(PIECE as usize * (words + 1), 0);
         unpack(bytes, words, records, words + 1);
+        Ok(())
     }
 
     /// Returns the last step to a state, if its piece is in the file and was written when that step was known.
     pub(super) fn moved(&self, record: u32) -> Moved {
-        self.load((record / PIECE) as usize).moved[(record % PIECE) as usize]
+        self.loaded((record / PIECE) as usize).moved[(record % PIECE) as usize]
     }
 
     /// Calls `visit` with the words of each record before `end`, without its predecessor. Pieces that rest are read one after
     /// the other.
-    pub(super) fn for_each(&self, end: u32, mut visit: impl FnMut(u32, &[u32])) {
+    pub(super) fn for_each(&self, end: u32, mut visit: impl FnMut(u32, &[u32])) -> Result<(), DiskError> {
         let (mut bytes, mut read) = (Vec::new(), Vec::new());
         let words = self.words();
         let mut number = 0;
         for (piece, in_memory) in self.pieces.iter().enumerate() {
             let records = if in_memory.is_empty() && piece < self.filed.len() {
-                self.read(piece, &mut bytes, &mut read);
+                self.read(piece, &mut bytes, &mut read)?;
                 &read
             } else {
                 in_memory
@@ -263,6 +283,7 @@ impl Records {
                 number += 1;
             }
         }
+        Ok(())
     }
 
     /// Returns the pieces in the file, and the records behind them.
@@ -282,12 +303,12 @@ impl Records {
     }
 
     /// Brings all pieces back into memory.
-    pub(super) fn wake(&mut self) {
+    pub(super) fn wake(&mut self) -> Result<(), DiskError> {
         for piece in 0..self.filed.len() {
             if self.pieces[piece].is_empty() {
-                self.pieces[piece] = self.load(piece).records.clone();
-                self.filed[piece].loaded.take();
+                self.pieces[piece] = self.read_whole(piece)?.records;
             }
         }
+        Ok(())
     }
 }

@@ -43,27 +43,26 @@ impl Store {
     }
 
     /// Writes a section.
-    pub(crate) fn append(&self, bytes: &[u8]) -> Section {
+    pub(crate) fn append(&self, bytes: &[u8]) -> Result<Section, DiskError> {
         let len = u32::try_from(bytes.len()).expect("a section is smaller than 4 GiB");
         let offset = self.end.fetch_add(u64::from(len), Ordering::Relaxed);
-        self.file
-            .write_all_at(bytes, offset)
-            .unwrap_or_else(|error| DiskError::io(&self.path, error).end_search());
-        Section { offset, len, checksum: xxh3_64(bytes) }
+        self.file.write_all_at(bytes, offset).map_err(|error| DiskError::io(&self.path, error))?;
+        Ok(Section { offset, len, checksum: xxh3_64(bytes) })
     }
 
     /// Reads a section into `bytes`.
-    pub(crate) fn read(&self, section: Section, bytes: &mut Vec<u8>) {
+    pub(crate) fn read(&self, section: Section, bytes: &mut Vec<u8>) -> Result<(), DiskError> {
         bytes.resize(section.len as usize, 0);
         let read = self.file.read_exact_at(bytes, section.offset);
-        read.unwrap_or_else(|error| DiskError::io(&self.path, error).end_search());
+        read.map_err(|error| DiskError::io(&self.path, error))?;
         if xxh3_64(bytes) != section.checksum {
-            DiskError::Damaged(self.path.clone()).end_search();
+            return Err(DiskError::Damaged(self.path.clone()));
         }
+        Ok(())
     }
 
     /// Waits until everything that was written is on the disk.
-    pub(crate) fn sync(&self) {
-        self.file.sync_data().unwrap_or_else(|error| DiskError::io(&self.path, error).end_search());
+    pub(crate) fn sync(&self) -> Result<(), DiskError> {
+        self.file.sync_data().map_err(|error| DiskError::io(&self.path, error))
     }
 }

@@ -588,18 +588,22 @@ impl World {
         Self::of_view(&state.view())
     }
 
-    /// Converts a view.
-    pub(crate) fn of_view(view: &View<'_>) -> Self {
+    /// Converts a view without reading its network.
+    pub(crate) fn of_nodes(view: &View<'_>) -> Self {
         let nodes = view.addresses().map(|address| {
             let (state, fuel) = fields(view, number(address));
             let durable = view.durable(address).map(|durable| durable.to::<u8>().unwrap());
             let timers = view.timers(address).iter().map(timer_of).collect();
             One { state, fuel, durable, timers, up: view.is_up(address) }
         });
-        let nodes = nodes.collect();
+        Self { nodes: nodes.collect(), network: BTreeSet::new(), used: (0, 0) }
+    }
+
+    /// Converts a view.
+    pub(crate) fn of_view(view: &View<'_>) -> Self {
         let network = view.envelopes();
         let network = network.iter().map(|e| (number(e.from), number(e.to), value_of(&e.message))).collect();
-        Self { nodes, network, used: (0, 0) }
+        Self { network, ..Self::of_nodes(view) }
     }
 
     /// The state without an item, given by its name in a profile.

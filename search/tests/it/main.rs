@@ -14,6 +14,7 @@ mod monitors;
 mod on_disk;
 mod oracles;
 mod random_systems;
+mod reduced;
 mod starts;
 mod stateright_agrees;
 mod step_predicates;

@@ -269,6 +269,18 @@ fn agrees_with_an_enumeration_of_whole_histories() {
             faults.crashes(crashes).restarts(crashes);
             let (expected, histories) = enumerate(&system, &commands, &faults, usize::from(crashes));
             let start = State::initial(&system).unwrap();
+            let settings = Settings {
+                faults: faults.clone(),
+                ..Settings::default().monitor(Monitor::linearizable(Register))
+            };
+            let reduced =
+                crate::reduced::reduce_in_all_ways(std::slice::from_ref(&start), &settings, histories as u64)
+                    .results;
+            assert_eq!(reduced.verdict.word(), if expected.is_some() { "violated" } else { "exhausted" });
+            assert!(reduced.trace.is_none_or(|trace| search::is_one_minimal(
+                &trace,
+                &Target::new(&reduced.verdict, &settings)
+            )));
             let mut answers = BTreeSet::new();
             for (threads, commutation) in [(1, true), (1, false), (3, true), (3, false)] {
                 let settings = Settings {

@@ -7,9 +7,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use framework::testing::{Lab, LabOptions, Predicate};
+use framework::testing::{Lab, LabOptions, Predicate, System};
+use framework::{Address, Context, Node};
 use models::{paxos, raft};
-use search::{CancelToken, Disk, DiskError, Results, Settings, State, Stats, Verdict};
+use search::{
+    BreadthFirst, CancelToken, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict,
+};
+use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
 use crate::brute_force::Dice;
@@ -27,6 +31,16 @@ pub(crate) fn search_on_disk(
     dice: &mut Dice,
     interrupted: bool,
 ) -> Results {
+    run_on_disk(starts, settings, dice, (interrupted, false)).results
+}
+
+/// Does the same, perhaps reduced.
+pub(crate) fn run_on_disk(
+    starts: &[State],
+    settings: &Settings,
+    dice: &mut Dice,
+    (interrupted, reduce): (bool, bool),
+) -> Searched {
     let folder = folder();
     let interval = if interrupted { Duration::ZERO } else { Duration::MAX };
     let mut disk = Disk { interval, ..Disk::new(folder.path()) };
@@ -45,7 +59,7 @@ pub(crate) fn search_on_disk(
             }),
             ..settings.clone()
         };
-        let results = search::bfs_on_disk(starts, &settings, &disk).unwrap();
+        let results = BreadthFirst::new(&settings).reduce(reduce).run_on_disk(starts, &disk).unwrap();
         // If the search had just found something, only its trace was not shortened to the end.
         if !token.is_canceled() {
             return results;
@@ -270,4 +284,71 @@ fn a_full_disk_is_an_error() {
     let settings = Settings { max_memory: Some(1), ..settings };
     let error = search::bfs_on_disk(&[start], &settings, &Disk::new(folder.path())).unwrap_err();
     assert!(error.to_string().contains("/states`: No space left on device"), "{error}");
+}
+
+/// The version of [`Counter`]'s handler and invariant, in place of another build.
+static BUILD: AtomicU64 = AtomicU64::new(0);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter(u32);
+
+impl Node for Counter {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        (0..3).for_each(|message| ctx.send(ctx.address(), message));
+    }
+
+    fn on_message(&mut self, from: Address, message: u8, ctx: &mut Context<u8, ()>) {
+        match (message, BUILD.load(Ordering::Relaxed)) {
+            (0, 1) => {}
+            (0, _) => self.0 = (self.0 + 1).min(30),
+            (1, _) => ctx.send(from, 3),
+            // A new step between known components.
+            (2, 2) if self.0 == 2 => self.0 = 1,
+            (2, 3) => panic!("a new bug"),
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Context<u8, ()>) {}
+}
+
+/// Changes the hash of the program in a checkpoint: it follows the version, which is one byte.
+fn pretend_another_build(folder: &Path) {
+    let mut bytes = fs::read(folder.join("checkpoint")).unwrap();
+    bytes.truncate(bytes.len() - 8);
+    bytes[1] ^= 1;
+    bytes.extend(xxhash_rust::xxh3::xxh3_64(&bytes).to_le_bytes());
+    fs::write(folder.join("checkpoint"), bytes).unwrap();
+}
+
+#[test]
+fn another_build_resumes_only_if_it_behaves_the_same() {
+    let mut system = System::new();
+    system.add(Address::server(1), Counter(0)).unwrap();
+    let starts = [State::initial(&system).unwrap()];
+    let holds = |_, node: &Counter| (node.0 != 2 || BUILD.load(Ordering::Relaxed) != 4).into();
+    let settings = Settings::default().invariant(Predicate::for_each("fine", holds));
+    for reduce in [false, true] {
+        let folder = folder();
+        let disk = Disk { interval: Duration::ZERO, ..Disk::new(folder.path()) };
+        BreadthFirst::new(&settings.clone().max_states(20))
+            .reduce(reduce)
+            .run_on_disk(&starts, &disk)
+            .unwrap();
+        pretend_another_build(folder.path());
+        let (search, disk) = (BreadthFirst::new(&settings).reduce(reduce), disk.or_resume());
+        for (build, culprit) in [(1, "a handler"), (2, "a handler"), (3, "a handler"), (4, "an invariant")] {
+            BUILD.store(build, Ordering::Relaxed);
+            let error = search.run_on_disk(&starts, &disk).unwrap_err().to_string();
+            assert!(error.contains(&format!("cannot continue: {culprit}")), "build {build}: {error}");
+        }
+        BUILD.store(0, Ordering::Relaxed);
+        assert_eq!(
+            text(&search.run_on_disk(&starts, &disk).unwrap().results),
+            text(&search.run(&starts).results)
+        );
+    }
 }

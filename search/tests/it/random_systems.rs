@@ -83,7 +83,7 @@ pub(crate) fn fingerprint(results: &Results) -> String {
 }
 
 /// Converts the engine's verdict to the end of an enumeration.
-fn end_of(results: &Results) -> End {
+pub(crate) fn end_of(results: &Results) -> End {
     let number = |name: &str| name.rsplit(' ').next().unwrap().parse().unwrap();
     match &results.verdict {
         Verdict::Exhausted => End::Exhausted,
@@ -107,7 +107,7 @@ fn is_stuck(table: &Table, question: &Question, world: &World) -> bool {
 }
 
 /// Checks that the trace leads to the finding, also on plain states, and that every event is necessary.
-fn check_trace(table: &Table, question: &Question, settings: &Settings, results: &Results) {
+pub(crate) fn check_steps(table: &Table, question: &Question, settings: &Settings, results: &Results) {
     let Some(trace) = &results.trace else {
         assert!(matches!(end_of(results), End::Exhausted | End::Depth));
         return;
@@ -141,7 +141,14 @@ fn check_trace(table: &Table, question: &Question, settings: &Settings, results:
         assert!(search::is_one_minimal(trace, &target), "{:?}", trace.events);
     }
     assert!(trace.events.len() <= trace.found_len);
-    if question.prunes.is_empty() {
+}
+
+/// Also checks that the trace is a shortest one.
+fn check_trace(table: &Table, question: &Question, settings: &Settings, results: &Results) {
+    check_steps(table, question, settings, results);
+    if let Some(trace) = &results.trace
+        && question.prunes.is_empty()
+    {
         // Breadth-first traces have minimal length; only one through pruned states could be shorter.
         assert_eq!(trace.events.len(), trace.found_len, "{:?}", trace.events);
     }

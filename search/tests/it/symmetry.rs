@@ -1,6 +1,7 @@
 //! Compares searches that make use of symmetry with a plain enumeration, on random systems of servers that are alike, or nearly.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use framework::testing::{Event, Outcome, Predicate, System, View};
@@ -11,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::brute_force::Dice;
 use crate::on_disk::search_on_disk;
 use crate::random_systems::Naming;
+use crate::reduced::{reduce_in_all_ways, tuples};
 
 /// The behavior of a system's nodes.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -410,4 +412,63 @@ fn orbits_add_up_to_known_numbers_of_states() {
     let (states, sum) = represented(&elections, &settings);
     assert_eq!(sum, all);
     assert!(states * 30 < all, "{states} of {all}");
+}
+
+#[test]
+fn a_reduced_search_checks_the_same_nodes() {
+    let (mut symmetric, mut traces) = (0, 0);
+    for seed in 0..150 {
+        let _naming = Naming("reduced orbits", seed);
+        let dice = &mut Dice::new(seed);
+        let flaw = [Flaw::None, Flaw::None, Flaw::Order, Flaw::Place][usize::from(dice.below(4))];
+        let starts =
+            [State::initial(&system(Rules { seed, flaw }, (2 + dice.below(2)).into(), false)).unwrap()];
+        let crashes = u16::from(dice.once_in(3));
+        let plain = Settings::default().crashes(crashes).restarts(crashes).max_states(500);
+        let reduced = Settings { symmetry: true, minimize: false, ..plain.clone() };
+
+        let heard = Predicate::holds("heard", |view| {
+            view.nodes::<Server>().map(|(_, node)| node.heard.len()).sum::<usize>() > 2
+        });
+        let searched = reduce_in_all_ways(&starts, &reduced.clone().goal(heard.clone()), seed);
+        if let Some(trace) = &searched.results.trace {
+            assert!(
+                heard.check(&search::replay(trace, &plain.delivery).unwrap().last().unwrap().view()).is_ok()
+            );
+            traces += u32::from(tuples(&searched).is_some());
+        }
+
+        // An invariant also sees every image of a state.
+        let seen: Arc<Mutex<BTreeSet<Vec<Vec<u8>>>>> = Arc::default();
+        let note = Arc::clone(&seen);
+        let noted = Predicate::holds("noted", move |view| {
+            let bytes = |address| {
+                framework::testing::encode(&(view.node::<Server>(address), view.timers(address).len()))
+                    .unwrap()
+            };
+            note.lock().unwrap().insert(view.addresses().map(bytes).collect());
+            true
+        });
+        let bound =
+            Predicate::holds("bound", |view| view.nodes::<Server>().any(|(_, node)| !node.heard.is_empty()));
+        let without_symmetry = plain.prune(bound.clone()).invariant(noted.clone());
+        if search::BreadthFirst::new(&without_symmetry).reduce(true).run(&starts).results.verdict
+            == Verdict::Exhausted
+        {
+            let expected = std::mem::take(&mut *seen.lock().unwrap());
+            let searched = reduce_in_all_ways(
+                &starts,
+                &reduced.prune(bound).max_states(u64::MAX).invariant(noted),
+                seed,
+            );
+            assert_eq!(searched.results.verdict, Verdict::Exhausted);
+            if searched.results.coverage.symmetry.contains("are alike") {
+                assert!(*seen.lock().unwrap() == expected);
+                symmetric += u32::from(tuples(&searched).is_some());
+            } else {
+                assert!(flaw != Flaw::None && seen.lock().unwrap().is_superset(&expected));
+            }
+        }
+    }
+    assert!(symmetric > 15 && traces > 15, "{symmetric} {traces}");
 }

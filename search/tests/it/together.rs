@@ -5,7 +5,7 @@ use std::os::unix::net::UnixStream;
 use std::thread;
 
 use framework::testing::{Lab, LabOptions, Scenario};
-use search::{Peers, Results, Settings, Share, State};
+use search::{BreadthFirst, Peers, Results, Searched, Settings, State};
 
 use crate::brute_force::{Dice, Mishaps, Question, StepClaim, Switches, Table, table};
 use crate::random_systems::{Naming, claims, fingerprint, initial, settings};
@@ -54,13 +54,23 @@ fn pass_on(mut processes: Vec<UnixStream>) {
 }
 
 /// Lets several processes, which are threads here, share a search. Returns the results of each.
-fn together(count: usize, start: &State, settings: &Settings) -> Vec<(Results, Vec<Share>)> {
+pub(crate) fn run_together(
+    count: usize,
+    starts: &[State],
+    settings: &Settings,
+    reduce: bool,
+) -> Vec<Searched> {
     let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| UnixStream::pair().unwrap()).unzip();
     thread::scope(|scope| {
         scope.spawn(|| pass_on(theirs));
         let searches = ours.into_iter().enumerate().map(|(number, socket)| {
             let settings = Settings { threads: Some(1 + number % 2), ..settings.clone() };
-            scope.spawn(move || search::bfs_with(&Peers::join(socket).unwrap(), start, &settings).unwrap())
+            scope.spawn(move || {
+                BreadthFirst::new(&settings)
+                    .reduce(reduce)
+                    .run_with(starts, &Peers::join(socket).unwrap())
+                    .unwrap()
+            })
         });
         let searches: Vec<_> = searches.collect();
         searches.into_iter().map(|search| search.join().unwrap()).collect()
@@ -68,7 +78,7 @@ fn together(count: usize, start: &State, settings: &Settings) -> Vec<(Results, V
 }
 
 /// Everything in the results of a lab's system that does not depend on time, as text.
-fn report(results: &Results) -> String {
+pub(crate) fn report(results: &Results) -> String {
     let Results { verdict, trace, missed, coverage, stats, .. } = results;
     let events = trace.as_ref().map(|trace| &trace.events);
     let near = missed.iter().flat_map(|missed| &missed.goals);
@@ -82,7 +92,9 @@ fn compare(counts: &[usize], start: &State, settings: &Settings, text: fn(&Resul
     let alone = search::bfs(start, &Settings { threads: Some(1), ..settings.clone() });
     let expected = text(&alone);
     for count in counts {
-        for (results, shares) in together(*count, start, settings) {
+        for Searched { results, shares, .. } in
+            run_together(*count, std::slice::from_ref(start), settings, false)
+        {
             assert_eq!(text(&results), expected, "{count} processes");
             assert_eq!(results.stats.represented, alone.stats.represented);
             assert_eq!(shares.iter().map(|share| share.states).sum::<u64>(), alone.stats.states);

@@ -1,0 +1,108 @@
+//! Partition refinement: finds the messages that are interchangeable or dead for the whole future of a local state.
+//!
+//! Two messages are in one class at a local state if they have the same effect there, and are in one class at every local state
+//! to which the search has stepped from there. The dead ones are in the class of a message that never does anything.
+//!
+//! The future is only known as far as it was searched, so the classes are a guess until the search ends. A wrong guess drops a
+//! state too early and never invents one. The search is exhausted only when a refinement after its last step changes nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ahash::{AHashMap, AHashSet};
+
+use super::effects::{Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
+
+/// Returns the inputs that must be known before a refinement: a message that was seen at a local state is still in the network
+/// at all later ones.
+pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
+    let (mut missing, mut seen) = (Vec::new(), AHashSet::new());
+    let mut open = Vec::new();
+    for &(node, local) in &effects.dirty {
+        open.extend(effects.row((node, local)).known().map(|(slot, _)| (local, slot)));
+        while let Some((local, slot)) = open.pop() {
+            for &next in &effects.row((node, local)).next {
+                if effects.row((node, next)).class(slot) == UNKNOWN && seen.insert((node, next, slot)) {
+                    missing.push(((node, next), Some(effects.inboxes[node][slot])));
+                    open.push((next, slot));
+                }
+            }
+        }
+    }
+    missing
+}
+
+/// Computes the coarsest classes for all known steps. Returns the local states whose classes have changed.
+pub(super) fn refine(effects: &mut Effects) -> Vec<Place> {
+    let mut open: BTreeSet<Place> = std::mem::take(&mut effects.dirty);
+    // New messages were classified by a guess, so their rows begin again. The other rows can only split.
+    let mut refined: BTreeMap<Place, Vec<Class>> = open
+        .iter()
+        .map(|place| (*place, by_effect(effects.row(*place), effects.sees_events[place.0])))
+        .collect();
+    // Later local states first: distinctions travel backwards.
+    while let Some(place @ (node, _)) = open.pop_last() {
+        let row = effects.row(place);
+        let current = |place: Place| refined.get(&place).unwrap_or(&effects.row(place).class_of);
+        let mut class_of = current(place).clone();
+        let slots: Vec<usize> = row.known().map(|(slot, _)| slot).collect();
+        let mut has_split = false;
+        for next in &row.next {
+            has_split |= split(&mut class_of, current((node, *next)), &slots);
+        }
+        if has_split {
+            refined.insert(place, class_of);
+            open.extend(row.previous.iter().map(|previous| (node, *previous)));
+        }
+    }
+    refined
+        .into_iter()
+        .filter_map(|(place, class_of)| replace(effects.row_mut(place), class_of).then_some(place))
+        .collect()
+}
+
+/// Returns the classes of a row by immediate effect.
+fn by_effect(row: &Row, sees_events: bool) -> Vec<Class> {
+    let mut numbers = AHashMap::new();
+    let merged = row.classes.iter().enumerate().map(|(class, effects)| {
+        let next = numbers.len() as Class;
+        *numbers.entry((effects, (sees_events && !effects.is_empty()).then_some(class))).or_insert(next)
+    });
+    let merged: Vec<Class> = merged.collect();
+    row.class_of.iter().map(|class| merged.get(usize::from(*class)).copied().unwrap_or(UNKNOWN)).collect()
+}
+
+/// Splits the classes whose messages `other` tells apart. Returns whether there were any.
+fn split(class_of: &mut [Class], other: &[Class], slots: &[usize]) -> bool {
+    let count = slots.iter().map(|slot| class_of[*slot]).max().unwrap_or(DEAD) + 1;
+    // The class in `other` of the messages that keep each number.
+    let mut keeps = vec![UNKNOWN; count.into()];
+    keeps[usize::from(DEAD)] = DEAD;
+    let mut added: BTreeMap<(Class, Class), Class> = BTreeMap::new();
+    for &slot in slots {
+        let kept = &mut keeps[usize::from(class_of[slot])];
+        if *kept == UNKNOWN {
+            *kept = other[slot];
+        } else if *kept != other[slot] {
+            let next = count + added.len() as Class;
+            class_of[slot] = *added.entry((class_of[slot], other[slot])).or_insert(next);
+        }
+    }
+    !added.is_empty()
+}
+
+/// Gives a row other classes, unless they differ only in their numbers. Returns whether it did.
+fn replace(row: &mut Row, class_of: Vec<Class>) -> bool {
+    let slots: Vec<usize> = row.known().map(|(slot, _)| slot).collect();
+    let is_split_by = |one: &[Class], other: &[Class]| split(&mut one.to_vec(), other, &slots);
+    if !is_split_by(&row.class_of, &class_of) && !is_split_by(&class_of, &row.class_of) {
+        return false;
+    }
+    let mut classes = vec![Vec::new()];
+    for slot in slots {
+        let class = usize::from(class_of[slot]);
+        classes.resize(classes.len().max(class + 1), Vec::new());
+        classes[class].clone_from(&row.classes[usize::from(row.class_of[slot])]);
+    }
+    (row.class_of, row.classes) = (class_of, classes);
+    true
+}
