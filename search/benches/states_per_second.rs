@@ -3,7 +3,8 @@
 //! `cargo bench -p search` prints a report in Markdown and writes nothing else; `-- raft paxos` runs the workloads whose
 //! name contains one of the words; `-- --quick` runs small sizes in less than a minute; `-- --random` only measures random
 //! searches; `-- --disk FOLDER` visits a billion states, with some 10 GB in that folder. All engines must count the same
-//! states. Invariants and all checks of the search are on, as they always are.
+//! states. Invariants and all checks of the search are on, as they always are. The report begins with the time to exhaust the
+//! lab's Raft; `-- --exhaust` measures only that.
 //!
 //! Each workload has a size that all engines search and, where that is small, a larger one for the search alone. Memory
 //! is touched before it is measured: the first touch of a page can cost more than the search. All engines have the same
@@ -22,6 +23,7 @@ use framework::testing::{Lab, LabOptions, Predicate, System};
 use mimalloc::MiMalloc;
 use search::{Budget, Disk, Settings, State, Stats, Verdict};
 
+mod exhaust;
 mod peers;
 mod probes;
 
@@ -103,12 +105,11 @@ fn main() -> ExitCode {
         search_on_disk(folder);
         return ExitCode::SUCCESS;
     }
-    if let Some(unknown) = args
-        .iter()
-        .find(|arg| arg.starts_with("--") && !["--bench", "--quick", "--random"].contains(&&arg[..]))
-    {
+    if let Some(unknown) = args.iter().find(|arg| {
+        arg.starts_with("--") && !["--bench", "--quick", "--random", "--exhaust"].contains(&&arg[..])
+    }) {
         say(&format!(
-            "unknown option `{unknown}`: there are `--quick`, `--random`, and words that select workloads"
+            "unknown option `{unknown}`: there are `--quick`, `--random`, `--exhaust`, and words that select workloads"
         ));
         return ExitCode::FAILURE;
     }
@@ -119,6 +120,12 @@ fn main() -> ExitCode {
     }
     let words: Vec<&String> = args.iter().filter(|arg| !arg.starts_with("--")).collect();
     let selected = |workload: &str| words.is_empty() || words.iter().any(|word| workload.contains(*word));
+    if !has("--random") && selected("raft") {
+        exhaust::run(quick);
+    }
+    if has("--exhaust") {
+        return ExitCode::SUCCESS;
+    }
     if !has("--random") {
         run(cases(quick), quick, |case| selected(case.workload));
     }

@@ -23,6 +23,8 @@ pub(crate) struct SharedNodes {
     initial: World,
     /// The number of steps after which a random path ends; `None` in a search, where a state does not count its steps.
     pub(crate) steps_max: Option<u32>,
+    /// The states that are not expanded.
+    pub(crate) prune: Option<Predicate>,
 }
 
 /// A state: the nodes, and every message ever sent.
@@ -82,6 +84,7 @@ impl SharedNodes {
             invariants: invariants.to_vec(),
             initial: World { nodes: Vec::new(), network: Arc::default(), steps: 0 },
             steps_max: None,
+            prune: None,
         };
         for (address, node) in system.nodes() {
             let mut local = Local::new(node.boxed());
@@ -108,7 +111,8 @@ impl SharedNodes {
 
     /// Appends the possible events of a state.
     pub(crate) fn push_actions(&self, world: &World, actions: &mut Vec<Action>) {
-        if self.steps_max.is_some_and(|max| world.steps >= max) {
+        let holds = |prune: &Predicate| prune.check(&View::new(&Seen { model: self, world })).is_ok();
+        if self.steps_max.is_some_and(|max| world.steps >= max) || self.prune.as_ref().is_some_and(holds) {
             return;
         }
         actions.extend(world.network.iter().cloned().map(Action::Deliver));
