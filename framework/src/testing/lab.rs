@@ -23,6 +23,32 @@ pub struct LabOption {
     pub default: &'static str,
 }
 
+/// An option that makes the state space of a lab finite, such as `--max-term N`.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Bound {
+    /// Its name, without the dashes.
+    pub name: &'static str,
+    /// The word before the number in a verdict: "up to `term` 2".
+    pub unit: &'static str,
+    /// The text in `--help`.
+    pub help: &'static str,
+    /// Returns the prune for the states beyond a number.
+    pub beyond: fn(u64) -> Predicate,
+}
+
+impl Bound {
+    /// Creates a bound.
+    pub fn new(
+        name: &'static str,
+        unit: &'static str,
+        help: &'static str,
+        beyond: fn(u64) -> Predicate,
+    ) -> Self {
+        Self { name, unit, help, beyond }
+    }
+}
+
 /// The options that the user gave.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LabOptions {
@@ -128,6 +154,11 @@ pub trait Lab: Send + Sync {
 
     /// The lab's own options.
     fn options(&self) -> Vec<LabOption> {
+        Vec::new()
+    }
+
+    /// The bounds that a search of this lab can be given.
+    fn bounds(&self) -> Vec<Bound> {
         Vec::new()
     }
 

@@ -54,7 +54,7 @@ pub use any_node::{AnyEffect, AnyNode, Effects};
 pub use delivery::Delivery;
 pub use event::{Envelope, Event, Interrupted};
 pub use fault::HandlerFault;
-pub use lab::{Exchange, Lab, LabOption, LabOptions, Scenario, Summary};
+pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Scenario, Summary};
 pub use local::{During, Local, Sent, Stimulus, Unsaved};
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
 pub use system::{System, SystemError};

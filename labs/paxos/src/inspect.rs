@@ -53,4 +53,9 @@ pub trait Inspect {
         let _ = slot;
         None
     }
+
+    /// Returns the number of the latest ballot that the server knows. Optional: only `--max-ballot` asks for it.
+    fn ballot_number(&self) -> u64 {
+        0
+    }
 }

@@ -3,7 +3,9 @@
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{AnyNode, Exchange, Lab, LabOption, LabOptions, Outcome, Scenario, Summary};
+use framework::testing::{
+    AnyNode, Bound, Exchange, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
+};
 
 use crate::design::{Handout, changing_system, system};
 use crate::inspect::Inspect;
@@ -53,6 +55,18 @@ impl Lab for Paxos {
                 help: "The number of servers that wait to join the group (part 3)",
                 default: "0",
             },
+        ]
+    }
+
+    fn bounds(&self) -> Vec<Bound> {
+        vec![
+            Bound::new(
+                "max-ballot",
+                "ballot",
+                "Do not continue once a node's `ballot_number` is greater",
+                ballot_above,
+            ),
+            Bound::new("max-log", "slot", "Do not continue once a server uses a later slot", slot_above),
         ]
     }
 
@@ -119,6 +133,21 @@ impl Lab for Paxos {
             goals: vec![clients_done()],
         })
     }
+}
+
+fn ballot_above(number: u64) -> Predicate {
+    Predicate::holds(format!("a `ballot_number` is above {number}"), move |view| {
+        let servers = view.nodes::<PaxosServer>().map(|(_, server)| Inspect::ballot_number(server));
+        let proposers =
+            view.nodes::<synod::Proposer>().map(|(_, proposer)| synod::Decides::ballot_number(proposer));
+        servers.chain(proposers).any(|ballot| ballot > number)
+    })
+}
+
+fn slot_above(slot: u64) -> Predicate {
+    Predicate::holds(format!("a log ends after slot {slot}"), move |view| {
+        view.nodes::<PaxosServer>().any(|(_, server)| Inspect::last_non_empty(server) > slot)
+    })
 }
 
 /// Returns the scenario of part 1, in which every proposer wants a value of its own.

@@ -3,12 +3,12 @@
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{AnyNode, Exchange, Lab, LabOptions, Outcome, Scenario, Summary};
+use framework::testing::{AnyNode, Bound, Exchange, Lab, LabOptions, Outcome, Scenario, Summary};
 
 use crate::design::{Handout, system};
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::message::Message;
-use crate::predicates::{finished_appends_are_kept, views_follow_each_other};
+use crate::predicates::{finished_appends_are_kept, view_above, views_follow_each_other};
 use crate::server::StoreServer;
 use crate::view_server::ViewServer;
 
@@ -24,6 +24,11 @@ impl Lab for PrimaryBackup {
 
     fn about(&self) -> &'static str {
         "Lab 2: a key-value store with a primary and a backup"
+    }
+
+    fn bounds(&self) -> Vec<Bound> {
+        let help = "Do not continue once the view server has started a later view";
+        vec![Bound::new("max-view", "view", help, view_above::<ViewServer>)]
     }
 
     fn default_workload(&self) -> Option<&'static str> {

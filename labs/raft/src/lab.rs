@@ -3,14 +3,16 @@
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{AnyNode, Exchange, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System};
+use framework::testing::{
+    AnyNode, Bound, Exchange, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary, System,
+};
 
 use crate::admin::AdminParser;
 use crate::design::{Design, Handout, Reconfigurable, add_servers};
 use crate::inspect::{Inspect, Role};
 use crate::message::Message;
 use crate::options::Options;
-use crate::predicates::{Group, durable_state_is_current, durable_state_survives, some_leader};
+use crate::predicates::{Group, durable_state_is_current, durable_state_survives, some_leader, term_above};
 use crate::server::RaftServer;
 
 /// Lab 3 as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
@@ -86,6 +88,23 @@ impl Lab for Raft {
                 help: "Send entries before earlier ones are acknowledged, and save snapshots in the background",
                 default: "false",
             },
+        ]
+    }
+
+    fn bounds(&self) -> Vec<Bound> {
+        vec![
+            Bound::new(
+                "max-term",
+                "term",
+                "Do not continue once a server is in a later term",
+                term_above::<RaftServer>,
+            ),
+            Bound::new(
+                "max-log",
+                "log index",
+                "Do not continue once a log has an entry at a later index",
+                index_above,
+            ),
         ]
     }
 
@@ -173,6 +192,12 @@ impl Lab for Raft {
         }
         Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
     }
+}
+
+fn index_above(index: u64) -> Predicate {
+    Predicate::holds(format!("a log ends after index {index}"), move |view| {
+        view.nodes::<RaftServer>().any(|(_, server)| Inspect::last_index(server) > index)
+    })
 }
 
 /// Summarizes a server for people who watch a running cluster. The leader can answer clients.

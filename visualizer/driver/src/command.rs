@@ -8,8 +8,8 @@ use framework::testing::predicate::clients_done;
 use framework::testing::{Lab, Outcome, Predicate, Scenario};
 use search::record::record_with_goals;
 use search::{
-    Budget, CancelToken, Coverage, Disk, DiskError, Lost, Missed, Profile, RandomDfs, Results, Settings,
-    State, Stats, StepError, Verdict,
+    BreadthFirst, Budget, CancelToken, Coverage, Disk, DiskError, Lost, Missed, Profile, RandomDfs,
+    Reduction, Results, Settings, State, Stats, StepError, Verdict,
 };
 use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
@@ -27,7 +27,7 @@ use crate::json::Report;
 use crate::options::{self, Request, Strategy};
 use crate::set_up::{self, NoScenario};
 use crate::together::{self, Together};
-use crate::{human, missed, profile};
+use crate::{bounds, human, missed, profile};
 
 /// The intended number of lines for the way to the state nearest to a goal.
 const WAY_LINES: usize = 16;
@@ -134,6 +134,8 @@ struct Job<'a> {
     notes: Vec<String>,
     /// The processes that share the search, if there are any.
     together: Option<Together>,
+    /// The report of `--reduce` for the main search.
+    reduction: Option<Reduction>,
 }
 
 impl<'a> Job<'a> {
@@ -160,6 +162,7 @@ impl<'a> Job<'a> {
                 ("--strategy random", request.strategy != Strategy::Bfs),
                 ("--until-goal", request.until_goal),
                 ("--symmetry", request.symmetry),
+                ("--reduce", request.reduce),
             ];
             if let Some((other, _)) = others.into_iter().find(|(_, given)| asked && *given) {
                 return Err(format!("`{option}` needs all states; leave `{other}` out"));
@@ -181,10 +184,20 @@ impl<'a> Job<'a> {
                 ));
             }
         }
+        if let Some((bound, _)) = request.bounds.first().filter(|_| request.livelock) {
+            return Err(format!(
+                "`--livelock` needs runs that no bound cuts short; leave `--{}` out",
+                bound.name
+            ));
+        }
         if request.livelock && request.prune_done {
             return Err("`--livelock` ends runs at a goal already; leave `--prune-done` out".to_owned());
         }
-        for (option, given) in [("--symmetry", request.symmetry), ("--checkpoint", request.disk.is_some())] {
+        for (option, given) in [
+            ("--symmetry", request.symmetry),
+            ("--reduce", request.reduce),
+            ("--checkpoint", request.disk.is_some()),
+        ] {
             if given && request.strategy != Strategy::Bfs {
                 return Err(format!(
                     "random probes remember no states; leave `--strategy random` or `{option}` out"
@@ -194,6 +207,7 @@ impl<'a> Job<'a> {
         if request.symmetry && !scenario.step_invariants.is_empty() {
             return Err("properties of steps need all steps; leave them or `--symmetry` out".to_owned());
         }
+        let beyond = request.bounds.iter().map(|(bound, max)| (bound.beyond)(*max));
         let settings = Settings {
             symmetry: request.symmetry,
             stuck: request.stuck.then(|| scenario.goals.clone()),
@@ -201,7 +215,7 @@ impl<'a> Job<'a> {
             step_invariants: scenario.step_invariants.clone(),
             monitors: scenario.monitors.clone(),
             goals: if request.until_goal { scenario.goals.clone() } else { Vec::new() },
-            prunes: if request.prune_done { vec![clients_done()] } else { Vec::new() },
+            prunes: beyond.chain(request.prune_done.then(clients_done)).collect(),
             delivery,
             faults: request.switches.faults(),
             max_depth: request.max_depth,
@@ -215,7 +229,7 @@ impl<'a> Job<'a> {
             ..Settings::default()
         };
         let notes = request.notes.iter().cloned().chain(alone).collect();
-        Ok(Self { lab: lab.name(), request, scenario, settings, notes, together: None })
+        Ok(Self { lab: lab.name(), request, scenario, settings, notes, together: None, reduction: None })
     }
 
     /// Searches, with other processes if there are to be any. The arguments start the same search again.
@@ -273,9 +287,7 @@ impl<'a> Job<'a> {
             let assumed = format!("no limit was given, assumed `--max-states {}`", options::STATES);
             self.notes.push(assumed);
         }
-        if results.verdict == Verdict::BudgetSpent(Budget::Memory) && self.request.strategy == Strategy::Bfs {
-            self.notes.push("`--checkpoint DIR` lets the search use the disk when memory is full".to_owned());
-        }
+        self.suggest(&results.verdict);
         let finishes = self.look_for_traps(&results);
         if missed.is_none() {
             self.look_for_livelocks(&mut results);
@@ -323,6 +335,30 @@ impl<'a> Job<'a> {
         match console.written(written, code) {
             ExitCode::Success if failed => ExitCode::Internal,
             code => code,
+        }
+    }
+
+    fn is_reduced(&self) -> bool {
+        matches!(self.reduction, Some(Reduction::On { .. }))
+    }
+
+    /// Notes the options with which a search that has spent its budget gets further.
+    fn suggest(&mut self, verdict: &Verdict) {
+        let Request { strategy: Strategy::Bfs, reduce, stuck, can_finish, livelock, max_depth, .. } =
+            self.request
+        else {
+            return;
+        };
+        let Verdict::BudgetSpent(budget @ (Budget::States | Budget::Time | Budget::Memory)) = verdict else {
+            return;
+        };
+        if *budget == Budget::Memory && !self.is_reduced() {
+            self.notes.push("`--checkpoint DIR` lets the search use the disk when memory is full".to_owned());
+        }
+        if !(can_finish || livelock) {
+            let fewer =
+                if reduce || stuck || max_depth.is_some() { "" } else { "`--reduce` needs fewer states; " };
+            self.notes.push(format!("{fewer}`--strategy guided` looks for bugs at greater depths"));
         }
     }
 
@@ -467,21 +503,30 @@ impl<'a> Job<'a> {
             Ok(start) => start,
             Err(error) => return Ok(failed_at_once(error)),
         };
-        if let Some(together) = &self.together {
-            let (results, shares) = search::bfs_with(together.peers(), &start, &self.settings)?;
-            if self.settings.goals.is_empty() || self.request.until_goal {
-                self.notes.extend(together::lines(&shares));
-            }
-            return Ok(results);
-        }
-        Ok(match (self.request.strategy, disk) {
-            (Strategy::Bfs, Some(disk)) => return Ok(search::bfs_on_disk(&[start], &self.settings, disk)?),
-            (Strategy::Bfs, None) => search::bfs(&start, &self.settings),
-            (Strategy::Random { probes }, _) => {
+        Ok(match self.request.strategy {
+            Strategy::Bfs => self.breadth_first(start, disk)?,
+            Strategy::Random { probes } => {
                 let random = RandomDfs { seed: self.request.lab.seed, probes };
                 search::random_dfs(&start, &self.settings, random)
             }
         })
+    }
+
+    fn breadth_first(&mut self, start: State, disk: Option<&Disk>) -> Result<Results, NoResults> {
+        let search = BreadthFirst::new(&self.settings).reduce(self.request.reduce);
+        let searched = match (&self.together, disk) {
+            (Some(together), _) => search.run_with(&[start], together.peers())?,
+            (None, Some(disk)) => search.run_on_disk(&[start], disk)?,
+            (None, None) => search.run(&[start]),
+        };
+        // The searches for goals after the main search are not reported.
+        if self.settings.goals.is_empty() || self.request.until_goal {
+            self.reduction = searched.reduction;
+            if self.together.is_some() {
+                self.notes.extend(together::lines(&searched.shares));
+            }
+        }
+        Ok(searched.results)
     }
 
     /// A system that does nothing violates nothing. So after a complete search, each goal of the lab is searched for. Returns the
@@ -503,7 +548,13 @@ impl<'a> Job<'a> {
             self.settings.goals.clear();
             match found.verdict {
                 Verdict::GoalFound { .. } => {
-                    self.notes.push(format!("goal reached: {name}, first at depth {}", found.stats.depth));
+                    // A reduced search does not find the least depth.
+                    let first = if self.is_reduced() {
+                        String::new()
+                    } else {
+                        format!(", first at depth {}", found.stats.depth)
+                    };
+                    self.notes.push(format!("goal reached: {name}{first}"));
                 }
                 Verdict::Exhausted => return Ok(Some((name, found.missed))),
                 // The goal panicked, or the search was canceled.
@@ -554,13 +605,27 @@ impl<'a> Job<'a> {
         let strategy = self.request.strategy.word();
         let mut report = Report::new(self.lab, &self.request.command, strategy, results, code);
         report.notes = &self.notes;
+        report.reduction = self.reduction.as_ref();
+        report.bounds = self.request.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect();
         report
     }
 
     fn lines(&self, results: &Results, missed: Vec<String>) -> Vec<String> {
         let asked = self.settings.goals.iter().map(|goal| goal.name().to_owned());
         let goals: Vec<String> = asked.chain(missed).collect();
-        human::lines(results, &goals, &self.notes)
+        let mut lines = human::lines(results, &goals, &self.notes);
+        let Request { bounds, switches, .. } = &self.request;
+        if results.verdict == Verdict::Exhausted
+            && goals.is_empty()
+            && (self.is_reduced() || !bounds.is_empty())
+        {
+            lines[0] = bounds::exhausted(&self.scenario.system, bounds, switches.crashes, &self.settings);
+        }
+        if let Some(reduction) = &self.reduction {
+            // After the verdict and the numbers.
+            lines.insert(2, text::one_line(&format!("reduction: {reduction}")));
+        }
+        lines
     }
 
     /// The events that lead to the state nearest to the first goal.
@@ -652,6 +717,7 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
+    use framework::testing::{Bound, LabOption, LabOptions};
     use models::register::Register;
     use tempfile::TempDir;
 
@@ -667,7 +733,8 @@ mod tests {
         let mut console = Console::buffered(&mut out, &mut err, here.to_owned());
         let process = Process { cancel: CancelToken::default(), supervision: Supervision::none() };
         let args: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
-        let code = super::run(&Register, &args, &process, &mut console);
+        let lab: &dyn Lab = if line.contains("--max-round") { &Bounded } else { &Register };
+        let code = super::run(lab, &args, &process, &mut console);
         (code.number(), String::from_utf8(out).unwrap(), String::from_utf8(err).unwrap())
     }
 
@@ -775,6 +842,61 @@ mod tests {
         assert_eq!(code, 12);
         assert_eq!(json["missed"]["goals"][0]["goal"], "all writers are done");
         assert_eq!(json["missed"]["obstacles"]["held_messages"][0]["place"], "client1 → server1");
+    }
+
+    /// The register with a bound that cuts nothing at 1, and everything at 0.
+    struct Bounded;
+
+    impl Lab for Bounded {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn bounds(&self) -> Vec<Bound> {
+            vec![Bound::new("max-round", "round", "", |max| Predicate::holds("late", move |_| max == 0))]
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            Register.scenario(options)
+        }
+    }
+
+    #[test]
+    fn the_verdict_names_the_bounds() {
+        let verdict = |line: &str| run(line).1.lines().next().unwrap().to_owned();
+        let all =
+            "exhausted: no violation in any execution of 1 client and 1 server, up to round 1, of any length";
+        assert_eq!(verdict("search --clients 1 --max-round 1"), all);
+        assert_eq!(
+            verdict("search --clients 1 --max-round 1 --timers server1=off"),
+            format!("{all}, that the other options allow")
+        );
+        assert!(verdict("search --clients 1 --max-round 0").starts_with("goal not found"));
+        assert!(run("search --clients 1 --max-round 1 --json").1.contains(r#""bounds":{"max-round":1}"#));
+    }
+
+    #[test]
+    fn reduction_is_reported_suggested_or_refused() {
+        let (code, out, _) = run("search --clients 2 --crashes 1 --reduce --json");
+        assert!(code == 10 && out.contains(r#""reduction":{"status":"on","tuples":"#), "{out}");
+        assert!(
+            run("search --reduce --max-depth 2")
+                .1
+                .contains("\nreduction: off: a depth limit counts every event\n")
+        );
+        assert!(
+            run("search --max-states 2")
+                .1
+                .contains("note: `--reduce` needs fewer states; `--strategy guided`")
+        );
+        for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {
+            let (code, _, err) = run(&format!("{line} --reduce"));
+            assert!(code == 2 && err.contains("`--reduce` out"), "{err}");
+        }
     }
 
     #[test]

@@ -1,6 +1,8 @@
 //! The result of a search for programs: the one object that `--json` prints.
 
-use search::{Coverage, Results, Verdict};
+use std::collections::BTreeMap;
+
+use search::{Coverage, Reduction, Results, Verdict};
 use serde::Serialize;
 use shell::ExitCode;
 
@@ -28,6 +30,12 @@ pub(crate) struct Report<'a> {
     pub(crate) seconds: f64,
     pub(crate) states_per_second: f64,
     pub(crate) coverage: &'a Coverage,
+    /// The report of `--reduce`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) reduction: Option<&'a Reduction>,
+    /// The lab's bounds that were given, by option.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) bounds: BTreeMap<&'a str, u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) violation: Option<Violation<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -126,6 +134,8 @@ impl<'a> Report<'a> {
             seconds: stats.elapsed.as_secs_f64(),
             states_per_second: stats.states_per_second(),
             coverage: &results.coverage,
+            reduction: None,
+            bounds: BTreeMap::new(),
             violation: Violation::of(&results.verdict),
             goal: match &results.verdict {
                 Verdict::GoalFound { goal } => Some(goal),

@@ -29,6 +29,7 @@
 //! | `demo.rs` | a search that is configured in code |
 
 mod amount;
+mod bounds;
 mod cluster;
 mod command;
 mod demo;

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use framework::testing::{Lab, LabOption, LabOptions};
+use framework::testing::{Bound, Lab, LabOption, LabOptions};
 use search::Disk;
 use shell::ExitCode;
 
-use crate::amount;
 use crate::switches::{self, LinkSwitch, NodeSwitch, Partition, Switches};
+use crate::{amount, bounds};
 
 /// The default depth of a random probe.
 pub(crate) const RANDOM_DEPTH: u32 = 1000;
@@ -38,6 +38,8 @@ pub(crate) struct Request {
     pub(crate) can_finish: bool,
     pub(crate) livelock: bool,
     pub(crate) symmetry: bool,
+    pub(crate) reduce: bool,
+    pub(crate) bounds: Vec<(Bound, u64)>,
     /// The number of processes on each machine.
     pub(crate) processes: usize,
     /// The addresses of all machines, one a line.
@@ -78,6 +80,7 @@ pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Res
     let own = lab.options();
     let name = lab.name();
     let command = with_common_options(Command::new(verb)).bin_name(format!("cargo lab {verb} {name}"));
+    let command = command.args(lab.bounds().iter().map(bounds::option));
     let mut command = with_own_options(command.no_binary_name(true).about(lab.about()), &own);
     let matches = command.clone().try_get_matches_from(args)?;
     request(&format!("cargo lab {verb} {name}"), &own, &matches, args)
@@ -87,7 +90,10 @@ pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Res
                 Some(option) => Err(format!(
                     "`cargo lab {verb}` searches in the memory of one process; leave `--{option}` out"
                 )),
-                None => Ok(request),
+                None if request.reduce && verb != "search" => {
+                    Err(format!("`cargo lab {verb}` counts all states; leave `--reduce` out"))
+                }
+                None => Ok(Request { bounds: bounds::given(lab.bounds(), &matches), ..request }),
             }
         })
         .map_err(|message| command.error(clap::error::ErrorKind::ArgumentConflict, message))
@@ -226,6 +232,9 @@ fn with_search_options(command: Command) -> Command {
             "Look for events that can repeat forever without reaching a goal of the lab, though every message arrives and \
              every timer fires",
         ))
+        .arg(search(flag("reduce")).help(
+            "Drop a state if another has the same nodes and more messages; checks the same invariants in far fewer states",
+        ))
         .arg(search(flag("symmetry")).help(
             "Visit only one of the states that differ in nothing but the places of servers that are alike",
         ))
@@ -358,6 +367,8 @@ fn request(
         can_finish: matches.get_flag("can-finish"),
         livelock: matches.get_flag("livelock"),
         symmetry: matches.get_flag("symmetry"),
+        reduce: matches.get_flag("reduce"),
+        bounds: Vec::new(),
         processes: matches.get_one("processes").copied().unwrap_or(1),
         hosts: matches.get_one("hosts").map(read).transpose()?,
         disk: matches

@@ -185,6 +185,10 @@ impl Inspect for PaxosServer {
         matches!(self.role, Role::Leader(_))
     }
 
+    fn ballot_number(&self) -> u64 {
+        self.ballot.map_or(0, |ballot| ballot.round)
+    }
+
     fn last_executed(&self) -> u64 {
         self.log.executed
     }

@@ -22,6 +22,11 @@ pub type Context = framework::Context<Message, Timer>;
 pub trait Decides {
     /// Returns the value that it knows to be chosen, if it knows one.
     fn decision(&self) -> Option<&str>;
+
+    /// Returns the number of its next or current proposal. Optional: only `--max-ballot` asks for it.
+    fn ballot_number(&self) -> u64 {
+        0
+    }
 }
 
 /// The question that tests ask an acceptor.

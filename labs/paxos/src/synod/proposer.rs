@@ -135,4 +135,10 @@ impl Decides for Proposer {
         // END SOLUTION
         // STUB: None // Part 1.
     }
+    // BEGIN SOLUTION
+
+    fn ballot_number(&self) -> u64 {
+        self.number
+    }
+    // END SOLUTION
 }
