@@ -187,6 +187,28 @@ fn exhausts_the_raft_of_the_lab() {
 }
 
 #[test]
+fn symmetry_loses_no_servers_of_raft() {
+    let (starts, settings) = raft(3, 0, 3);
+    let [all, with_images] = [false, true].map(|symmetry| {
+        let seen: Arc<Mutex<BTreeSet<Vec<u8>>>> = Arc::default();
+        let note = Arc::clone(&seen);
+        let noted = Predicate::holds("noted", move |view| {
+            let servers: Vec<_> = view.nodes::<raft_lab::RaftServer>().collect();
+            note.lock().unwrap().insert(framework::testing::encode(&servers).unwrap());
+            true
+        });
+        let results =
+            reduce(&starts, &Settings { symmetry, invariants: vec![noted], ..settings.clone() }).results;
+        assert_eq!(
+            (results.verdict, results.coverage.symmetry.contains("are alike")),
+            (Verdict::Exhausted, symmetry)
+        );
+        seen.lock().unwrap().clone()
+    });
+    assert!(all.len() > 2_000 && all == with_images, "{} {}", all.len(), with_images.len());
+}
+
+#[test]
 fn a_budget_of_states_is_spent_exactly() {
     let (starts, settings) = raft(3, 1, 2);
     for (way, budget) in [(0, 777), (1, 100), (2, 3_001)] {

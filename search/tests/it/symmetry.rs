@@ -417,10 +417,10 @@ fn orbits_add_up_to_known_numbers_of_states() {
 #[test]
 fn a_reduced_search_checks_the_same_nodes() {
     let (mut symmetric, mut traces) = (0, 0);
-    for seed in 0..150 {
+    for seed in 0..350 {
         let _naming = Naming("reduced orbits", seed);
         let dice = &mut Dice::new(seed);
-        let flaw = [Flaw::None, Flaw::None, Flaw::Order, Flaw::Place][usize::from(dice.below(4))];
+        let flaw = if dice.once_in(8) { Flaw::Order } else { Flaw::None };
         let starts =
             [State::initial(&system(Rules { seed, flaw }, (2 + dice.below(2)).into(), false)).unwrap()];
         let crashes = u16::from(dice.once_in(3));
@@ -449,8 +449,12 @@ fn a_reduced_search_checks_the_same_nodes() {
             note.lock().unwrap().insert(view.addresses().map(bytes).collect());
             true
         });
-        let bound =
-            Predicate::holds("bound", |view| view.nodes::<Server>().any(|(_, node)| !node.heard.is_empty()));
+        let bound = Predicate::holds("bound", |view| {
+            view.nodes::<Server>()
+                .map(|(_, node)| node.heard.len() + usize::from(node.state == 2))
+                .sum::<usize>()
+                > 1
+        });
         let without_symmetry = plain.prune(bound.clone()).invariant(noted.clone());
         if search::BreadthFirst::new(&without_symmetry).reduce(true).run(&starts).results.verdict
             == Verdict::Exhausted

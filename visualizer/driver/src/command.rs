@@ -895,7 +895,7 @@ mod tests {
         );
         for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {
             let (code, _, err) = run(&format!("{line} --reduce"));
-            assert!(code == 2 && err.contains("`--reduce` out"), "{err}");
+            assert!(code == ExitCode::Usage.number() && err.contains("`--reduce` out"), "{err}");
         }
     }
 
