@@ -61,11 +61,13 @@ struct Deduct {
     why: String,
 }
 
-/// Submissions that a person has looked at.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// Things that a person has looked at.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
 struct Reviewed {
     submissions: Vec<String>,
+    /// The beginnings of reasons that are settled for the whole class.
+    reasons: Vec<String>,
 }
 
 /// A test that gives points whatever its result is.
@@ -153,6 +155,14 @@ impl Marks {
             }
         }
         applied
+    }
+
+    /// Returns whether a reason to look at a submission is settled for the whole class.
+    pub(crate) fn settles(&self, concern: &str) -> bool {
+        self.reviewed
+            .iter()
+            .flat_map(|mark| &mark.reasons)
+            .any(|reason| !reason.is_empty() && concern.starts_with(reason))
     }
 
     /// Returns the students that are named for some submissions.
@@ -295,8 +305,11 @@ impl Waive {
 
     /// Returns the test that it names, with its suite.
     fn find(&self, class: &Class) -> Result<(String, String)> {
-        let (suite, test) =
-            self.test.split_once(' ').context("a suite and a test are expected, such as `part3 t07`")?;
+        let (suite, test) = self
+            .test
+            .trim()
+            .split_once(char::is_whitespace)
+            .context("a suite and a test are expected, such as `part3 t07`")?;
         let begins = format!("{test}_");
         let tests = class.tests();
         let of_suite = tests.iter().filter(|(of, _)| *of == suite).map(|(_, worth)| worth.test.as_str());

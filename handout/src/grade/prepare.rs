@@ -39,7 +39,7 @@ pub(super) fn lock(out: &Path) -> Result<fs::File> {
     let scratch = out.join(".work");
     fs::create_dir_all(&scratch).with_context(|| format!("cannot make `{}`", out.display()))?;
     let file = fs::File::create(scratch.join("lock"))?;
-    // Some network file systems have no locks, which is no reason to stop.
+    // Some network file systems lack locks; grading continues without one.
     if let Err(fs::TryLockError::WouldBlock) = file.try_lock() {
         note(format!("waiting for another `grade` or `replay` in `{}` …", out.display()));
         file.lock()?;

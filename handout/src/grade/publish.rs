@@ -53,7 +53,12 @@ pub(super) fn publish<'a>(
 
     let open = class.graded.iter().enumerate().filter(|(at, _)| !marks.reviewed.contains(at));
     let concerns = open
-        .map(|(_, graded)| (&graded.name, graded.concerns()))
+        .map(|(_, graded)| {
+            (
+                &graded.name,
+                Vec::from_iter(graded.concerns().into_iter().filter(|concern| !decisions.settles(concern))),
+            )
+        })
         .filter(|(_, concerns)| !concerns.is_empty());
     let mut attention: Vec<String> =
         concerns.map(|(name, concerns)| format!("{name}: {}", concerns.join("; "))).collect();

@@ -96,6 +96,15 @@ fn a_new_lab_is_checked_and_graded_as_it_is() {
         "{printed}"
     );
 
+    for (reviewed, code) in [
+        ("reasons = ['made with']", 1),
+        ("reasons = ['made with', 'missing', 'ran out']", 0),
+        ("submissions = ['ada']", 0),
+    ] {
+        fs::write(dir.path().join("all/marks.toml"), format!("[[reviewed]]\n{reviewed}")).unwrap();
+        assert_eq!(shell(dir.path(), r#""$HANDOUT" mark all --strict"#).0, code, "{reviewed}");
+    }
+
     for name in ["two_phase", "support", "match", "Abd", "../x", "2pc"] {
         let (code, printed) = shell(dir.path(), &format!(r#""$HANDOUT" new-lab {name} --source course"#));
         assert!(code == 2 && printed.contains("name") && !printed.contains("created"), "{printed}");

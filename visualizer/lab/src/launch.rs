@@ -45,7 +45,7 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
         ExitCode::Usage
     })?;
     let Some(driver) = Packages::read(&workspace, console)?.program(lab, "driver") else {
-        console.error(format_args!("`labs/{lab}/driver` is no program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
+        console.error(format_args!("`labs/{lab}/driver` is not a program of the workspace; add it and `labs/{lab}` to the `members` in `Cargo.toml`"));
         return Err(ExitCode::Usage);
     };
     build(&workspace, Program::OfLab(&driver), console).inspect_err(|code| {

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use crate::console::Console;
 
 /// Prints a warning if the `--workload` among these arguments seems to use another separator. Values may contain any character,
-/// so this is no error.
+/// so this is not an error.
 pub fn check_workload(args: &[OsString], console: &mut Console<'_>) {
     let mut words = args.iter().filter_map(|word| word.to_str());
     while let Some(word) = words.next() {

@@ -113,7 +113,9 @@ impl Finder<'_> {
             return Ok(None);
         }
         entries.retain(|name, _| {
-            !folder.join(name).canonicalize().is_ok_and(|path| self.except.contains(&path))
+            !folder.join(name).canonicalize().is_ok_and(|path| {
+                self.except.iter().any(|own| *own == path || name == "target" && own.starts_with(&path))
+            })
         });
         // Links in the folder of a class are the instructor's; those in a project are not.
         if !self.is_project(&entries) {

@@ -198,7 +198,7 @@ impl Content {
         if !others.is_empty() {
             self.remark(
                 false,
-                format!("not graded, as it is no module of this handout's labs: {}", listed(others)),
+                format!("not graded, as it is not a module of this handout's labs: {}", listed(others)),
             );
         }
     }

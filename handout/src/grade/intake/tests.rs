@@ -309,7 +309,7 @@ fn gaps_and_ignored_files_are_reported() {
     missing, so the skeleton is graded: labs/echo/src/server.rs
     untouched, as handed out: labs/echo/src/tally.rs
     not graded, as it is the course's: labs/echo/Cargo.toml, tests/echo.rs (no dependency can be added, whatever the compiler advises)
-    not graded, as it is no module of this handout's labs: labs/echo/build.rs, labs/echo/src/\u{1b}[2J.rs
+    not graded, as it is not a module of this handout's labs: labs/echo/build.rs, labs/echo/src/\u{1b}[2J.rs
     made with handout 2025.9, which grades in another way than 2026.1
     changed after `cargo lab submit`
     ");

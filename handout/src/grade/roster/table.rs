@@ -79,7 +79,7 @@ fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
         .has_headers(false)
         .flexible(true)
         .from_reader(text.as_bytes());
-    // With valid UTF-8 and rows of any length, there is no error left.
+    // With valid UTF-8 and rows of any length, reading cannot fail.
     let rows = reader.into_records().flatten().map(|record| Vec::from_iter(record.iter().map(str::to_owned)));
     rows.filter(|row| row.iter().any(|cell| !cell.trim().is_empty()))
 }
@@ -137,12 +137,14 @@ impl Table {
 
     /// Returns whether a row is Canvas's row of maximum points.
     pub(super) fn is_points_possible(&self, row: usize) -> bool {
-        self.rows[row].iter().any(|cell| cell.trim() == "Points Possible")
+        self.rows[row].iter().take(2).any(|cell| folded(cell) == "pointspossible")
     }
 
     /// Returns the rows that are students.
     pub(super) fn students(&self) -> impl Iterator<Item = usize> {
-        (0..self.rows.len()).filter(|row| !self.is_points_possible(*row) && !self.student(*row).is_empty())
+        let is_footer =
+            |row: usize| ["", "total", "totals", "average"].contains(&folded(&self.student(row)).as_str());
+        (0..self.rows.len()).filter(move |row| !self.is_points_possible(*row) && !is_footer(*row))
     }
 
     /// Returns the name in a row, or else an ID.

@@ -72,12 +72,13 @@ fn moodle_is_matched_by_participant_team_or_name() {
         filled(sheet, Kept::default(), &class, &[])
             .ends_with("the roster's maximum is 100 and the tests have 5 points")
     );
-    let export = "First name,Last name,Assignment: Lab (Real),Course total (Real)\nKim,Lee,-,-\nKim,Lee,-,-\nZoë,de Roe,-,-\n";
+    let export = "First name,Last name,Assignment: Lab (Real),Course total (Real)\nKim,Lee,-,-\nKim,Lee,-,-\nZoë,de Roe,-,-\nTotal,,,\n";
     insta::assert_snapshot!(filled(export, Kept::default(), &[moodle("Kim Lee", 2), moodle("de Roe Zoe\u{308}", 3)], &[]), @"
     First name,Last name,Assignment: Lab (Real),Course total (Real)
     Kim,Lee,-,-
     Kim,Lee,-,-
     Zoë,de Roe,2,-
+    Total,,,
     Kim Lee: fits several rows of the roster (Kim Lee, Kim Lee)
     ");
 }
