@@ -4,6 +4,7 @@
 use std::fmt;
 
 use crate::address::Address;
+use crate::calls::{self, Call};
 use crate::node::Data;
 use crate::payload::Payload;
 use crate::timer::TimerLength;
@@ -53,11 +54,14 @@ impl<M, T> Context<M, T> {
     }
 
     /// Sends `message` to `to`. Sending to oneself is allowed and always arrives.
+    #[track_caller]
     pub fn send(&mut self, to: Address, message: M) {
+        calls::note(Call::Send(to));
         self.effects.push(Effect::Send { to, message });
     }
 
     /// Sends `message` to each of `to`.
+    #[track_caller]
     pub fn broadcast<'a>(&mut self, to: impl IntoIterator<Item = &'a Address>, message: &M)
     where
         M: Clone,
@@ -75,13 +79,17 @@ impl<M, T> Context<M, T> {
     /// # Panics
     ///
     /// Panics when the range is empty.
+    #[track_caller]
     pub fn set_timer(&mut self, timer: T, length: impl Into<TimerLength>) {
+        calls::note(Call::SetTimer);
         self.effects.push(Effect::SetTimer { timer, length: length.into() });
     }
 
     /// Replaces the state that survives a crash. It is saved at the point of the call: before the sends that follow in
     /// this handler, after those that precede.
+    #[track_caller]
     pub fn persist<D: Data>(&mut self, state: D) {
+        calls::note(Call::Persist);
         self.effects.push(Effect::Persist(Payload::late(state)));
     }
 

@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::address::{self, Address};
 use crate::encoding::{DecodeError, EncodeError};
 use crate::payload::Payload;
-use crate::testing::{AnyNode, Local};
+use crate::testing::any_node::AnyNode;
+use crate::testing::local::Local;
 use crate::timer::{PendingTimer, TimerQueue};
 use crate::value::Value;
 

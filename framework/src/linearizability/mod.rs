@@ -63,17 +63,17 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-mod check;
+pub(crate) mod check;
 mod core;
 mod drawing;
 mod explain;
-mod history;
-mod judge;
+pub(crate) mod history;
+pub(crate) mod judge;
 mod monitor;
 mod object;
 mod residual;
 mod search;
-mod specification;
+pub(crate) mod specification;
 mod worker_step;
 
 pub use check::{Consistency, STEPS_MAX, Verdict, check};

@@ -15,8 +15,8 @@ use crate::linearizability::residual::{CONFIGURATIONS_MAX, Residual, ResidualErr
 use crate::linearizability::specification::Specification;
 use crate::linearizability::worker_step::{Action, WorkerStep, command, response};
 use crate::node::Data;
-use crate::testing::AnyWorker;
 use crate::testing::predicate::Outcome;
+use crate::testing::workload::AnyWorker;
 
 /// The result of a monitor for one step.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::address::Address;
 use crate::node::Data;
-use crate::testing::AnyWorker;
+use crate::testing::workload::AnyWorker;
 
 /// The event of a client worker in one step.
 #[derive(Clone, Copy)]

@@ -38,17 +38,17 @@
 //! # Ok::<(), framework::testing::EncodeError>(())
 //! ```
 
-mod any_node;
+pub(crate) mod any_node;
 mod delivery;
 mod event;
 mod fault;
 pub mod guard;
 mod lab;
-mod local;
+pub(crate) mod local;
 pub mod predicate;
 mod system;
 mod view;
-mod workload;
+pub(crate) mod workload;
 
 pub use any_node::{AnyEffect, AnyNode, Effects};
 pub use delivery::Delivery;
@@ -65,6 +65,7 @@ pub use workload::{
 };
 
 pub use crate::address::ParseAddressError;
+pub use crate::calls::{Call, Calls, collect_calls};
 pub use crate::context::{Effect, Embedding};
 pub use crate::encoding::{DecodeError, EncodeError, decode, encode, encode_into};
 pub use crate::node::ContextOf;

@@ -1,7 +1,10 @@
 //! The predicate that the results of all clients together look as if their commands had run one at a time.
 
 use crate::encoding::short_type_name;
-use crate::linearizability::{Consistency, End, History, Operation, STEPS_MAX, Specification, judge};
+use crate::linearizability::check::{Consistency, STEPS_MAX};
+use crate::linearizability::history::{End, History, Operation};
+use crate::linearizability::judge::judge;
+use crate::linearizability::specification::Specification;
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::workload::Worker;
 
