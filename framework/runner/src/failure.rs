@@ -2,6 +2,7 @@
 
 use std::error::Error;
 use std::fmt;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use framework::Address;
@@ -116,6 +117,11 @@ pub enum FailureKind {
         /// The most frequent message.
         busiest: String,
     },
+    /// A check of the test itself does not hold; see [`Ending`].
+    CheckFailed {
+        /// The message of the check.
+        message: String,
+    },
     /// The test requested something impossible.
     Refused(RunError),
     /// The schedule requests something impossible.
@@ -134,7 +140,7 @@ impl FailureKind {
     }
 
     /// The name in machine-readable output: `violated`, `handler-panicked`, `handler-hung`, `not-serializable`,
-    /// `predicate-panicked`, `time-up`, `waited`, `too-many-events`, `refused`, `bad-schedule`, `test-panicked`.
+    /// `predicate-panicked`, `time-up`, `waited`, `too-many-events`, `refused`, `bad-schedule`, `test-panicked`, `check-failed`.
     pub fn word(&self) -> &'static str {
         match self {
             Self::Violated { .. } => "violated",
@@ -145,6 +151,7 @@ impl FailureKind {
             Self::TimeUp { .. } => "time-up",
             Self::Waited { .. } => "waited",
             Self::TooManyEvents { .. } => "too-many-events",
+            Self::CheckFailed { .. } => "check-failed",
             Self::Refused(_) => "refused",
             Self::BadSchedule(_) => "bad-schedule",
             Self::TestPanicked { .. } => "test-panicked",
@@ -168,7 +175,8 @@ impl FailureKind {
             (Self::Waited { .. }, Self::Waited { .. })
             | (Self::TooManyEvents { .. }, Self::TooManyEvents { .. }) => true,
             (Self::Refused(a), Self::Refused(b)) | (Self::BadSchedule(a), Self::BadSchedule(b)) => a == b,
-            (Self::TestPanicked { panic: a }, Self::TestPanicked { panic: b }) => a == b,
+            (Self::CheckFailed { message: a }, Self::CheckFailed { message: b })
+            | (Self::TestPanicked { panic: a }, Self::TestPanicked { panic: b }) => a == b,
             _ => false,
         }
     }
@@ -209,6 +217,7 @@ impl fmt::Display for FailureKind {
                 )?;
                 write!(f, "look for messages that cause each other without end: {busiest}")
             }
+            Self::CheckFailed { message } => f.write_str(message),
             Self::Refused(error) => write!(f, "{error}"),
             Self::BadSchedule(error) => write!(f, "the schedule cannot be followed: {error}"),
             Self::TestPanicked { panic } => write!(f, "the test panicked: {panic}"),
@@ -290,3 +299,26 @@ fn readable(length: Duration) -> String {
 }
 
 impl Error for Failure {}
+
+/// The last state and the events of a run, kept after the run is dropped; see [`Run::ending`](crate::Run::ending).
+#[derive(Clone, Debug, Default)]
+pub struct Ending(Arc<OnceLock<Failure>>);
+
+impl Ending {
+    /// Keeps the situation of a failure, if a test holds a clone.
+    pub(crate) fn keep(&self, failure: impl FnOnce() -> Failure) {
+        if Arc::strong_count(&self.0) > 1 {
+            self.0.get_or_init(failure);
+        }
+    }
+
+    /// Returns the events; `None` while the run exists.
+    pub fn trace(&self) -> Option<&Trace> {
+        self.0.get().map(Failure::trace)
+    }
+
+    /// Returns a failure at the end of the run; `None` while the run exists.
+    pub fn failure(&self, kind: FailureKind) -> Option<Failure> {
+        self.0.get().map(|end| Failure::new(kind, end.0.now.clone(), end.0.trace.clone()))
+    }
+}

@@ -35,9 +35,11 @@ pub(crate) struct Done {
 impl Job {
     /// Runs the handler.
     pub(crate) fn run(mut self, running: &Running) -> Done {
-        running.enter(self.address, self.event.as_ref());
         let node_type = self.local.node.type_name();
-        let outcome = guard::catch(|| self.handle());
+        let outcome = guard::catch(|| {
+            running.enter(self.address, self.event.as_ref());
+            self.handle()
+        });
         running.leave(self.address);
         let fault = |problem: String| {
             HandlerFault::new(

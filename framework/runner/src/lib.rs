@@ -104,7 +104,7 @@ mod world;
 pub use chance::Rate;
 pub use chaos::{Chaos, ChaosFailure};
 pub use clock::ClockRate;
-pub use failure::{Failure, FailureKind, RunError};
+pub use failure::{Ending, Failure, FailureKind, RunError};
 pub use interactive::Interactive;
 pub use latency::Latency;
 pub use nemesis::Nemesis;

@@ -12,7 +12,7 @@ use framework::{Address, Client, Data, Node};
 
 use crate::chance::nanos;
 use crate::clock::ClockRate;
-use crate::failure::{Failure, FailureKind, RunError};
+use crate::failure::{Ending, Failure, FailureKind, RunError};
 use crate::interactive::{Interactive, is_held};
 use crate::memo::Memo;
 use crate::network::Network;
@@ -38,6 +38,13 @@ use crate::world::{Parcel, World};
 pub struct Run {
     engine: Engine,
     running: Running,
+    ending: Ending,
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        self.ending.keep(|| self.failed(FailureKind::CheckFailed { message: String::new() }));
+    }
 }
 
 #[derive(Debug)]
@@ -87,7 +94,7 @@ impl Run {
             Mode::Simulated => Engine::Simulated(Box::new(Simulation::new(world))),
             Mode::RealTime => Engine::RealTime(RealTime::new(world, settings.handler_time_max)),
         };
-        let mut run = Self { engine, running };
+        let mut run = Self { engine, running, ending: Ending::default() };
         let parcels = run.engine.with(World::init);
         run.engine.update(parcels);
         run.outcome()?;
@@ -309,6 +316,11 @@ impl Run {
     /// All events so far.
     pub fn trace(&self) -> Trace {
         self.engine.read(World::trace)
+    }
+
+    /// Returns a handle that outlives the run, so that a failed check of the test can be reported with its events.
+    pub fn ending(&self) -> Ending {
+        self.ending.clone()
     }
 
     /// Adds a note to the trace.

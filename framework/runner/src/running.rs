@@ -37,7 +37,7 @@ impl fmt::Display for RunningHandler {
 }
 
 /// A callback that gets every handler before it runs, and `None` after it, on the same thread. A process that may end
-/// in a handler can record there what it is doing.
+/// in a handler can record there what it is doing. A panic before a handler counts as that of the handler, which does not run.
 #[derive(Clone)]
 pub struct Observer(Arc<Observe>);
 
