@@ -3,12 +3,12 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
 
 use crate::live::Supervised;
-use crate::session::{Opened, explore, replay};
+use crate::session::{Opened, explore, replay, replay_around};
 use crate::show;
 
 /// The command line of `explore` as far as this program knows it: the driver of the lab knows the rest.
@@ -93,10 +93,38 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
         return ExitCode::Usage;
     }
     let otherwise = format!("; `cargo lab show {file}` shows the trace without it");
-    match lab::driver_of(&trace.origin.lab, &otherwise, console) {
-        Ok(driver) => view(replay(Box::new(Supervised { driver }), &trace), "replay", matches, console),
-        Err(code) => code,
+    let (step, count) = (matches.get_one::<usize>("step").copied(), trace.events().count());
+    if let Some(step) = step.filter(|step| *step > count) {
+        console.error(format_args!("the trace has steps 0 to {count}, not {step}"));
+        return ExitCode::Usage;
     }
+    let engine = match lab::program_of(&trace, &otherwise, console) {
+        Ok(driver) => Box::new(Supervised { driver }),
+        Err(code) => return code,
+    };
+    let mut opened = match step {
+        Some(step) if step <= trace.history.len() && !trace.history.is_empty() => {
+            replay_around(engine, &trace, step)
+        }
+        _ => replay(engine, &trace),
+    };
+    if let Ok(Opened { session, said, outcome }) = &mut opened {
+        if let Some(step) = step {
+            session.move_to(session.model().step_called(step));
+        }
+        let is_plain = matches.get_flag("plain");
+        match outcome {
+            Some(outcome) if matches.get_flag("check") || !(is_plain || console.terminal) => {
+                said.push(outcome.text.clone());
+                let written = crate::plain::print_messages(said, console.out);
+                return console.written(written, outcome.code);
+            }
+            // The status line has room for the first message only.
+            Some(outcome) => said.insert(if is_plain { said.len() } else { 0 }, outcome.text.clone()),
+            None => {}
+        }
+    }
+    view(opened, "replay", matches, console)
 }
 
 fn view(
@@ -105,13 +133,13 @@ fn view(
     matches: &ArgMatches,
     console: &mut Console<'_>,
 ) -> ExitCode {
-    let Opened { mut session, said } = match opened {
+    let Opened { mut session, said, .. } = match opened {
         Ok(opened) => opened,
         Err(problem) => {
             // The driver may have rejected an option; then this is a whole message.
             match problem.strip_prefix("error: ") {
                 Some(problem) => console.error(problem.trim_end()),
-                None => console.error(format_args!("cannot {verb}: {problem}")),
+                None => console.error(format_args!("cannot {verb}: {}", trace::text::one_line(&problem))),
             }
             return ExitCode::Usage;
         }
@@ -136,8 +164,9 @@ pub(crate) fn replay_definition() -> Command {
                 .value_name("FILE")
                 .value_parser(value_parser!(PathBuf))
                 .required(true)
-                .help("A trace that a search or `explore` saved"),
-        );
+                .help("A trace that a test, a search or `explore` saved, of up to 32 MiB"))
+.arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to begin at; it may be one of an earlier stage"))
+.arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only say whether it still fails: exit code 10 if so, 0 if not, 20 if undecided"));
     show::with_view_options(command)
 }
 

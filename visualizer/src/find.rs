@@ -128,6 +128,16 @@ pub(crate) struct Facts {
 impl Facts {
     /// The facts of a step.
     pub(crate) fn of(model: &Model, step: usize) -> Self {
+        let changes = model
+            .acting(step)
+            .into_iter()
+            .flat_map(|node| diff::changes(model, node, step - 1, step, CHANGES_MAX));
+        let changed = changes.map(|change| field::shown(&change.field.path).to_owned()).collect();
+        Self { changed, ..Self::of_event(model, step) }
+    }
+
+    /// The same without the changed fields.
+    pub(crate) fn of_event(model: &Model, step: usize) -> Self {
         let sentence = model.headline(step, SENTENCE_MAX);
         let (Some(happened), Some(node)) = (model.step(step), model.acting(step)) else {
             return Self { sentence, ..Self::default() };
@@ -135,7 +145,6 @@ impl Facts {
         let message = happened.event.message().map(|id| model.message(id));
         let timer = happened.event.timer().map(|timer| &timer.kind);
         let kind = message.map(|message| &message.kind).or(timer);
-        let changes = diff::changes(model, node, step - 1, step, CHANGES_MAX);
         Self {
             sentence,
             fault: happened.fault.clone(),
@@ -143,7 +152,7 @@ impl Facts {
             node: Some(model.address(node).to_owned()),
             from: message.map(|message| message.from.clone()),
             to: message.map(|message| message.to.clone()),
-            changed: changes.iter().map(|change| field::shown(&change.field.path).to_owned()).collect(),
+            changed: Vec::new(),
         }
     }
 }

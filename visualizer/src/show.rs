@@ -28,7 +28,7 @@ pub(crate) fn definition() -> Command {
                 .value_name("FILE")
                 .value_parser(value_parser!(PathBuf))
                 .required(true)
-                .help("A trace that a search saved"),
+                .help("A trace that a test or a search saved, of up to 32 MiB"),
         )
         .arg(
             Arg::new("step")
@@ -117,6 +117,7 @@ pub(crate) fn view(
     console: &mut Console<'_>,
 ) -> ExitCode {
     session.opening = messages.to_vec();
+    session.source.root = shell::Workspace::find(&console.here).ok().map(|workspace| workspace.root);
     session.notebook.author =
         matches.get_one::<String>("author").map(|name| name.chars().take(60).collect()).unwrap_or_default();
     if matches.get_flag("plain") {

@@ -1,6 +1,8 @@
 //! Runs a lab's driver in live sessions from outside: the viewer continues, whatever a handler does.
 
+mod debugging;
 mod programs;
+mod tools;
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
@@ -54,14 +56,15 @@ fn an_endless_loop_is_a_step() {
     insta::assert_snapshot!(explore("hang"));
 }
 
-/// Output of nodes is not an answer, and is reported once.
+/// Output of nodes is not an answer, and appears once, under its step.
 #[test]
 fn only_the_output_of_nodes_is_reported() {
     let here = workspace("print");
     let args = ["explore", "hostile", "--deed", "print", "--plain", "-c", "deliver 1; deliver 1; deliver 1"];
     let (code, out, err) = run(&here, &args);
     assert_eq!((code, err.as_str()), (0, ""));
-    insta::assert_snapshot!(out);
+    assert_eq!(out.matches("logged: \\u{1b}[31mline 0\n").count(), 1, "{out}");
+    assert!(out.contains("only the first 200 lines are kept"), "{out}");
 }
 
 /// A search that meets a fatal handler ends as on the command line; its trace can be saved and run again.
@@ -79,6 +82,7 @@ fn a_search_from_here_ends_at_a_deed() {
     replayed all 2 steps with today's code
     every step does what was recorded
     it shows what was recorded: handler died
+    still fails: handler died: on_message(Count) of server1: it overflowed its stack; look for a function that calls itself without end, also in Clone, Debug, Serialize or Drop
     branch main: 2 steps, handler died (you are here, at step 2)
     ");
 }

@@ -12,6 +12,7 @@ use std::process::Command;
 
 use chromium::Page;
 use serde_json::{Value, json};
+use trace::file::{Site, SiteKind};
 use trace::model::expression::Expression;
 use trace::model::tree::{self, Folds};
 use trace::{Model, TraceFile};
@@ -536,6 +537,92 @@ fn the_step_and_the_names_of_nodes_stay_in_sight() {
         let below = "document.querySelector('#labels a.selected').getBoundingClientRect().top >= \
                      document.getElementById('names').getBoundingClientRect().bottom - 1";
         assert_eq!(page.ask(below), true, "{keys}");
+    }
+    page.was_quiet();
+}
+
+/// The script derives trees and pending events itself, also for logs, maps, crashes and dropped messages.
+#[test]
+fn derived_rows_agree_with_the_model() {
+    let mut page = page!("derived");
+    let mut lossy = trace::sample::staged();
+    lossy.start.lost.clone_from(&lossy.start.network);
+    for trace in [trace::sample::crashed(), trace::sample::different_entries(), lossy] {
+        let file = written(&page, &trace);
+        page.open(&file, "#step=0");
+        let mut session = Session::new(Model::new(trace.clone()), None);
+        for here in 1..=trace.steps.len() {
+            session.move_to(here);
+            page.press_quickly(". 3");
+            let shown = page
+                .text("[...document.querySelectorAll('#panel li')].map((li) => li.textContent).join(' ')");
+            let rows = panels::rows(&mut session, Panel::Pending, RowStyle::PAGE);
+            let text: Vec<String> = rows.iter().map(|row| row.line.text()).collect();
+            assert_eq!(squeezed(&shown), squeezed(&text.join(" ")), "at {here}");
+            page.press_quickly("2");
+            let shown = page.ask("for (let b; (b = document.querySelector('#panel ul:first-of-type .fold[data-open=\"\"]'));) b.click(); \
+                 [...document.querySelectorAll('#panel ul:first-of-type li')].map((li) => \
+                 ['.sign', '.name', '.value'].map((part) => li.querySelector(part).textContent))");
+            let rows = tree::rows(session.model(), session.node(), here - 1, here, &Folds::all_open());
+            let rows = rows.into_iter().map(|row| {
+                let after = row.after.filter(|_| row.before.is_some() || row.fold == tree::Fold::Leaf);
+                json!([
+                    row.sign.character(),
+                    row.label,
+                    Vec::from_iter(row.before.into_iter().chain(after)).join(" → ")
+                ])
+            });
+            assert_eq!(shown, Value::from_iter(rows), "at {here}");
+        }
+    }
+    page.was_quiet();
+}
+
+#[test]
+fn the_source_follows_the_step() {
+    let mut page = page!("source");
+    let mut trace = trace::sample::violated();
+    let text = "first\n<b>second</b>\n";
+    let site = |line| Site {
+        digest: trace::code::digest(text),
+        ..Site::new(SiteKind::Persist, "a.rs", line, String::new())
+    };
+    trace.set_sites(&[[site(1)].into(), [site(2), site(1)].into()]);
+    let folder = page.folder().to_owned();
+    std::fs::write(folder.join("a.rs"), text).unwrap();
+    trace.save(&folder.join("t.json")).unwrap();
+    let args = ["export", "t.json", "--to", "html", "--source", ".", "-o", "t.html"];
+    assert!(
+        Command::new(env!("CARGO_BIN_EXE_viewer"))
+            .args(args)
+            .current_dir(&folder)
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+    page.open(&folder.join("t.html"), "#step=1");
+    for (key, line) in [("8", "first"), (".", "<b>second</b>"), ("8", "first")] {
+        page.press(key);
+        assert_eq!(page.text("document.querySelector('.code .selected').textContent"), line);
+    }
+    page.was_quiet();
+}
+
+#[test]
+fn a_long_page_grows_linearly_and_reaches_every_step() {
+    let mut page = page!("long");
+    let [short, long] = [500, 2_000].map(|steps| {
+        let mut trace = trace::sample::random();
+        trace.steps = trace.steps.iter().cycle().take(steps).cloned().collect();
+        written(&page, &trace).metadata().unwrap().len()
+    });
+    assert!(long < short * 9 / 2, "{short} and {long} bytes");
+    page.open(&page.folder().join("page.html"), "#step=1299");
+    for (keys, expected) in [(". 3 5", 1_300), ("G", 2_000), ("7 g", 7)] {
+        page.press(keys);
+        assert_eq!(step(&mut page), expected);
+        assert_eq!(page.text("document.querySelector('.cells .here').dataset.step"), expected.to_string());
     }
     page.was_quiet();
 }

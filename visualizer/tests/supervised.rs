@@ -125,18 +125,7 @@ fn output_of_nodes_is_not_part_of_the_result() {
     assert_eq!(code, 0, "{err}");
     let json: serde_json::Value = serde_json::from_str(&out).expect("it is one JSON object");
     assert_eq!((&json["verdict"], &json["states"]), (&"exhausted".into(), &4.into()));
-    insta::assert_snapshot!(err, @r"
-    note: nodes printed 2,000 lines on their standard output, in the order in which the search runs handlers:
-      | �[31mline 0
-      | �[31mline 1
-      | �[31mline 2
-      | �[31mline 3
-      | �[31mline 4
-      | …
-    note: nodes printed 2 lines on their standard error output, in the order in which the search runs handlers:
-      | and an error
-      | and an error
-    ");
+    insta::assert_snapshot!(err, @"note: what nodes print is shown only under the events of a trace, and in `cargo lab explore`");
 }
 
 #[test]

@@ -20,8 +20,10 @@
 //!
 //! - [`mod@file`]: the format; [`TraceFile::SCHEMA`] describes it for other programs. [`values`]: how it stores values.
 //! - [`model`]: causes, differences, blame and diagrams, as rows and facts without a screen.
+//! - [`code`]: the source locations of events.
 //! - [`question`]: the questions of a viewer to a process that has the lab's code.
 
+pub mod code;
 pub mod file;
 pub mod model;
 pub mod numbers;

@@ -9,7 +9,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::file::{MessageId, Network, Options, TraceFile};
+use crate::file::{MessageId, Network, Options, Step, TraceFile};
+
+/// The only [argument](Setup::Arguments) of a job that asks a suite to run the whole test of a trace. The answer is
+/// [`Reply::Nothing`] with the failure message, which is empty if the test passes.
+pub const RERUN: &str = "--rerun";
+/// The option with which a driver or a suite runs under a debugger. Its value is a file with a [`Job`].
+pub const DEBUG: &str = "--debug-job";
+/// The function that such a process calls just before the handler of the job's last event.
+pub const BREAKPOINT: &str = "replayer::debug::before_handler";
 
 /// The system of a question.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -31,6 +39,7 @@ pub struct Job {
     /// The system.
     pub setup: Setup,
     /// The events so far; only the events of the file's steps are used.
+    #[serde(deserialize_with = "crate::file::embedded")]
     pub way: TraceFile,
     /// The number of events whose effects are known; the answer begins after them.
     pub from: usize,
@@ -38,6 +47,17 @@ pub struct Job {
     pub dropped: Vec<MessageId>,
     /// The question.
     pub ask: Ask,
+}
+
+impl Job {
+    /// Asks for the effects of a range of a trace's [events](TraceFile::events), which may lie in its history. All links and timers
+    /// are on, because earlier stages had settings of their own.
+    pub fn of_events(trace: &TraceFile, range: std::ops::Range<usize>) -> Self {
+        let steps = trace.events().take(range.end).cloned().map(Step::of).collect();
+        let way = TraceFile { history: Vec::new(), steps, ..trace.clone() };
+        let setup = Setup::Trace { options: trace.origin.options.clone(), network: Network::default() };
+        Self { setup, way, from: range.start, dropped: Vec::new(), ask: Ask::Run }
+    }
 }
 
 /// The kind of question.
@@ -83,6 +103,7 @@ pub enum Reply {
     /// The events happened. The trace begins with the known part of the path and has a step for each new event.
     Ran {
         /// The trace.
+        #[serde(deserialize_with = "crate::file::embedded")]
         trace: Box<TraceFile>,
         /// The event that could not happen, if any; later events were not tried.
         stuck: Option<Stuck>,
@@ -90,6 +111,7 @@ pub enum Reply {
     /// A trace was found: from the end of the path, or a shorter path from the start.
     Found {
         /// The trace.
+        #[serde(deserialize_with = "crate::file::embedded")]
         trace: Box<TraceFile>,
         /// A description of the finding.
         what: String,
@@ -117,6 +139,7 @@ pub struct Order {
     /// The step that comes first now.
     pub second: usize,
     /// The trace from the state before `first`.
+    #[serde(deserialize_with = "crate::file::embedded")]
     pub trace: TraceFile,
     /// The number of later events with another message or timer of the same kind, because the original was missing.
     pub replaced: usize,

@@ -24,6 +24,8 @@ const VALUE_MAX: usize = 2_000;
 const RECEIVERS_MAX: usize = 5;
 /// The largest number of blamed fields.
 const BLAME_MAX: usize = 5;
+/// The largest number of printed lines shown for one event.
+const PRINTS_MAX: usize = 12;
 /// The least number of events that are shown of a long trace.
 const EVENTS_MIN: usize = 5;
 /// The least number of lines for the events of earlier stages.
@@ -58,7 +60,8 @@ pub fn columns(is_terminal: bool) -> usize {
 pub struct Layout {
     /// The number of columns. Values are shortened until a line fits, but not the names of nodes. See [`columns`].
     pub width: usize,
-    /// The intended number of lines. The first events of a long trace are left out.
+    /// The intended number of lines. The first events of a long trace are left out. Prints and source locations never displace
+    /// an event, so they may exceed it.
     pub max_lines: usize,
     /// The commands listed at the end.
     pub next: Vec<String>,
@@ -103,36 +106,49 @@ pub fn verdict(trace: &TraceFile) -> String {
     one_line(&line)
 }
 
-/// The events with their changes and messages, the blamed fields, and the next commands.
+/// The events with their changes and messages, the blamed fields, their source locations, and the next commands.
 pub fn body(trace: &TraceFile, layout: &Layout) -> Vec<String> {
     let mut tail = Vec::new();
-    let why = why(trace, layout);
+    let model = Model::new(trace.clone());
+    let why = why(&model, layout);
     if !why.is_empty() {
         tail.push("Why:".to_owned());
         tail.extend(why.into_iter().map(|line| format!("  {line}")));
     }
+    let places = places(&model, layout);
+    let optional = places.len();
+    tail.extend(places);
     if !layout.next.is_empty() {
         tail.push("Next:".to_owned());
         tail.extend(layout.next.iter().map(|command| format!("  {command}")));
     }
-    let mut lines = story(trace, layout, Some(summary(trace)), tail.len());
+    let mut lines = story(trace, layout, Some(summary(trace)), (tail.len() - optional, optional));
     lines.extend(tail);
     lines
 }
 
 /// Only the events, those of earlier stages first: the way to a state that is not a finding.
 pub fn way(trace: &TraceFile, layout: &Layout) -> Vec<String> {
-    story(trace, layout, None, 0)
+    story(trace, layout, None, (0, 0))
 }
 
 /// The events of earlier stages, a line between, and the events of the trace, in the lines that are left. Those of the trace have
 /// the room that they need before the others.
-fn story(trace: &TraceFile, layout: &Layout, between: Option<String>, taken: usize) -> Vec<String> {
+fn story(
+    trace: &TraceFile,
+    layout: &Layout,
+    between: Option<String>,
+    (taken, places): (usize, usize),
+) -> Vec<String> {
     let room = layout.max_lines.saturating_sub(taken + usize::from(between.is_some()));
     let events = event_texts(trace, layout);
     let wanted: usize = events.iter().map(EventText::lines).sum();
-    let past = past(trace, layout, room.saturating_sub(wanted).max(PAST_MIN));
-    let events = arrange(events, room.saturating_sub(past.len()), layout.width);
+    let extra = places + events.iter().map(|event| event.prints.len()).sum::<usize>();
+    let past = past(trace, layout, room.saturating_sub(wanted + extra).max(PAST_MIN));
+    let earlier = if trace.is_of_run() { trace.history.len() } else { 0 };
+    let room = room.saturating_sub(past.len());
+    let room = room.saturating_sub(extra).max(events.len()).min(room);
+    let events = arrange(events, earlier, room, layout.width);
     let lines = past.into_iter().chain(between).chain(events);
     lines.map(|line| fit(&line, layout.width)).collect()
 }
@@ -273,6 +289,8 @@ struct EventText {
     timers: Option<String>,
     /// Whether the event changed a blamed field: shortened last.
     blamed: bool,
+    /// The lines that the handler printed.
+    prints: Vec<String>,
 }
 
 /// The indentation of details on their own line.
@@ -298,17 +316,17 @@ impl EventText {
             timers => details.extend(timers),
         }
         let details = details.into_iter().map(|detail| format!("{INDENT}{detail}"));
-        std::iter::once(self.headline.within(width)).chain(details).collect()
+        std::iter::once(self.headline.within(width)).chain(details).chain(self.prints).collect()
     }
 
     /// Uses two lines.
     fn medium(self, width: usize) -> Vec<String> {
         let details = self.details_within(width.saturating_sub(INDENT.len()));
-        vec![self.headline.within(width), format!("{INDENT}{details}")]
+        [self.headline.within(width), format!("{INDENT}{details}")].into_iter().chain(self.prints).collect()
     }
 
     /// Uses one line.
-    fn inline(self, width: usize) -> String {
+    fn inline(&self, width: usize) -> String {
         // Messages are shortened before changed fields, but not to less than two thirds of the line.
         let details = self.details_within(width / 3);
         let headline = self.headline.within(width.saturating_sub(length(&details) + 3));
@@ -358,14 +376,15 @@ fn first_of(texts: &[String], width: usize) -> String {
 }
 
 /// Fits events into a number of lines. If they need more, details share a line; then the shortest events have theirs on the line
-/// of the event; and of more events than lines, only the last ones are shown.
-fn arrange(mut events: Vec<EventText>, room: usize, width: usize) -> Vec<String> {
+/// of the event; and of more events than lines, only the last ones are shown. `earlier` events of a run precede them all.
+fn arrange(mut events: Vec<EventText>, earlier: usize, room: usize, width: usize) -> Vec<String> {
     if events.iter().map(EventText::lines).sum::<usize>() <= room {
         return events.into_iter().flat_map(|event| event.tall(width)).collect();
     }
     if events.len() > room.max(EVENTS_MIN) {
         let left_out = events.len() - (room / 2).max(EVENTS_MIN);
         let last = events.split_off(left_out).into_iter().flat_map(|event| event.medium(width));
+        let left_out = earlier + left_out;
         return std::iter::once(format!("  … {left_out} before these, which the saved trace has …"))
             .chain(last)
             .collect();
@@ -377,6 +396,7 @@ fn arrange(mut events: Vec<EventText>, room: usize, width: usize) -> Vec<String>
     for (i, event) in events.into_iter().enumerate() {
         if shortest.contains(&i) {
             lines.push(event.inline(width));
+            lines.extend(event.prints);
         } else {
             lines.extend(event.medium(width));
         }
@@ -389,8 +409,14 @@ fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
     let mut texts = Vec::with_capacity(trace.steps.len());
     for (i, step) in trace.steps.iter().enumerate() {
         let headline = headline(trace, trace.history.len() + i + 1, &step.event);
-        let mut text =
-            EventText { headline, changes: Vec::new(), rest: Vec::new(), timers: None, blamed: false };
+        let mut text = EventText {
+            headline,
+            changes: Vec::new(),
+            rest: Vec::new(),
+            timers: None,
+            blamed: false,
+            prints: prints(step),
+        };
         let address = trace.node_of(&step.event);
         if let Some(node) = trace.node(address)
             && let Some(after) = &step.after
@@ -606,12 +632,9 @@ fn timers_set(before: &NodeState, step: &Step, after: &NodeState) -> Option<Stri
 }
 
 /// The blamed fields with their last values and the events that set them.
-fn why(trace: &TraceFile, layout: &Layout) -> Vec<String> {
-    if trace.verdict.blame.is_empty() {
-        return Vec::new();
-    }
-    let model = Model::new(trace.clone());
-    let blamed: Vec<Blamed> = Blamed::all(&model, &trace.verdict.blame, model.len())
+fn why(model: &Model, layout: &Layout) -> Vec<String> {
+    let trace = model.file();
+    let blamed: Vec<Blamed> = Blamed::all(model, &trace.verdict.blame, model.len())
         .into_iter()
         .filter(|b| b.field.is_some())
         .collect();
@@ -640,14 +663,14 @@ fn why(trace: &TraceFile, layout: &Layout) -> Vec<String> {
     let says_something = |blamed: &&Blamed| {
         blamed.since > 0 || blamed.field.as_ref().is_some_and(|field| !field.path.is_empty())
     };
-    let shown = narrowed(&model, &blamed, model.len(), width.saturating_sub(BLAME_ROOM));
+    let shown = narrowed(model, &blamed, model.len(), width.saturating_sub(BLAME_ROOM));
     let shown: Vec<&Blamed> = shown.iter().filter(says_something).collect();
     let mut lines: Vec<String> = shown.iter().take(BLAME_MAX).map(|blamed| line(blamed)).collect();
     let more = shown.len().saturating_sub(BLAME_MAX);
     if more > 0 {
         lines.push(format!("… and {more} more"));
     }
-    lines.extend(substitutes(&model, &blamed).map(|text| format!("({text})")));
+    lines.extend(substitutes(model, &blamed).map(|text| format!("({text})")));
     lines
 }
 
@@ -659,6 +682,23 @@ fn short(pool: &Values, id: ValueId, width: usize) -> String {
     }
     let name = if let Some(Entry::Record(name, _)) = pool.entry(id) { name } else { "" };
     label::brief(pool, id, name, width)
+}
+
+/// The lines that a handler printed, to stand below its event.
+fn prints(step: &Step) -> Vec<String> {
+    let more = step.log.len().saturating_sub(PRINTS_MAX);
+    let more = (more > 0).then(|| format!("… and {more} more in the viewer"));
+    step.log.iter().take(PRINTS_MAX).chain(&more).map(|line| format!("{INDENT}| {line}")).collect()
+}
+
+/// The source locations to read first. A path is never cut, so that it stays a link.
+fn places(model: &Model, layout: &Layout) -> Vec<String> {
+    let suspects = crate::code::suspects(model);
+    let lines = suspects.iter().map(|(number, site)| {
+        let place = format!("  {site}: event {number}, ");
+        fit(&format!("{place}{}", site.action()), layout.width.max(length(&place)).min(VALUE_MAX))
+    });
+    (!suspects.is_empty()).then(|| "Where:".to_owned()).into_iter().chain(lines).collect()
 }
 
 #[cfg(test)]

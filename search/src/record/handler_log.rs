@@ -1,8 +1,10 @@
-//! Collects what a handler logs through `tracing` while a trace is recorded.
+//! Collects what a handler prints, or logs through `tracing`, while a trace is recorded.
 
 use std::fmt::{self, Write};
+use std::io::{self, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use supervisor::Capture;
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
@@ -12,15 +14,24 @@ const LINES_MAX: usize = 200;
 /// The greatest number of characters that are kept of a line.
 const LINE_MAX: usize = 1_000;
 
-/// Runs a function, and returns the lines that it logged on this thread.
-pub(crate) fn collect<R>(run: impl FnOnce() -> R) -> (R, Vec<String>) {
+/// Runs a function, and returns the lines that it logged on this thread. With `prints`, also those that the process printed.
+pub(crate) fn collect<R>(prints: bool, run: impl FnOnce() -> R) -> (R, Vec<String>) {
+    let capture = prints.then(Capture::start).and_then(Result::ok);
     let lines = Arc::new(Mutex::new(Vec::new()));
-    let result = tracing::subscriber::with_default(Collector { lines: Arc::clone(&lines) }, run);
-    let lines = std::mem::take(&mut *lines.lock().unwrap_or_else(PoisonError::into_inner));
+    let collector = Collector { prints: capture.is_some(), lines: Arc::clone(&lines) };
+    let result = tracing::subscriber::with_default(collector, run);
+    let mut lines = std::mem::take(&mut *lines.lock().unwrap_or_else(PoisonError::into_inner));
+    let printed = capture.and_then(|capture| capture.finish().ok()).unwrap_or_default();
+    let mut printed = printed.lines();
+    let short = |line: &str| line.replace('\t', "    ").chars().take(LINE_MAX).collect::<String>();
+    lines.extend(printed.by_ref().take(LINES_MAX).map(short));
+    lines.extend(printed.next().map(|_| format!("… (only the first {LINES_MAX} lines are kept)")));
     (result, lines)
 }
 
 struct Collector {
+    /// Whether lines go to the captured output, where they keep their order with prints.
+    prints: bool,
     lines: Arc<Mutex<Vec<String>>>,
 }
 
@@ -41,6 +52,10 @@ impl Subscriber for Collector {
     fn event(&self, event: &Event<'_>) {
         let mut line = Text(format!("{} ", event.metadata().level()));
         event.record(&mut line);
+        if self.prints {
+            let _disk_is_full = writeln!(io::stdout(), "{}", line.0.trim_end());
+            return;
+        }
         let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
         if lines.len() < LINES_MAX {
             lines.push(line.0.trim_end().chars().take(LINE_MAX).collect());
@@ -70,15 +85,15 @@ mod tests {
 
     #[test]
     fn lines_have_a_level_a_message_and_fields() {
-        let (result, lines) = collect(|| {
+        let (result, lines) = collect(false, || {
             tracing::info!(slot = 1, "{} of 3 accepts", 2);
             tracing::info_span!("handler").in_scope(|| tracing::debug!(leader = "s1"));
             7
         });
         assert_eq!(result, 7);
         assert_eq!(lines, ["INFO 2 of 3 accepts slot=1", "DEBUG leader=\"s1\""]);
-        assert_eq!(collect(|| ()).1, [""; 0]);
-        let (_, many) = collect(|| (0..500).for_each(|i| tracing::trace!("{i}")));
+        assert_eq!(collect(false, || ()).1, [""; 0]);
+        let (_, many) = collect(false, || (0..500).for_each(|i| tracing::trace!("{i}")));
         assert_eq!(many.len(), LINES_MAX);
     }
 }

@@ -1,6 +1,7 @@
 //! Turns a finding of a search into a trace file: replays the trace and records the effects of every step.
 
 mod handler_log;
+mod observed;
 
 use std::collections::BTreeMap;
 
@@ -8,12 +9,12 @@ use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{
     Delivery, EncodeError, Envelope, Event, Local, Outcome, Payload, PendingTimer, Predicate, StepPredicate,
-    Stimulus, View, guard,
+    Stimulus, System, View, guard,
 };
 use supervisor::{Activity, Supervision};
 use trace::file::{
     BlamedField, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo, NodeState,
-    Origin, PredicateInfo, PredicateKind, Search, Step, Timer, TraceFile, Truth,
+    Origin, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
 };
 use trace::values::ValueId;
 
@@ -110,18 +111,28 @@ pub struct Recorder<'a> {
     messages: BTreeMap<Envelope, MessageId>,
     /// One for each monitor, from the start on, or the reason why the monitor cannot judge.
     followers: Vec<Result<Follower<'a>, String>>,
+    /// The source locations of the effects of each step.
+    sites: Vec<Vec<Site>>,
 }
 
 impl<'a> Recorder<'a> {
     /// Starts an empty file.
     pub fn new(asked: &'a Asked) -> Self {
         let file = TraceFile { predicates: asked.infos(), ..TraceFile::default() };
-        Self { file, asked, messages: BTreeMap::new(), followers: Vec::new() }
+        Self { file, asked, messages: BTreeMap::new(), followers: Vec::new(), sites: Vec::new() }
     }
 
     /// Returns the file.
-    pub fn finish(self) -> TraceFile {
+    pub fn finish(mut self) -> TraceFile {
+        if self.owns_process() {
+            trace::code::locate(&mut self.file, self.sites, &observed::workspace());
+        }
         self.file
+    }
+
+    /// Whether the process is supervised. Only then does recording redirect its output and read source files.
+    fn owns_process(&self) -> bool {
+        self.asked.supervision.journal.is_some()
     }
 
     /// Records the state in which the trace starts, with the events that led there.
@@ -173,8 +184,12 @@ impl<'a> Recorder<'a> {
         for (pair, event) in states.windows(2).zip(fine) {
             self.step(&pair[0], event, &pair[1]);
         }
+        let panics = stuck.is_none() && matches!(verdict, Verdict::HandlerPanicked(_));
         for (event, problem) in stuck.into_iter().chain(failing) {
-            self.fail(event, problem);
+            match states.last().filter(|_| panics) {
+                Some(before) => self.panic(before, event, problem),
+                None => self.fail(event, problem),
+            }
         }
     }
 
@@ -182,7 +197,9 @@ impl<'a> Recorder<'a> {
     pub fn step(&mut self, before: &State, event: &Event, after: &State) {
         let node = event.node();
         let Some(i) = before.addresses().iter().position(|address| *address == node) else { return };
-        let (sent, log) = handler_log::collect(|| sent_by(before.local(i), event));
+        let observed::Observed { sent, log, sites } =
+            observed::observe(before.local(i), event, self.owns_process());
+        self.sites.push(sites);
         let sent = sent.unwrap_or_else(|| new_messages(before, after, node));
         let sent = sent
             .into_iter()
@@ -203,7 +220,18 @@ impl<'a> Recorder<'a> {
     /// Records an event whose handler failed.
     pub fn fail(&mut self, event: &Event, problem: String) {
         let event = self.happening(event);
+        self.sites.push(Vec::new());
         self.file.steps.push(Step { fault: Some(problem), ..Step::of(event) });
+    }
+
+    /// Records an event whose handler panics, with what it printed and where it got to.
+    pub fn panic(&mut self, before: &State, event: &Event, problem: String) {
+        let Some(i) = before.addresses().iter().position(|address| *address == event.node()) else { return };
+        let observed::Observed { log, sites, .. } =
+            observed::observe(before.local(i), event, self.owns_process());
+        let event = self.happening(event);
+        self.sites.push(sites);
+        self.file.steps.push(Step { fault: Some(problem), log, ..Step::of(event) });
     }
 
     /// Returns the outcome of every predicate for a state, and for the step that leads there.
@@ -350,18 +378,27 @@ fn replay<'a>(
     (states, None)
 }
 
-/// Returns the messages that a handler sends, in order, or `None` if the handler behaves differently than in the replay
-/// of the trace.
-fn sent_by(before: &Local, event: &Event) -> Option<Vec<(Address, Payload)>> {
-    let mut local = before.clone();
-    let handle = |stimulus: Stimulus<'_>| local.handle(event.node(), stimulus);
-    guard::catch(|| event.with_stimulus(handle)).ok()?.ok()
+/// Returns the messages that a node has sent in one state and not in another, in time proportional to their number if
+/// one state follows from the other.
+pub fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Address, Payload)> {
+    let Some(i) = after.addresses().iter().position(|address| *address == from) else { return Vec::new() };
+    let added = before.sent[i].diff(&after.sent[i]).filter_map(|item| match item {
+        im::ordset::DiffItem::Add(message) => Some(message.clone()),
+        _ => None,
+    });
+    added.collect()
 }
 
-fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Address, Payload)> {
-    let old = before.network();
-    let new = after.network().into_iter().filter(|e| e.from == from && old.binary_search(e).is_err());
-    new.map(|envelope| (envelope.to, envelope.message)).collect()
+/// Returns the system to which a state belongs, with its nodes as they were first made.
+pub fn system_of(state: &State) -> System {
+    let mut system = System::new();
+    for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
+        let mut local = Local::clone(initial);
+        local.handle(*address, Stimulus::Crash(None)).expect("a crash encodes nothing");
+        let add = if initial.up { System::add_any } else { System::add_down };
+        add(&mut system, *address, local.node).expect("the nodes were in a system before");
+    }
+    system
 }
 
 fn to_truth(outcome: &Outcome) -> Truth {
@@ -395,6 +432,9 @@ fn finding(verdict: &Verdict) -> Finding {
         Verdict::Stuck { outcome } => {
             let name = "no event can change the state any more".to_owned();
             (name, outcome.reason().to_owned(), blame(outcome))
+        }
+        Verdict::Livelock { goal, outcome, round: 0 } => {
+            (goal.clone(), outcome.reason().to_owned(), blame(outcome))
         }
         Verdict::Livelock { goal, outcome, round } => {
             let reason = format!("not reached while the last {round} events repeat forever");

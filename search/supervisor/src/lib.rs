@@ -15,6 +15,7 @@
 //! The process has its own process group, which is killed at the end. When the supervisor is gone, the standard input
 //! ends, and the process kills its group itself.
 
+mod capture;
 mod child;
 mod death;
 mod journal;
@@ -25,6 +26,7 @@ mod progress;
 mod supervision;
 mod supervisor;
 
+pub use capture::Capture;
 pub use child::Child;
 pub use death::{Cause, Death};
 pub use journal::{Journal, Noted};

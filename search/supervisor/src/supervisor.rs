@@ -365,7 +365,7 @@ impl Answer {
 }
 
 /// Returns a word that cannot be guessed. It is not part of a result; it only has to be new.
-fn nonce() -> String {
+pub(crate) fn nonce() -> String {
     let draw = || RandomState::new().build_hasher().finish();
     format!("{:016x}{:016x}", draw(), draw())
 }

@@ -16,8 +16,6 @@ use crate::failed::{Failure, WIDTH};
 use crate::part::{Part, Test};
 use crate::text::seconds;
 
-/// The lines of a block.
-const BLOCK_LINES: usize = 40;
 /// The greatest number of lines of a message, and of the test's own output.
 const MESSAGE_LINES: usize = 6;
 /// The last lines of a message that is too long. Long values come first, and the advice last.
@@ -190,7 +188,7 @@ fn line_end(record: &TestRecord) -> String {
     }
 }
 
-/// The block about a test that did not pass, in at most 40 lines. Sentences are folded; only on a terminal, where `width` is
+/// The block about a test that did not pass. Sentences are folded; only on a terminal, where `width` is
 /// limited, a long message is also shortened.
 pub(crate) fn block(
     record: &TestRecord,
@@ -203,9 +201,13 @@ pub(crate) fn block(
     let mut head = vec![format!("  {}.", record.claim.trim_end_matches('.'))];
     if let Some(stage) = &record.stage {
         let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
+        let number = failure.stage.unwrap_or(number);
         head.push(format!("  stage {number}: {stage}"));
     }
-    let mut message = wrapped(&fit(&failure.message, MESSAGE_MAX), WIDTH.min(width));
+    let end = failure.message.char_indices().nth(MESSAGE_MAX);
+    let message =
+        end.map_or_else(|| failure.message.clone(), |(end, _)| format!("{}…", &failure.message[..end]));
+    let mut message = wrapped(&message, WIDTH.min(width));
     if message.len() > MESSAGE_LINES && width != UNCUT {
         message.splice(MESSAGE_LINES - 1 - LAST_LINES..message.len() - LAST_LINES, ["…".to_owned()]);
     }
@@ -220,6 +222,7 @@ pub(crate) fn block(
     match trace {
         Some(trace) if Path::new(trace).is_relative() => {
             tail.push(format!("  Step through it: cargo lab show {trace}"));
+            tail.push(format!("  Debug it:        cargo lab debug {trace}"));
         }
         // Outside of the workspace are the files of a grader, which the reader does not have.
         Some(_) => tail.push(
@@ -229,13 +232,8 @@ pub(crate) fn block(
     }
     let short = record.test.split('_').next().unwrap_or(&record.test);
     tail.push(format!("  Run it again:    {}", command(target, short, given_seed)));
-    let room = BLOCK_LINES.saturating_sub(head.len() + tail.len());
     let lines = failure.lines.iter().flat_map(|line| folded(line, width));
-    let mut body: Vec<String> = lines.map(|line| format!("  {line}")).collect();
-    if body.len() > room {
-        body.truncate(room.saturating_sub(1));
-        body.push("  …".to_owned());
-    }
+    let body = lines.map(|line| format!("  {line}"));
     head.into_iter().chain(body).chain(tail).collect()
 }
 
@@ -244,12 +242,15 @@ pub(crate) fn block(
 fn begin_with(part: &Part, records: &[TestRecord]) -> Option<String> {
     let failed: Vec<&TestRecord> = records.iter().filter(|r| r.verdict == Judgement::Fail).collect();
     let says_little = |record: &TestRecord| match record.cause.as_deref() {
-        Some("time-up" | "waited" | "too-many-events") => 2,
+        Some("time-up" | "waited" | "too-many-events" | "check-failed" | "refused" | "panicked") => 2,
         Some("goal-not-found") => 1,
         _ => 0,
     };
     let first = failed.iter().filter(|record| record.steps.is_some());
-    let first = first.min_by_key(|record| (says_little(record), record.steps, record.number))?;
+    // A staged scenario explains a bug better than a guided search.
+    let first = first.min_by_key(|record| {
+        (record.test.contains("_guided"), says_little(record), record.steps, record.number)
+    })?;
     let events = counted(first.steps? as u64, "event");
     let short = first.test.split('_').next().unwrap_or(&first.test);
     (failed.len() > 1).then(|| {
@@ -332,6 +333,7 @@ mod tests {
         };
         insta::assert_snapshot!(said("target/traces/part2-t04.json", None), @"
           Step through it: cargo lab show target/traces/part2-t04.json
+          Debug it:        cargo lab debug target/traces/part2-t04.json
           Run it again:    cargo test --test part2 t04
         ");
         insta::assert_snapshot!(said("/out/traces/part2-t04.json", Some(7)), @"

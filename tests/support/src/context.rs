@@ -9,8 +9,10 @@ use format::StageRecord;
 use search::{Settings, State};
 use supervisor::{Child, Supervision};
 use trace::TraceFile;
+use trace::file::TestOrigin;
 
 use crate::failed::Failure;
+use crate::replay::Replay;
 use crate::request::{Answer, LiveStage, Request};
 
 /// The default of the time after which a handler that has not returned is reported.
@@ -40,9 +42,13 @@ pub(crate) struct Context {
     pub(crate) width: usize,
     /// Whether failures contain notes for the author of the test.
     pub(crate) notes: bool,
-    /// The folder of traces; `None` in tests of the harness itself.
+    /// The folder of traces; `None` if none are saved.
     pub(crate) traces: Option<Request>,
     pub(crate) stages: usize,
+    /// The name of each stage that began, and `None` for each run.
+    pub(crate) begun: Vec<Option<String>>,
+    /// The question of a viewer, if the test only runs to answer it.
+    pub(crate) replay: Option<Arc<Replay>>,
 }
 
 impl Context {
@@ -54,7 +60,34 @@ impl Context {
     /// Records that a stage begins.
     pub(crate) fn begin_stage(&mut self, name: &str, budget: Option<u64>) {
         self.stages += 1;
+        self.begun.push(Some(name.to_owned()));
         self.reporter.begin_stage(LiveStage { number: self.stages, name: name.to_owned(), budget });
+    }
+
+    /// The name of the present stage, or `None` for a run, and its number among its namesakes.
+    fn place(&self) -> (Option<String>, usize) {
+        let stage = self.begun.last().cloned().flatten();
+        let number = self.begun.iter().filter(|other| **other == stage).count();
+        (stage, number)
+    }
+
+    /// The origin of a trace that is saved now.
+    pub(crate) fn test_origin(&self) -> Option<TestOrigin> {
+        let (stage, number) = self.place();
+        let name = self.traces.as_ref()?.test.clone();
+        Some(TestOrigin { suite: self.target.clone(), name, seed: self.seed, stage, number })
+    }
+
+    /// Whether the test only runs to reach the stage of a trace. Searches whose results it does not need can be skipped.
+    pub(crate) fn is_replaying(&self) -> bool {
+        self.replay.is_some()
+    }
+
+    /// The question of a viewer, if it is about the present stage or run.
+    pub(crate) fn due_replay(&self) -> Option<&Replay> {
+        self.replay
+            .as_deref()
+            .filter(|replay| self.place() == (replay.origin.stage.clone(), replay.origin.number))
     }
 
     pub(crate) fn end_stage(&self, record: StageRecord) {
@@ -73,7 +106,8 @@ impl Context {
 /// The command that runs one test of a target, with the seed if it is not the test's own.
 pub(crate) fn command(target: &str, short_name: &str, given_seed: Option<u64>) -> String {
     let seed = given_seed.map(|seed| format!("TESTKIT_SEED={seed} ")).unwrap_or_default();
-    format!("{seed}cargo test --test {target} {short_name}")
+    let cargo = if TestOrigin::is_own(target) { "run --example" } else { "test --test" };
+    format!("{seed}cargo {cargo} {target} {short_name}")
 }
 
 /// Reports the progress and the result to the harness.
@@ -93,7 +127,7 @@ impl Reporter {
     fn begin_stage(&self, stage: LiveStage) {
         locked(&self.answer).stage = Some(stage.name.clone());
         if let (Some(live), Ok(json)) = (&self.live, serde_json::to_string(&stage)) {
-            // If this fails, the terminal only shows less.
+            // If this fails, the terminal and a time-out only say less.
             let _best_effort = fs::write(live, json);
         }
     }
@@ -101,7 +135,12 @@ impl Reporter {
     /// Reports the result; returns whether that succeeded. Only the first result counts.
     pub(crate) fn finish(&self, failure: Option<Failure>) -> bool {
         let answer = Answer { failure, ..locked(&self.answer).clone() };
-        let Ok(json) = serde_json::to_vec(&answer) else { return false };
+        self.send(&answer)
+    }
+
+    /// Sends any result to the supervisor; returns whether that succeeded.
+    pub(crate) fn send(&self, answer: &impl serde::Serialize) -> bool {
+        let Ok(json) = serde_json::to_vec(answer) else { return false };
         locked(&self.child).take().is_some_and(|child| child.finish(&json).is_ok())
     }
 

@@ -89,7 +89,10 @@ pub(crate) fn forget(file: Option<&Path>) {
 }
 
 /// Repeats the kept events from each start of the stage; returns the failure that they show, if any.
+///
+/// Every stage begins here, so this is also where a process that replays a trace for a viewer takes over.
 pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
+    crate::replay::at_stage(stage);
     let kept = Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| kept.stage == stage.name)?;
     stage.starts.iter().find_map(|start| {
         let (verdict, events) = replay(stage, start, &kept.events)?;
@@ -185,7 +188,7 @@ fn goes_on(stage: &StageContext<'_>, state: &State) -> bool {
 }
 
 /// The first invariant that fails in a state. Panics of predicates are left to the search.
-fn violated(stage: &StageContext<'_>, state: &State) -> Option<Verdict> {
+pub(crate) fn violated(stage: &StageContext<'_>, state: &State) -> Option<Verdict> {
     stage.settings.invariants.iter().find_map(|invariant| {
         let outcome = guard::catch(|| invariant.explained(&state.view())).ok()?;
         (!outcome.is_ok()).then(|| Verdict::Violated { invariant: invariant.name().to_owned(), outcome })
@@ -193,12 +196,17 @@ fn violated(stage: &StageContext<'_>, state: &State) -> Option<Verdict> {
 }
 
 /// The violation of the first monitor that cannot explain the results.
-fn unexplained(followers: &[Follower<'_>]) -> Option<Verdict> {
+pub(crate) fn unexplained(followers: &[Follower<'_>]) -> Option<Verdict> {
     let follower = followers.iter().find(|follower| !follower.outcome().is_ok())?;
     Some(Verdict::Violated { invariant: follower.name().to_owned(), outcome: follower.outcome().clone() })
 }
 
-fn step_violated(stage: &StageContext<'_>, before: &State, event: &Event, after: &State) -> Option<Verdict> {
+pub(crate) fn step_violated(
+    stage: &StageContext<'_>,
+    before: &State,
+    event: &Event,
+    after: &State,
+) -> Option<Verdict> {
     if before.is_same_state(after) {
         return None;
     }

@@ -42,6 +42,8 @@ pub(crate) struct Failure {
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
     pub(crate) replayed: bool,
+    /// The number of the stage, if the process died and left no records of stages.
+    pub(crate) stage: Option<usize>,
 }
 
 impl Failure {
@@ -56,6 +58,7 @@ impl Failure {
             steps: None,
             cluster: None,
             replayed: false,
+            stage: None,
         }
     }
 
@@ -66,6 +69,15 @@ impl Failure {
     /// Adds a sentence below the summary, on as many lines as it needs.
     pub(crate) fn say(&mut self, sentence: impl AsRef<str>) {
         self.lines.extend(folded(sentence.as_ref(), WIDTH));
+    }
+
+    /// Adds the trace and the lines of another report of the same failure.
+    pub(crate) fn with_events_of(mut self, other: Option<Self>) -> Self {
+        if let Some(other) = other {
+            self.lines.extend(other.lines);
+            (self.trace, self.steps) = (other.trace, other.steps);
+        }
+        self
     }
 
     pub(crate) fn detected_by(mut self, detector: impl Into<String>) -> Self {

@@ -55,6 +55,7 @@ const INTERNAL: u8 = 70;
 /// | `TESTKIT_CHANNEL=stdin` | the standard input is a socket to a grader, which reads the records there instead of files |
 /// | `TESTKIT_THREADS=N` | the number of threads of a search |
 /// | `TESTKIT_NOTES=1` | failures have notes for the author of a test: prunes that cut nothing, messages never delivered, … |
+/// | `TESTKIT_HUNT=STRATEGY,SECONDS` | guided tests measure the time to a bug with `bfs`, `random` or `guided` |
 /// | `COLUMNS=N` | the columns of a line; otherwise values are cut only on a terminal |
 ///
 /// # Files
@@ -62,6 +63,9 @@ const INTERNAL: u8 = 70;
 /// `results.jsonl` ([`Header`], then a [`TestRecord`] when each test ends), and the files made from it: `results.json`
 /// (Gradescope), `results.csv`, `junit.xml`.
 pub fn main(part: Part) -> ExitCode {
+    if let Some(job) = replayer::debug_job() {
+        child::answer(&part, job, None);
+    }
     match Child::enter() {
         Ok(Some(child)) => return child::main(&part, child),
         Ok(None) => {}
@@ -238,7 +242,7 @@ impl Session {
     }
 
     fn run_test(&self, test: &Test, progress: Option<ProgressLine>) -> TestRecord {
-        let live = progress.as_ref().and_then(|_| live_file(&test.name));
+        let live = live_file(&test.name);
         let request = Request {
             test: test.name.clone(),
             seed: self.seed.unwrap_or_else(|| own_seed(self.part.target, test)),
@@ -296,7 +300,7 @@ impl Session {
         let Some(failure) = failure else { return record };
         record.verdict = failure.judgement;
         record.stage = stage;
-        record.message = Some(trace::text::fit(&failure.message, 1000));
+        record.message = Some(text::fit(&text::one_line(&failure.message), 1000));
         record.detector = failure.detector.clone();
         record.trace = failure.trace.clone();
         record.steps = failure.steps;

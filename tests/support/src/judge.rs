@@ -236,10 +236,12 @@ pub(crate) fn save_trace(
             // Of several goals, the one to which the trace leads nearest.
             ("goal-not-found", Some(missed)) => missed.goals.first().map_or(name, |near| near.goal.clone()),
             ("goal-lost", _) => format!("`{name}` is still possible"),
+            _ if name.is_empty() => "the checks of the test hold".to_owned(),
             _ => name,
         };
         file.verdict.reason.clone_from(&failure.message);
     }
+    file.set_test(context.test_origin());
     failure.trace = context.save_trace(&file);
     // With those of earlier stages: somebody has to read them, too.
     failure.steps = failure.trace.as_ref().map(|_| file.history.len() + file.steps.len());
@@ -248,7 +250,12 @@ pub(crate) fn save_trace(
 
 /// The events of a trace as text, and the fields to blame at its end.
 pub(crate) fn events_of(context: &Context, file: &TraceFile) -> Vec<String> {
-    text::body(file, &layout(context))
+    // A short trace keeps its details when prints and source locations join them.
+    let places = trace::code::suspects(&trace::Model::new(file.clone())).len();
+    let extra =
+        places + usize::from(places > 0) + file.steps.iter().map(|step| step.log.len()).sum::<usize>();
+    let max_lines = TRACE_LINES + if file.steps.len() < TRACE_LINES { extra } else { 0 };
+    text::body(file, &Layout { max_lines, ..layout(context) })
 }
 
 /// The events of a trace as text.

@@ -5,7 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::Event;
+use framework::testing::{Event, HandlerFault, guard};
 use runner::{FailureKind, TimedEvent, Wait};
 use search::{Budget, Coverage, Results, Settings, State, Stats, Trace, Verdict};
 use trace::file::TraceFile;
@@ -19,6 +19,7 @@ use crate::run_test::RunTest;
 /// The greatest number of steps in a saved trace. Of more events it has the last ones as steps: a step has the whole node after it, and all
 /// predicates.
 const STEPS_MAX: usize = 500;
+const STEPS_MIN: usize = 10;
 /// The greatest length of a run that is repeated, to shorten it or to save its end.
 const REPEATED_MAX: usize = 20_000;
 /// The time limit for shortening, as a multiple of the time limit of a handler: for machines that are very slow.
@@ -33,17 +34,40 @@ const WAITS_SHOWN: usize = 2;
 /// Makes the failure of a test from that of its run.
 pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
     let kind = run.kind();
-    let shown = violation(kind).and_then(|verdict| shortened(test, run, verdict));
+    let verdict = match (kind, test.avoided.get()) {
+        (FailureKind::HandlerPanicked(fault), Some(fatal)) => {
+            let fault = HandlerFault { problem: fatal.problem.clone(), ..fault.clone() };
+            Some(if fatal.hangs { Verdict::HandlerHung(fault) } else { Verdict::HandlerDied(fault) })
+        }
+        _ => violation(kind),
+    };
+    let shown = verdict.and_then(|verdict| shortened(test, run, verdict));
     let message = shown.as_ref().map_or_else(|| kind.to_string(), |(verdict, _)| verdict.to_string());
     let mut failure = Failure::fail(word(kind), message);
     failure.detector = detector(kind);
     failure.cluster = Some(format!("run/{}/{}", failure.cause, failure.detector.clone().unwrap_or_default()));
+    describe(test, run, shown, failure)
+}
+
+/// Adds the events of the last run to a failed check of the test itself, or to its panic.
+pub(crate) fn failed_check(test: &RunTest, failure: Failure) -> Failure {
+    match test.ending.failure(FailureKind::CheckFailed { message: failure.message.clone() }) {
+        Some(run) => describe(test, &run, None, failure),
+        None => failure,
+    }
+}
+
+/// Adds the events of a run to its failure, and saves them. `shown` is the shortened trace of a violation.
+fn describe(
+    test: &RunTest,
+    run: &runner::Failure,
+    shown: Option<(Verdict, Trace)>,
+    mut failure: Failure,
+) -> Failure {
+    let kind = run.kind();
     let events = run.trace().len() as u64 + run.trace().left_out;
     let after = counted(events, "event");
     failure.lines.push(format!("After {} and {after}, with seed {}.", time(run.at()), run.seed()));
-    if let FailureKind::Refused(_) = kind {
-        return failure;
-    }
     let settings = settings(test);
     match shown {
         Some((verdict, trace)) => {
@@ -55,7 +79,17 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
             situation(run).iter().for_each(|line| failure.say(line));
             failure.lines.extend(events_that_matter(run, test.context.width));
             if let Some(trace) = repeatable(test, run) {
-                save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
+                let saved = trace.events.len() as u64;
+                let file = save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
+                if saved < events {
+                    failure.say(format!(
+                        "The run is too long to save: the trace has only its first {}.",
+                        counted(saved, "event")
+                    ));
+                }
+                if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
+                    failure.say("The viewer shows what the handlers printed, under each step.");
+                }
             }
         }
     }
@@ -103,7 +137,7 @@ fn violation(kind: &FailureKind) -> Option<Verdict> {
 }
 
 /// A search with the invariants of the run, in which every event of a run is possible.
-fn settings(test: &RunTest) -> Settings {
+pub(crate) fn settings(test: &RunTest) -> Settings {
     let handler_time = test.context.handler_time;
     let mut settings =
         Settings { supervision: test.context.supervision, handler_time, ..Settings::default() };
@@ -119,8 +153,15 @@ fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<
     if run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX {
         return None;
     }
-    let trace = repeatable(test, run)?;
+    let mut trace = repeatable(test, run)?;
+    if test.avoided.get().is_some() {
+        // Shortening would run the fatal handler.
+        return Some((verdict, trace));
+    }
     let settings = settings(test);
+    if let Some(end) = first_violation(&trace, &verdict, &settings) {
+        trace.events.truncate(end);
+    }
     let cancel = settings.cancel.clone();
     let limit = SHORTEN_HANDLER_TIMES * test.context.handler_time;
     // The thread is never joined: the process of a test ends with the test.
@@ -129,6 +170,24 @@ fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<
         cancel.cancel();
     });
     Some(search::shorten(verdict, trace, &settings))
+}
+
+/// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and go on for a while.
+fn first_violation(trace: &Trace, verdict: &Verdict, settings: &Settings) -> Option<usize> {
+    let Verdict::Violated { invariant, .. } = verdict else { return None };
+    let invariant = settings.invariants.iter().find(|known| known.name() == invariant)?;
+    let (mut state, mut good, mut bad) = (trace.start.clone(), 0, trace.events.len());
+    while good + 1 < bad {
+        let middle = good.midpoint(bad);
+        let step = |state: State, event| state.step(event, &settings.delivery).ok();
+        let next = trace.events[good..middle].iter().try_fold(state.clone(), step)?;
+        if guard::catch(|| invariant.check(&next.view()).is_ok()).ok()? {
+            (state, good) = (next, middle);
+        } else {
+            bad = middle;
+        }
+    }
+    Some(bad)
 }
 
 /// The events of the run. Of one that is too long to be repeated, only the beginning.
@@ -148,20 +207,31 @@ fn save_end(
     verdict: Verdict,
     mut trace: Trace,
 ) -> Option<TraceFile> {
-    let wanted = trace.events.len().saturating_sub(STEPS_MAX);
-    let mut before = 0;
-    // The trace begins earlier if an event cannot be repeated, and says why.
-    while before < wanted
-        && let Ok(next) = trace.start.step(&trace.events[before], &settings.delivery)
-    {
-        (trace.start, before) = (next, before + 1);
+    let mut file = None;
+    // Large nodes may exceed the size limit of a file; then fewer steps have to do.
+    for steps in [STEPS_MAX, STEPS_MIN] {
+        let wanted = trace.events.len().saturating_sub(steps);
+        let mut before = 0;
+        // The trace begins earlier if an event cannot be repeated, and says why.
+        while before < wanted
+            && let Ok(next) = trace.start.step(&trace.events[before], &settings.delivery)
+        {
+            (trace.start, before) = (next, before + 1);
+        }
+        trace.events.drain(..before);
+        trace.events.truncate(steps);
+        file = save_trace(failure, &test.context, settings, &results(verdict.clone(), trace.clone()), "run");
+        if failure.trace.is_some() {
+            break;
+        }
     }
-    trace.events.drain(..before);
-    trace.events.truncate(STEPS_MAX);
-    save_trace(failure, &test.context, settings, &results(verdict, trace), "run")
+    if failure.trace.is_none() {
+        failure.say("The trace could not be saved: it is too large, or its folder is not writable.");
+    }
+    file
 }
 
-fn results(verdict: Verdict, trace: Trace) -> Results {
+pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {
     Results {
         verdict,
         trace: Some(trace),

@@ -40,6 +40,7 @@
 //! # Where to read next
 //!
 //! - [`Part`] and [`Test`]: the list. [`SearchTest`] and [`Stage`], [`RunTest`], [`UnitTest`]: the contexts of tests.
+//! - [`Script`]: events chosen one by one, for students' own tests.
 //! - [`Failed`]: the failure of a test. [`TestRecord`]: its record.
 //! - [`main`]: the command line, the environment, the files.
 
@@ -56,9 +57,11 @@ mod judge_run;
 mod live;
 mod part;
 mod places;
+mod replay;
 mod request;
 mod results;
 mod run_test;
+mod script;
 mod search_test;
 mod stage;
 mod supervise;
@@ -70,6 +73,7 @@ pub use format::{Header, Judgement, Kind, StageRecord, TestRecord, VERSION};
 pub use harness::main;
 pub use part::{Body, Part, Test};
 pub use run_test::RunTest;
+pub use script::Script;
 pub use search_test::{Explored, Reached, SearchTest, Starts};
 pub use stage::{Aimless, Covering, Perhaps, Stage, StillPossible, ToGoal};
 pub use unit_test::UnitTest;

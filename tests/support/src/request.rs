@@ -9,7 +9,7 @@ use crate::failed::Failure;
 
 /// The request of the harness. It is sent through a pipe, so that tested code does not find the name of the test in its
 /// arguments or environment.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Request {
     pub(crate) test: String,
     pub(crate) seed: u64,
@@ -19,7 +19,7 @@ pub(crate) struct Request {
     /// The factor for time limits.
     pub(crate) time: f64,
     pub(crate) threads: Option<usize>,
-    /// The file that records the present stage, for the terminal only.
+    /// The file that records the present stage, for the terminal and for time-outs.
     pub(crate) live: Option<PathBuf>,
     /// The folder of saved traces, and its name in records.
     pub(crate) traces: PathBuf,

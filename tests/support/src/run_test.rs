@@ -2,14 +2,15 @@
 
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use framework::testing::System;
-use runner::{Observer, Run, Running, RunningHandler, Settings};
-use supervisor::{Activity, Noted, Supervision};
+use runner::{Ending, Mode, Observer, Run, Running, RunningHandler, Settings};
+use search::State;
+use supervisor::{Activity, FatalInput, Noted, Supervision};
 
 use crate::context::Context;
 use crate::failed::{Failed, Failure};
@@ -28,11 +29,40 @@ pub struct RunTest {
     /// The settings of the last run, with its invariants: its trace is shortened as long as it violates them.
     pub(crate) settings: Option<Settings>,
     watched: Vec<Arc<AtomicBool>>,
+    /// The end of the last run.
+    pub(crate) ending: Ending,
+    /// The system with which it started.
+    system: System,
+    /// The handler call at which a run was stopped, because it is known to hang or to kill the process.
+    pub(crate) avoided: Arc<OnceLock<FatalInput>>,
+    retry: Retry,
+}
+
+/// The way to the trace of a simulated run that hangs. Its events are locked in the hung thread, so the test runs again on another,
+/// up to that call.
+#[derive(Clone)]
+pub(crate) struct Retry {
+    /// The call, if this is the second time.
+    pub(crate) hung: Option<FatalInput>,
+    pub(crate) again: Arc<dyn Fn(FatalInput) -> Option<Failure> + Send + Sync>,
+}
+
+impl std::fmt::Debug for Retry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.hung.fmt(f)
+    }
 }
 
 impl RunTest {
-    pub(crate) fn new(context: Context) -> Self {
-        Self { context, settings: None, watched: Vec::new() }
+    pub(crate) fn new(context: Context, retry: Retry) -> Self {
+        let (watched, ending, system, avoided) = Default::default();
+        Self { context, settings: None, watched, ending, system, avoided, retry }
+    }
+
+    /// The initial state of the last run, with the nodes that were added later.
+    pub(crate) fn initial(&self) -> Result<State, String> {
+        let system = self.ending.trace().map_or(&self.system, |trace| &trace.system);
+        State::supervised(system, self.context.supervision).map_err(|error| error.to_string())
     }
 
     /// The seed of the test; printed when it fails.
@@ -63,31 +93,68 @@ impl RunTest {
     ///
     /// When an `init` panics, or the initial state violates an invariant.
     pub fn start(&mut self, system: &System, mut settings: Settings) -> Result<Run, Failed> {
-        let supervision = self.context.supervision;
-        settings.observer = Some(Observer::new(move |handler| note(handler, supervision)));
-        self.settings = Some(settings.clone());
+        if self.context.due_replay().is_some() {
+            return Err(Failed::because("the run of the trace is over"));
+        }
+        self.context.begun.push(None);
+        // The handler calls of a simulated run are the same every time, so their numbers identify them.
+        let calls = (settings.mode == Mode::Simulated)
+            .then(|| Arc::new(AtomicU64::new((self.context.begun.len() as u64) << 40)));
+        settings.observer = Some(self.observer(calls.clone()));
+        (self.settings, self.system, self.ending) =
+            (Some(settings.clone()), system.clone(), Ending::default());
         let run = Run::new(system, settings)?;
+        self.ending = run.ending();
+        // Questions of a viewer leave hung handlers to the supervisor.
+        let limit = if self.context.traces.is_some() { self.context.handler_time } else { Duration::MAX };
         let test_goes_on = Arc::new(AtomicBool::new(true));
         let (running, alive) = (run.running(), Arc::downgrade(&test_goes_on));
-        let (reporter, limit) = (Arc::clone(&self.context.reporter), self.context.handler_time);
+        let (reporter, retry) = (Arc::clone(&self.context.reporter), self.retry.clone());
         let until = self.context.until;
         thread::spawn(move || {
             if let Some(failure) = watch(&running, &alive, limit, until) {
-                reporter.end_here(failure);
+                let traced = calls.filter(|_| retry.hung.is_none()).and_then(|calls| {
+                    let problem = format!("it has not returned for {limit:?}");
+                    (retry.again)(FatalInput {
+                        digest: calls.load(Ordering::Relaxed),
+                        activity: Activity::Handler,
+                        problem,
+                        hangs: true,
+                    })
+                });
+                reporter.end_here(failure.with_events_of(traced));
             }
         });
         self.watched.push(test_goes_on);
         Ok(run)
     }
+
+    /// Notes each handler, and stops the run before a call that is known to be fatal.
+    fn observer(&self, calls: Option<Arc<AtomicU64>>) -> Observer {
+        let (supervision, hung, avoided) =
+            (self.context.supervision, self.retry.hung.clone(), Arc::clone(&self.avoided));
+        Observer::new(move |handler| {
+            let call = handler.and(calls.as_ref()).map(|calls| calls.fetch_add(1, Ordering::Relaxed) + 1);
+            if let Some(fatal) =
+                hung.iter().chain(&supervision.fatal).find(|fatal| Some(fatal.digest) == call)
+            {
+                panic!("{}", avoided.get_or_init(|| fatal.clone()).problem);
+            }
+            note(handler, call, supervision);
+        })
+    }
 }
 
 /// Records the handler that this thread runs, for a supervisor that needs to know what ended the process.
-fn note(handler: Option<&RunningHandler>, supervision: &'static Supervision) {
+fn note(handler: Option<&RunningHandler>, call: Option<u64>, supervision: &'static Supervision) {
     thread_local! {
         // Not dropped when the thread ends: otherwise a handler that exits would remove its note.
         static NOTED: RefCell<ManuallyDrop<Option<Noted<'static>>>> = const { RefCell::new(ManuallyDrop::new(None)) };
     }
-    let noted = handler.and_then(|handler| supervision.note_text(Activity::Handler, &handler.to_string()));
+    let noted = handler.and_then(|handler| match call {
+        Some(call) => supervision.note(Activity::Handler, &"", handler, call),
+        None => supervision.note_text(Activity::Handler, &handler.to_string()),
+    });
     drop(ManuallyDrop::into_inner(NOTED.replace(ManuallyDrop::new(noted))));
 }
 

@@ -281,6 +281,10 @@ impl Stage<'_, StillPossible> {
         let context = &mut self.test.context;
         context.begin_stage(name, settings.max_states);
         let stage = StageContext { context, name, settings, starts };
+        crate::replay::at_stage(&stage);
+        if context.is_replaying() {
+            return Ok(Explored { stats: search::Stats::default() });
+        }
         let found = search::can_always_finish_from(starts, settings, &self.aim.goal);
         let failure = judge::possible_stage(&stage, &found, &self.aim.goal, self.aim.enough.is_some());
         context.end_stage(stage_record(name, &found.search, failure.as_ref()));
@@ -302,6 +306,17 @@ impl Stage<'_, Covering> {
     ///
     /// Panics without a state to start from, or with several for random probes.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Explored, Failed> {
+        if self.test.context.is_replaying() {
+            let context = &mut self.test.context;
+            context.begin_stage(&self.name, None);
+            crate::replay::at_stage(&StageContext {
+                context,
+                name: &self.name,
+                settings: &self.settings,
+                starts: start.states(),
+            });
+            return Ok(Explored { stats: search::Stats::default() });
+        }
         let aim = self.aim;
         let random = match aim {
             Covering::Probes(probes) => {

@@ -4,10 +4,11 @@
 //! with the knowledge gained, so that a search can name the handler that ends the process, and the events that lead
 //! there.
 
-use std::fs;
-use std::io;
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
 use std::process::Command;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
@@ -46,26 +47,52 @@ pub(crate) fn run(
     let began = Instant::now();
     let threads = request.threads.or(available_parallelism().ok().map(Into::into)).unwrap_or(1) as u64;
     let live = request.live.clone();
+    let reached = Arc::new(Mutex::new(None));
+    let latest = Arc::clone(&reached);
     let supervisor = Supervisor {
         request: serde_json::to_string(request)?,
         memory: Some((request.memory_mib + threads * RESERVED_MIB) << 20),
         time: Some(limit),
         handler_time: HANDLER_TIME.mul_f64(request.time),
-        progress: progress.map(|progress| {
-            let stage = move || {
-                let json = fs::read(live.as_ref()?).ok()?;
-                serde_json::from_slice::<LiveStage>(&json).ok()
-            };
-            Arc::new(move |now: &supervisor::Progress| progress(&live::line(stage().as_ref(), now))) as _
-        }),
+        progress: Some(Arc::new(move |now: &supervisor::Progress| {
+            *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(*now);
+            if let Some(progress) = &progress {
+                progress(&live::line(stage(live.as_deref()).as_ref(), now));
+            }
+        })),
         ..Supervisor::default()
     };
     let mut command = Command::new(std::env::current_exe()?);
     let supervised = supervisor.run(command.env_remove(channel::VARIABLE))?;
     let mut answer = match &supervised.result {
         Ok(json) => serde_json::from_slice(json)?,
-        Err(death) => Answer { failure: Some(died(death, request.memory_mib)), ..Answer::default() },
+        Err(death) => {
+            let stage = stage(request.live.as_deref());
+            let mut failure = Failure {
+                stage: stage.as_ref().map(|stage| stage.number),
+                ..died(death, request.memory_mib)
+            };
+            if matches!(death.cause, Cause::TimeOver(_)) && death.at.is_none() && stage.is_some() {
+                failure.message = format!("the test {}, although no handler hung", death.cause);
+                if let Some(now) = *reached.lock().unwrap_or_else(PoisonError::into_inner) {
+                    failure.say(format!("The last search had reached {}.", live::line(None, &now)));
+                }
+                failure.say("Look for state that keeps growing, for slow handlers and `Inspect` methods, and for many prints.");
+            }
+            Answer {
+                failure: Some(failure),
+                stage: stage.map(|stage| trace::text::fit(&stage.name, 200)),
+                ..Answer::default()
+            }
+        }
     };
+    // A run that was stopped before a fatal handler has the trace, and the supervisor knows the cause.
+    if let (Ok(_), None, None, Some(death)) =
+        (&supervised.result, &answer.stage, &supervised.unrepeated, supervised.deaths.last())
+        && death.at.as_ref().is_some_and(|at| at.activity == supervisor::Activity::Handler)
+    {
+        answer.failure = Some(died(death, request.memory_mib).with_events_of(answer.failure));
+    }
     if answer.failure.is_none()
         && let Some(death) = &supervised.unrepeated
     {
@@ -80,11 +107,18 @@ pub(crate) fn run(
     Ok(ProcessResult { answer, output, elapsed: began.elapsed() })
 }
 
-/// The kept lines of an output, without its beginning if lines in between are missing.
+/// The stage that the process began last. Tested code can replace the file, so it is only used for messages.
+fn stage(live: Option<&Path>) -> Option<LiveStage> {
+    let mut json = Vec::new();
+    File::open(live.filter(|path| path.is_file())?).ok()?.take(4096).read_to_end(&mut json).ok()?;
+    serde_json::from_slice(&json).ok()
+}
+
+/// The kept lines of an output, with a mark where some are missing.
 fn lines(output: &Output) -> Vec<String> {
-    let kept = (output.first.len() + output.last.len()) as u64;
-    let first = if kept < output.lines { &[] } else { &output.first[..] };
-    first.iter().chain(&output.last).cloned().collect()
+    let missing = output.lines - (output.first.len() + output.last.len()) as u64;
+    let mark = (missing > 0).then(|| format!("… {} omitted …", trace::numbers::counted(missing, "line")));
+    output.first.iter().chain(&mark).chain(&output.last).cloned().collect()
 }
 
 /// The failure of a process that ended without an answer.

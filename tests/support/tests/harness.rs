@@ -213,8 +213,14 @@ fn traces_can_be_stepped_through() {
         let trace = trace::TraceFile::load(&path).unwrap();
         let short = record.test.split('_').next().unwrap();
         assert_eq!(trace.origin.command, format!("TESTKIT_SEED=7 cargo test --test fixture {short}"));
-        assert_eq!(Some(&trace.verdict.kind), record.cause.as_ref(), "{}", record.test);
+        // A run names the way in which its handler died.
+        let cause =
+            record.cause.as_deref().map(|cause| if cause == "exited" { "handler-died" } else { cause });
+        assert_eq!(Some(&*trace.verdict.kind), cause, "{}", record.test);
         assert_eq!(record.steps, Some(trace.history.len() + trace.steps.len()), "{}", record.test);
+    }
+    for run in whole().records.iter().filter(|r| r.test.contains("_run_") && r.verdict != Judgement::Pass) {
+        assert!(run.trace.is_some(), "{}", run.test);
     }
     let with_traces = whole().records.iter().filter(|record| record.trace.is_some()).count();
     assert!(with_traces >= 10, "{with_traces}");
@@ -337,6 +343,9 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
     assert_eq!((trace.steps.len(), trace.history.len() + 500), (500, record.steps.unwrap()));
     let broken = trace.steps.iter().position(|step| step.truth[0].holds == Some(false));
     assert_eq!(broken, Some(499));
+    let omitted = record.block.iter().position(|line| line.contains("before these")).unwrap();
+    let number = |line: &str| line.split([' ', '.']).find_map(|word| word.parse::<usize>().ok()).unwrap();
+    assert_eq!(number(&record.block[omitted]) + 1, number(&record.block[omitted + 1]));
 }
 
 #[test]

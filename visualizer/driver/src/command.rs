@@ -14,7 +14,7 @@ use search::{
 use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
 use supervisor::{Activity, Supervision};
-use trace::file::{Options, Origin};
+use trace::file::{Finding, Options, Origin};
 use trace::text::{self, Layout};
 use trace::{TraceFile, TraceFileError};
 
@@ -299,7 +299,12 @@ impl<'a> Job<'a> {
         let missed = missed.and_then(|(_, missed)| missed).or_else(|| results.missed.clone());
         let (strategy, asked) = (self.request.strategy.word(), &self.scenario.goals);
         let trace = record_with_goals(&results, &self.settings, asked, self.origin(), strategy);
-        let (saved, failed) = match trace.as_ref().map(|trace| self.save(trace, &results.verdict, console)) {
+        let nearest = missed.as_ref().and_then(|missed| self.nearest(missed, &results));
+        let (saved, failed) = match trace
+            .as_ref()
+            .or(nearest.as_ref())
+            .map(|trace| self.save(trace, &results.verdict, console))
+        {
             Some(Ok(path)) => (path, false),
             Some(Err(error)) => {
                 console.error(&error);
@@ -327,7 +332,16 @@ impl<'a> Job<'a> {
             if let Some(missed) = &missed {
                 lines.push(String::new());
                 lines.extend(missed.lines());
-                lines.extend(self.way_to_nearest(missed, &results, console.width));
+                if let Some(way) = nearest.filter(|way| way.events().next().is_some()) {
+                    lines.push("The way to that state:".to_owned());
+                    lines.extend(text::way(
+                        &way,
+                        &Layout { width: console.width, max_lines: WAY_LINES, ..Layout::default() },
+                    ));
+                }
+                if let Some(path) = saved.as_ref().filter(|_| trace.is_none()) {
+                    lines.extend(["Next:".to_owned(), format!("  cargo lab show {}", shell::quoted(path))]);
+                }
             }
             lines.extend(self.trace_lines(trace.as_ref(), saved.as_deref(), console.width));
             console.print(&lines)
@@ -592,8 +606,8 @@ impl<'a> Job<'a> {
         let path = match (&self.request.trace, verdict) {
             (Some(path), _) => console.here.join(path),
             (None, Verdict::GoalFound { .. }) => return Ok(None),
-            (None, verdict) => match Workspace::find(&console.here) {
-                Ok(workspace) => workspace.trace_path(&format!("{}-{}", self.lab, verdict.word())),
+            (None, _) => match Workspace::find(&console.here) {
+                Ok(workspace) => workspace.trace_path(&format!("{}-{}", self.lab, trace.verdict.kind)),
                 Err(_) => return Ok(None),
             },
         };
@@ -629,15 +643,17 @@ impl<'a> Job<'a> {
     }
 
     /// The events that lead to the state nearest to the first goal.
-    fn way_to_nearest(&self, missed: &Missed, results: &Results, width: usize) -> Vec<String> {
-        let Some(near) = missed.goals.first().filter(|near| near.state.depth() > 0) else {
-            return Vec::new();
-        };
+    fn nearest(&self, missed: &Missed, results: &Results) -> Option<TraceFile> {
+        let near = missed.goals.first()?;
         let way = Results { trace: Some(near.trace.clone()), ..results.clone() };
-        let trace = record_with_goals(&way, &self.settings, &[], self.origin(), "bfs");
-        let layout = Layout { width, max_lines: WAY_LINES, ..Layout::default() };
-        let events = trace.iter().flat_map(|trace| text::way(trace, &layout));
-        std::iter::once("The way to that state:".to_owned()).chain(events).collect()
+        let mut trace = record_with_goals(&way, &self.settings, &self.scenario.goals, self.origin(), "bfs")?;
+        trace.verdict = Finding {
+            kind: "goal-not-found".to_owned(),
+            name: near.goal.clone(),
+            reason: format!("goal not found: no visited state satisfies `{}`", near.goal),
+            ..Finding::default()
+        };
+        Some(trace)
     }
 
     fn trace_lines(&self, trace: Option<&TraceFile>, saved: Option<&str>, width: usize) -> Vec<String> {

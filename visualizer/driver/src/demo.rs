@@ -95,7 +95,10 @@ impl Demo {
             let show = saved.map(|path| format!("cargo lab show {}", shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
             let layout = Layout { max_lines: LINES_MAX - lines.len(), width, next };
-            lines.extend(text::body(trace, &layout));
+            // One screen has no room for source locations; the viewer shows them.
+            let mut trace = trace.clone();
+            trace.set_sites(&[]);
+            lines.extend(text::body(&trace, &layout));
         }
         lines
     }

@@ -23,7 +23,7 @@
 //! | `command.rs`, `options.rs`, `switches.rs` | `search` and `doctor`, and their options |
 //! | `human.rs`, `json.rs`, `missed.rs`, `finish.rs` | the report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
-//! | `live/` | the answers to a viewer |
+//! | `live.rs` | the system of a viewer's question |
 //! | `cluster/` | the commands that run nodes as processes |
 //! | `together.rs` | a search that several processes share |
 //! | `demo.rs` | a search that is configured in code |
@@ -76,6 +76,10 @@ pub fn lab_main(lab: &dyn Lab) -> ProcessExitCode {
 pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> ProcessExitCode {
     if let Some(code) = deploy::enter_with(&[lab], gateway) {
         return code;
+    }
+    if let Some(job) = replayer::debug_job() {
+        let silence = supervisor::Capture::start().ok();
+        replayer::debug(live::ground(lab, &job, supervisor::Supervision::none()), &job, silence);
     }
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     if args.first().is_some_and(|word| word == together::JOIN) {

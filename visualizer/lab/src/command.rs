@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, supervise};
+use crate::{cluster, debug, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -93,6 +93,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         Err(error) => return console.clap(&error),
     };
     match matches.subcommand() {
+        Some(("debug", matches)) => debug::run(matches, console),
         Some(("demo", matches)) => demo(matches, console),
         Some(("schema", _)) => {
             let written = console.print(&[TraceFile::SCHEMA.trim_end()]);
@@ -140,6 +141,7 @@ fn definition() -> Command {
                 .arg(path.help("Where to save the trace, instead of `target/traces/demo.json`")),
         )
         .subcommands(["show", "export", "explore", "replay"].map(of_viewer))
+        .subcommand(debug::definition())
         .subcommands(cluster::definitions())
         .subcommand(Command::new(BENCH.0).about(BENCH.1))
         .subcommand(Command::new("schema").about("Print the JSON Schema of trace files"))

@@ -14,10 +14,13 @@
 
 mod cluster;
 mod command;
+mod debug;
 mod launch;
+mod origin;
 mod progress;
 mod supervise;
 
 pub use command::{Viewer, about, command, run};
 pub use launch::{driver_of, viewer};
+pub use origin::program_of;
 pub use supervise::run as supervise;

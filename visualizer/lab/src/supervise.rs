@@ -78,8 +78,12 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
     let written = console.out.write_all(answer.out.as_bytes()).and_then(|()| console.out.flush());
     let code = console.written(written, code);
     let _nobody_reads = console.err.write_all(answer.err.as_bytes());
-    printed(&supervised.stdout, "standard output", console);
-    printed(&supervised.stderr, "standard error output", console);
+    if supervised.stdout.lines + supervised.stderr.lines > 0 && code == ExitCode::Success {
+        let _nobody_reads = writeln!(
+            console.err,
+            "note: what nodes print is shown only under the events of a trace, and in `cargo lab explore`"
+        );
+    }
     if let Some(death) = &supervised.unrepeated {
         let death = text::one_line(&death.to_string());
         console.error(format_args!(

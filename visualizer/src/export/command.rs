@@ -11,7 +11,8 @@ use trace::TraceFile;
 use trace::model::Model;
 use trace::model::expression::Expression;
 
-use super::{Cut, Format, export_watching};
+use super::html::source;
+use super::{Cut, Format, export_with};
 
 /// The command line of `export`.
 pub(crate) fn definition() -> Command {
@@ -23,7 +24,7 @@ pub(crate) fn definition() -> Command {
             "The page (`html`) is one file that works offline: `page.html#step=12` opens it at step 12.\n\
              On it any fields can be watched, and steps found, filtered and compared; expressions are given by --watch.",
         )
-        .arg(file("file").required(true).help("A trace that a search saved"))
+        .arg(file("file").required(true).help("A trace that a test or a search saved, of up to 32 MiB"))
         .arg(
             Arg::new("to")
                 .long("to")
@@ -56,9 +57,11 @@ pub(crate) fn definition() -> Command {
             Arg::new("anonymous")
                 .long("anonymous")
                 .action(ArgAction::SetTrue)
-                .help("Leave out the authors of notes, and the command that searched"),
+                .help("Leave out the authors of notes, the command that searched, and source files"),
         )
-        .arg(
+        .arg(file("source").long("source").value_name("DIR").help("The workspace whose source files the page shows, also solutions"))
+.arg(Arg::new("no-source").long("no-source").action(ArgAction::SetTrue).conflicts_with("source").help("Leave the source files out of the page"))
+.arg(
             file("output")
                 .short('o')
                 .long("output")
@@ -103,7 +106,19 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             }
         }
     }
-    let text = match export_watching(&Model::new(trace), &name, format, &watches) {
+    let model = Model::new(trace);
+    let files = match (matches.get_one::<PathBuf>("source"), shell::Workspace::find(&console.here)) {
+        (Some(root), _) if !console.here.join(root).is_dir() => {
+            console.error(format_args!("`{}` is not a folder", root.display()));
+            return ExitCode::Usage;
+        }
+        _ if format != Format::Html || cut.anonymous || matches.get_flag("no-source") => source::Files::new(),
+        (Some(root), _) => source::files(&model, &console.here.join(root), true),
+        (None, found) => {
+            found.map(|workspace| source::files(&model, &workspace.root, false)).unwrap_or_default()
+        }
+    };
+    let text = match export_with(&model, &name, format, &watches, &files) {
         Ok(text) => text,
         Err(error) => {
             console.error(format_args!("cannot export `{}`: {error}", path.display()));
@@ -124,7 +139,8 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         console.error(format_args!("cannot write `{}`: {error}", output.display()));
         return ExitCode::Internal;
     }
-    let written = console.print(&[format!("wrote {}", output.display())]);
+    let code = if files.is_empty() { "" } else { ", with your source code; `--no-source` leaves it out" };
+    let written = console.print(&[format!("wrote {}{code}", output.display())]);
     console.written(written, ExitCode::Success)
 }
 

@@ -32,6 +32,7 @@ impl Cut {
             })?;
             if steps < trace.steps.len() {
                 trace.steps.truncate(steps);
+                trace.set_sites(&trace.sites());
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;

@@ -44,6 +44,7 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
         params: [],
         vars: names.iter().map(String::as_str).chain(OTHERS).collect(),
         states: States { model, names: &names },
+        r#loop: (verdict.round > 0).then(|| model.len().saturating_sub(verdict.round)),
     };
     out.json(&trace)
 }
@@ -55,6 +56,9 @@ struct Trace<'a> {
     params: [(); 0],
     vars: Vec<&'a str>,
     states: States<'a>,
+    /// The index of the state at which the cycle of a livelock begins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    r#loop: Option<usize>,
 }
 
 #[derive(Serialize)]

@@ -10,6 +10,24 @@ pub(super) struct Escaped<'a>(pub(super) &'a str);
 
 impl Display for Escaped<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let (bytes, mut from, mut at) = (self.0.as_bytes(), 0, 0);
+        // Most text is plain ASCII, which is copied in one piece.
+        while at < bytes.len() {
+            if matches!(bytes[at], b'&' | b'<' | b'>' | b'"' | b'\'' | ..b' ' | 0x7f..) {
+                let end = self.0.ceil_char_boundary(at + 1);
+                f.write_str(&self.0[from..at])?;
+                Self(&self.0[at..end]).by_character(f)?;
+                (from, at) = (end, end);
+            } else {
+                at += 1;
+            }
+        }
+        f.write_str(&self.0[from..])
+    }
+}
+
+impl Escaped<'_> {
+    fn by_character(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for c in harmless(self.0).chars() {
             match c {
                 '&' => f.write_str("&amp;")?,
@@ -28,19 +46,9 @@ impl Display for Escaped<'_> {
 
 /// Escapes JSON for the inside of a `<script>`: nothing in it ends the element or begins a comment.
 pub(super) fn json_in_script(json: &str) -> String {
-    let mut safe = String::with_capacity(json.len() + json.len() / 8);
-    for c in json.chars() {
-        match c {
-            // These stand within strings only, where JSON has another way to write them.
-            '<' => safe.push_str("\\u003c"),
-            '>' => safe.push_str("\\u003e"),
-            '&' => safe.push_str("\\u0026"),
-            '\u{2028}' => safe.push_str("\\u2028"),
-            '\u{2029}' => safe.push_str("\\u2029"),
-            c => safe.push(c),
-        }
-    }
-    safe
+    // These stand within strings only, where JSON has another way to write them.
+    let escape = |json: String, c: char| json.replace(c, &format!("\\u{:04x}", u32::from(c)));
+    ['<', '>', '&', '\u{2028}', '\u{2029}'].into_iter().fold(json.to_owned(), escape)
 }
 
 #[cfg(test)]

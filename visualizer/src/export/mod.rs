@@ -127,12 +127,23 @@ pub fn export_watching(
     format: Format,
     watches: &[Expression],
 ) -> Result<String, ExportError> {
+    export_with(model, name, format, watches, &html::source::Files::new())
+}
+
+/// As [`export_watching`], with the source files of a page.
+fn export_with(
+    model: &Model,
+    name: &str,
+    format: Format,
+    watches: &[Expression],
+    files: &html::source::Files,
+) -> Result<String, ExportError> {
     if format != Format::Html && !watches.is_empty() {
         return Err(ExportError::Unfit("only a page (`html`) has a place for what is watched".to_owned()));
     }
     let mut out = Output::default();
     match format {
-        Format::Html => html::write(model, name, watches, &mut out)?,
+        Format::Html => html::write(model, name, watches, files, &mut out)?,
         Format::Svg => svg::write(model, name, &mut out)?,
         Format::Screen => screen::write(model, name, &mut out)?,
         Format::Itf => itf::write(model, name, &mut out)?,

@@ -83,16 +83,14 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
         Escaped(&title),
         Escaped(&Line::plain(&title).fit(LABEL_MAX, "…").text()),
     )?;
-    draw(model, &look, out)?;
+    draw(model, &look, &Session::new(model.clone(), None).marks(), out)?;
     Ok(writeln!(out, "</svg>")?)
 }
 
 /// Draws the lanes and the steps.
-pub(super) fn draw(model: &Model, look: &Look, out: &mut Output) -> fmt::Result {
-    let mut session = Session::new(model.clone(), None);
-    let marks = session.marks();
+pub(super) fn draw(model: &Model, look: &Look, marks: &Marks, out: &mut Output) -> fmt::Result {
     let layout = Layout::new(model, 80, false, &Default::default());
-    let drawing = Drawing { model, look, marker: Diagram::rows(model, &layout, &marks), marks: &marks };
+    let drawing = Drawing { model, look, marker: Diagram::rows(model, &layout, marks), marks };
     // In this order no lane or arrow crosses a sign out.
     (0..=model.len()).try_for_each(|step| drawing.band(step, out))?;
     write!(out, "<g class=\"lanes\">")?;

@@ -421,3 +421,10 @@ fn too_large_exports_are_refused() {
     insta::assert_snapshot!(error, @"the export would have more than 268435456 bytes; `text` and `json` are the smallest formats");
     export(&Model::new(file), "t", Format::Json).unwrap();
 }
+
+#[test]
+fn itf_names_the_state_at_which_a_livelock_loops() {
+    let mut file = sample::violated();
+    file.verdict.round = 2;
+    assert_eq!(parsed_itf(&exported(file, Format::Itf)).loop_index, Some(3));
+}

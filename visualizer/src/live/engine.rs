@@ -15,8 +15,6 @@ use trace::text::one_line;
 /// much.
 const HANDLER_TIME: Duration = Duration::from_secs(5);
 const REPLAYED_TIME: Duration = Duration::from_millis(1_250);
-/// The largest number of shown lines that nodes printed.
-const PRINTED_MAX: usize = 3;
 
 /// Performs jobs.
 pub(crate) trait Engine: Debug + Send {
@@ -24,14 +22,8 @@ pub(crate) trait Engine: Debug + Send {
     fn start(&self, job: Job) -> Running;
 }
 
-/// The result of a job.
-#[derive(Debug)]
-pub(crate) struct Performed {
-    /// The answer, or the reason why there was none.
-    pub(crate) reply: Result<Reply, String>,
-    /// The first lines that nodes printed.
-    pub(crate) printed: Vec<String>,
-}
+/// The answer to a job, or the reason why there was none.
+pub(crate) type Performed = Result<Reply, String>;
 
 /// A job that is being performed.
 #[derive(Debug)]
@@ -73,8 +65,7 @@ impl Running {
 }
 
 fn lost() -> Performed {
-    let reply = Err("the thread that waited for the answer ended without one".to_owned());
-    Performed { reply, printed: Vec::new() }
+    Err("the thread that waited for the answer ended without one".to_owned())
 }
 
 /// Performs each job in a process of its own: the driver of the lab.
@@ -100,16 +91,15 @@ impl Engine for Supervised {
 }
 
 fn run(driver: &Path, job: &Job, cancel: CancelToken, progress: Arc<Mutex<Option<Progress>>>) -> Performed {
-    let refused = |problem: String| Performed { reply: Err(problem), printed: Vec::new() };
-    let request = match serde_json::to_string(job) {
-        Ok(request) => request,
-        Err(error) => return refused(format!("the question cannot be written down: {error}")),
-    };
+    let request = serde_json::to_string(job)
+        .map_err(|error| format!("the question cannot be written down: {error}"))?;
+    // A test searches on its way to the stage of the trace.
+    let searches = matches!(job.ask, Ask::Search { .. }) || job.way.test().is_some();
     let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let supervisor = Supervisor {
         request,
         memory: Some(address_space(None, threads)),
-        handler_time: if matches!(job.ask, Ask::Search { .. }) { HANDLER_TIME } else { REPLAYED_TIME },
+        handler_time: if searches { HANDLER_TIME } else { REPLAYED_TIME },
         cancel: cancel.clone(),
         progress: Some(Arc::new(move |now: &Progress| {
             *progress.lock().unwrap_or_else(PoisonError::into_inner) = Some(*now);
@@ -118,12 +108,12 @@ fn run(driver: &Path, job: &Job, cancel: CancelToken, progress: Arc<Mutex<Option
     };
     match supervisor.run(&mut Command::new(driver)) {
         Ok(outcome) => performed(&outcome, &cancel),
-        Err(error) => refused(format!("cannot start the process that runs the handlers: {error}")),
+        Err(error) => Err(format!("cannot start the process that runs the handlers: {error}")),
     }
 }
 
 fn performed(outcome: &Outcome, cancel: &CancelToken) -> Performed {
-    let reply = match &outcome.result {
+    match &outcome.result {
         Ok(bytes) => serde_json::from_slice::<Result<Reply, String>>(bytes)
             .unwrap_or_else(|error| {
                 Err(format!("the process that runs the handlers answered something else: {error}"))
@@ -131,9 +121,7 @@ fn performed(outcome: &Outcome, cancel: &CancelToken) -> Performed {
             .and_then(|reply| verified(&reply).map(|()| reply)),
         Err(_) if cancel.is_canceled() => Err("given up".to_owned()),
         Err(death) => Err(one_line(&death.to_string())),
-    };
-    let lines = outcome.stdout.first.iter().chain(&outcome.stderr.first);
-    Performed { reply, printed: lines.take(PRINTED_MAX).map(|line| one_line(line)).collect() }
+    }
 }
 
 /// Checks that the references in the traces of an answer are valid.
@@ -169,7 +157,7 @@ impl Engine for Inside {
         let cancel = CancelToken::default();
         let reply = driver::perform(self.0.as_ref(), &job, &cancel, supervisor::Supervision::none())
             .and_then(|reply| verified(&reply).map(|()| reply));
-        send.send(Performed { reply, printed: Vec::new() }).unwrap();
+        send.send(reply).unwrap();
         Running { done, cancel, progress: Arc::default(), begun: Instant::now() }
     }
 }

@@ -6,8 +6,10 @@
 //! | `splice.rs` | copying steps from one file into another |
 //! | `tree.rs` | the branches that were explored |
 //! | `replay.rs` | the differences when a saved trace runs again |
+//! | `outcome.rs` | whether today's code still fails |
 
 mod engine;
+mod outcome;
 mod replay;
 mod splice;
 // BEGIN INSTRUCTOR ONLY
@@ -22,5 +24,6 @@ pub(crate) mod tree;
 pub(crate) use engine::Inside;
 // END INSTRUCTOR ONLY
 pub(crate) use engine::{Engine, Performed, Running, Supervised};
+pub(crate) use outcome::{Outcome, shows_failure};
 pub(crate) use replay::{RECORDED, compare, state_differences};
 pub(crate) use splice::{Splice, compact, way};

@@ -75,7 +75,10 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     }
     let tree = Tree::new("main", steps);
     let now = tree.finding(0, &today);
-    said.extend(verdicts(&old.verdict, &now));
+    // The test says the rest.
+    if old.test().is_none() || super::shows_failure(old) {
+        said.extend(verdicts(&old.verdict, &now));
+    }
     let same = same_start && differing.is_none() && ran == recorded.len();
     if !same_start {
         said.push("`cargo lab show` still shows the trace as it was recorded".to_owned());
@@ -90,6 +93,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     today.view = old.view.clone();
     today.search = old.search.clone();
     today.origin = old.origin.clone();
+    today.set_test(old.test());
     Compared { file: today, recorded: (!same && same_start).then_some(recorded), said }
 }
 

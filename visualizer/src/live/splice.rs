@@ -122,6 +122,7 @@ pub(crate) fn compact(file: &TraceFile) -> TraceFile {
     into.start.nodes = nodes;
     into.start.network = network;
     into.start.lost = lost;
+    into.start.encoded.clone_from(&file.start.encoded);
     into.start.truth.clone_from(&file.start.truth);
     into.history = history;
     into.steps = steps;
@@ -152,5 +153,6 @@ pub(crate) fn way(
     let messages = messages.into_iter().map(|id| splice.message(id)).collect();
     (into.history, into.start.network, into.steps) = (history, network, steps);
     into.start.encoded.clone_from(&file.start.encoded);
+    into.set_test(file.test());
     (into, messages)
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use trace::file::{
-    EXPLORED, Finding, Happening, Mark, MessageId, Note, PredicateInfo, PredicateKind, Step, TraceFile, Truth,
+    EXPLORED, Finding, Happening, Mark, MessageId, Note, PredicateInfo, PredicateKind, Sites, Step,
+    TraceFile, Truth,
 };
 
 /// A step after another one.
@@ -12,6 +13,7 @@ struct Node {
     /// The previous step; `None` for the first.
     before: Option<usize>,
     step: Step,
+    sites: Sites,
 }
 
 /// A path from the start.
@@ -96,14 +98,30 @@ impl Tree {
         for step in steps {
             let before = self.branch().path.last().copied();
             let is_it = |known: &Step| *known == Step { lost: known.lost.clone(), ..step.clone() };
-            let known = (0..self.nodes.len())
+            // A step is stored after the one that it follows.
+            let known = (before.unwrap_or_default()..self.nodes.len())
                 .find(|node| self.nodes[*node].before == before && is_it(&self.nodes[*node].step));
             let node = known.unwrap_or_else(|| {
-                self.nodes.push(Node { before, step });
+                self.nodes.push(Node { before, step, sites: Sites::default() });
                 self.nodes.len() - 1
             });
             self.branch_mut().path.push(node);
         }
+    }
+
+    /// Gives the last steps of the current branch the source locations of the steps of a file, unless they have some.
+    pub(crate) fn locate(&mut self, file: &TraceFile) {
+        let sites = file.sites().into_iter().skip(file.history.len());
+        for (node, sites) in self.branches[self.current].path.iter().rev().zip(sites.rev()) {
+            if self.nodes[*node].sites.is_empty() {
+                self.nodes[*node].sites = sites;
+            }
+        }
+    }
+
+    /// The source locations of the steps of the current branch.
+    pub(crate) fn sites(&self) -> impl Iterator<Item = Sites> {
+        self.branch().path.iter().map(|node| self.nodes[*node].sites.clone())
     }
 
     /// Creates a branch from the first steps of the current one, and switches to it.

@@ -4,6 +4,7 @@
 mod notes;
 mod pending;
 mod preview;
+mod source;
 mod state;
 mod step;
 mod strip;
@@ -224,6 +225,7 @@ pub fn rows(session: &mut Session, panel: Panel, style: RowStyle) -> Vec<Row> {
         Panel::State => state::rows(session, style),
         Panel::Pending => pending::rows(session, style),
         Panel::Why => why::rows(session, style),
+        Panel::Step if session.source.shown => source::rows(session, style),
         Panel::Step => step::rows(session, style),
         Panel::Notes => notes::rows(session, style),
         Panel::Tree => tree::rows(session, style),

@@ -9,8 +9,6 @@ use crate::session::Session;
 
 /// The most messages to one node.
 const MESSAGES_MAX: usize = 200;
-/// The same on a page, which has them for every step.
-const MESSAGES_ON_PAGE_MAX: usize = 50;
 /// The most lines of a message or a timer.
 const LINES_MAX: usize = 3;
 
@@ -20,7 +18,6 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     nodes.extend(model.lanes().iter().copied().filter(|node| *node != session.node()));
     let choices = session.choices();
     let lost = session.lost();
-    let max = if style.has_right_edge() { MESSAGES_MAX } else { MESSAGES_ON_PAGE_MAX };
     let mut rows = Vec::new();
     let mut idle = Vec::new();
     for node in nodes {
@@ -46,7 +43,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
         let head =
             Line::of(Role::Node, model.address(node)).with(Role::Dim, format!("  {}", counts.join(", ")));
         rows.push(Row::text(head.fit(style.width, style.more())));
-        for message in shown.iter().take(max) {
+        for message in shown.iter().take(MESSAGES_MAX) {
             let content = model.message(message.id);
             let new = if message.sent == step { "*" } else { " " };
             let choice = choices.iter().find(|choice| choice.message() == Some(message.id));
@@ -67,8 +64,8 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
             rows.extend(message.blocked.iter().flat_map(|why| blocked(why, style)));
             rows.extend(previewed(session, label, style));
         }
-        if shown.len() > max {
-            let more = format!("    and {} more", shown.len() - max);
+        if shown.len() > MESSAGES_MAX {
+            let more = format!("    and {} more", shown.len() - MESSAGES_MAX);
             rows.push(Row::text(Line::of(Role::Dim, more)));
         }
         for (place, pending) in timers.into_iter().enumerate() {

@@ -10,8 +10,12 @@ use crate::session::Session;
 
 /// The longest text of a message, in characters.
 const TEXT_MAX: usize = 2_000;
-/// The most changes, messages or logged lines.
+/// The most changes or messages.
 const ITEMS_MAX: usize = 100;
+/// The most earlier arrivals of a message.
+const ARRIVALS_MAX: usize = 10;
+/// The most printed lines: more than a recorder keeps.
+const PRINTS_MAX: usize = 250;
 
 pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     let (model, step) = (session.model(), session.step());
@@ -49,9 +53,12 @@ pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
         }
         Cause::Fault | Cause::Start => {}
     }
-    let arrivals = happened.event.message().into_iter().flat_map(|id| model.arrivals(id));
-    let arrivals = arrivals.take_while(|arrival| **arrival < step);
-    let earlier: Vec<String> = arrivals.map(|arrival| model.number(*arrival).to_string()).collect();
+    let arrivals = happened.event.message().map_or(&[][..], |id| model.arrivals(id));
+    let arrivals = &arrivals[..arrivals.partition_point(|arrival| *arrival < step)];
+    let (omitted, arrivals) = arrivals.split_at(arrivals.len().saturating_sub(ARRIVALS_MAX));
+    let mut earlier: Vec<String> =
+        arrivals.iter().map(|arrival| model.number(*arrival).to_string()).collect();
+    earlier.extend((!omitted.is_empty()).then(|| format!("and {} before these", omitted.len())));
     if !earlier.is_empty() {
         let text = format!("the same message arrived before, at {}", earlier.join(", "));
         rows.extend(wrapped(&Line::plain(text), None, style));
@@ -89,7 +96,7 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
         let message = model.message(*id);
         let mut line = Line::of(Role::Label, item("sent", model.full(message.value, TEXT_MAX)));
         line.push(Role::Plain, format!(" {} {}", style.arrow(), message.to));
-        let arrival = model.arrivals(*id).iter().find(|arrival| **arrival > step).copied();
+        let arrival = model.next_arrival(*id, step);
         match arrival {
             Some(arrival) => {
                 let at = if words { "step " } else { "" };
@@ -110,7 +117,7 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
     });
     section("lost then", lost.collect());
     let logged =
-        happened.log.iter().take(ITEMS_MAX).map(|text| (Line::plain(item("logged:", text.clone())), None));
+        happened.log.iter().take(PRINTS_MAX).map(|text| (Line::plain(item("logged:", text.clone())), None));
     section("logged", logged.collect());
     rows
 }

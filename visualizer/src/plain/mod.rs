@@ -7,6 +7,7 @@ use std::io::{self, BufRead, Write};
 
 use trace::model::line::harmless;
 
+use crate::panels::{self, RowStyle};
 use crate::session::Session;
 use crate::session::action::{Action, Argument, Panel, Scope, TABLE, of_name};
 
@@ -148,6 +149,13 @@ fn answer(session: &mut Session, command: &str) -> Result<(Vec<String>, bool), S
         Action::Show(Panel::State) => lines.extend(facts::state(session, !argument.is_empty())),
         Action::Show(Panel::Pending) => lines.extend(facts::pending(session, !argument.is_empty())),
         Action::Show(Panel::Why) => lines.extend(facts::why(session)),
+        Action::Show(Panel::Step) if session.source.shown => {
+            lines.extend(
+                panels::rows(session, Panel::Step, RowStyle::WORDS).iter().map(|row| row.line.text()),
+            );
+            // Nothing stays on a screen, so the same command prints the same again.
+            session.source.shown = false;
+        }
         Action::Show(Panel::Step) => lines.extend(facts::step(session, session.step())),
         Action::Show(Panel::Notes) | Action::Watch => lines.extend(facts::notes(session)),
         Action::Show(Panel::Tree) => lines.extend(facts::tree(session)),

@@ -316,6 +316,10 @@ use Argument::{None, Number, Optional, Text};
 use Scope::{Anywhere, In, Screen};
 use Session as S;
 
+/// The commands of the source pane. It is a mode of the step panel, so they share that action and differ by name.
+pub(crate) const SOURCE: &str = "source";
+pub(crate) const EDIT: &str = "edit";
+
 /// The table. The keys of a panel come before those for everywhere.
 pub const TABLE: &[Entry] = &[
     entry(A::Next, "next", &[".", "Right"], "next step", Number("COUNT"), |s, n| s.step_by(true, n)),
@@ -345,6 +349,15 @@ pub const TABLE: &[Entry] = &[
     entry(A::Show(Panel::Tree), "tree", &["7"], "branches that were explored", None, |s, _| {
         s.show(Panel::Tree, "")
     }),
+    entry(
+        A::Show(Panel::Step),
+        SOURCE,
+        &["8"],
+        "source of this step; again: its next location",
+        Optional("NUMBER"),
+        S::show_source,
+    ),
+    screen(A::Show(Panel::Step), EDIT, &["O"], "open $EDITOR at the source of this step", None),
     live(
         A::Deliver,
         "deliver",

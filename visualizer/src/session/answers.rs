@@ -6,7 +6,6 @@ use trace::question::{Ask, Job, Reply};
 
 use super::action::Panel;
 use super::live::{Live, Preview, Then};
-use super::open::printed;
 use super::{Done, Session};
 use crate::live::{Performed, Splice, way};
 
@@ -30,14 +29,7 @@ impl Session {
     pub(super) fn finish(&mut self, performed: Performed) -> Option<Result<Done, String>> {
         let live = self.live.as_mut()?;
         let (_, then) = live.running.take()?;
-        let prints = if live.told { Vec::new() } else { printed(&performed.printed) };
-        live.told |= !prints.is_empty();
-        let done = performed.reply.and_then(|reply| self.answered(reply, then));
-        Some(done.map(|mut done| {
-            let message = done.message.into_iter().chain(prints).collect::<Vec<_>>();
-            done.message = (!message.is_empty()).then(|| message.join("; "));
-            done
-        }))
+        Some(performed.and_then(|reply| self.answered(reply, then)))
     }
 
     fn answered(&mut self, reply: Reply, then: Then) -> Result<Done, String> {
@@ -140,6 +132,7 @@ impl Session {
         });
         if let Some(live) = &mut self.live {
             live.tree.append(steps);
+            live.tree.locate(trace);
         }
         self.notebook.unsaved_steps = true;
         self.rebuild();

@@ -181,6 +181,9 @@ impl Session {
         let mut file = self.model.take_file();
         file.verdict = live.tree.finding(live.tree.current(), &file);
         (file.notes, file.marks) = (notes, marks);
+        let sites: Vec<_> =
+            file.sites().into_iter().take(file.history.len()).chain(live.tree.sites()).collect();
+        file.set_sites(&sites);
         file.start.lost = live.tree.lost_at_start().to_vec();
         self.model = Model::along(file, name, steps);
         let rows = self.model.predicates();

@@ -54,6 +54,7 @@ impl Session {
     /// Looks at a panel, and at a node if one is named.
     pub(super) fn show(&mut self, panel: Panel, node: &str) -> Result<Done, String> {
         self.cursor.panel = panel;
+        self.source.shown &= panel != Panel::Step;
         self.look_at(self.node_named(node)?);
         Ok(Done::default())
     }

@@ -27,8 +27,6 @@ pub(crate) struct Live {
     pub(super) orders: Vec<Order>,
     /// The branch that the current one is compared with.
     pub(super) compared: Option<usize>,
-    /// Whether the person knows that nodes print.
-    pub(super) told: bool,
 }
 
 /// The effect that an event would have.
@@ -57,7 +55,7 @@ pub(super) enum Then {
 impl Live {
     pub(crate) fn new(engine: Box<dyn Engine>, setup: Setup, tree: Tree) -> Self {
         let (running, preview, orders, compared) = (None, None, Vec::new(), None);
-        Self { engine, setup, tree, running, preview, orders, compared, told: false }
+        Self { engine, setup, tree, running, preview, orders, compared }
     }
 
     /// The live part of a session. Every live action needs it, and none is tried without it.

@@ -10,6 +10,7 @@
 //! | `moves.rs`, `find.rs`, `display.rs`, `notebook.rs` | moving, searching, choosing what is shown, writing notes |
 //! | `open.rs`, `live.rs`, `answers.rs`, `branches.rs` | sessions that continue a trace |
 //! | `pending.rs` | the events that are possible at a step |
+//! | `source.rs` | the source location that is looked at |
 
 pub mod action;
 mod answers;
@@ -21,6 +22,7 @@ mod moves;
 mod notebook;
 mod open;
 mod pending;
+mod source;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -38,8 +40,9 @@ pub use branches::BranchRow;
 pub use display::{Display, Drawing, Highlight};
 pub use live::Preview;
 pub use notebook::Notebook;
-pub(crate) use open::{Opened, explore, replay};
+pub(crate) use open::{Opened, explore, replay, replay_around};
 pub use pending::Choice;
+pub(crate) use source::Source;
 
 /// A trace and how a person looks at it.
 #[derive(Debug)]
@@ -58,6 +61,7 @@ pub struct Session {
     /// The explanations so far, by predicate and step.
     why: BTreeMap<(usize, usize), Why>,
     live: Option<Live>,
+    pub(crate) source: Source,
 }
 
 /// The place in a trace that a person looks at.
@@ -103,6 +107,7 @@ impl Session {
             jumps: Jumps::default(),
             why: BTreeMap::new(),
             live: None,
+            source: Source::default(),
         }
     }
 

@@ -11,7 +11,7 @@ use super::prompt::{Prompt, Typed};
 use super::{Options, Theme, keys};
 use crate::panels::{self, Row, RowStyle, Signs, Target};
 use crate::plain;
-use crate::session::action::{Action, Argument, Entry, Panel, entry_of, of_key, of_name};
+use crate::session::action::{Action, Argument, EDIT, Entry, Panel, entry_of, of_key, of_name};
 use crate::session::{Done, Drawing, Session};
 
 /// A request to the terminal.
@@ -25,6 +25,8 @@ pub(super) enum Effect {
     Redraw,
     /// Give the terminal to the shell for a while.
     Suspend,
+    /// Open an editor at a line of a file.
+    Edit(std::path::PathBuf, usize),
 }
 
 /// Something on the screen that can be clicked.
@@ -47,6 +49,8 @@ struct Count {
     digits: String,
     /// The panel from before its first digit.
     panel: Panel,
+    /// Whether the source pane was shown then.
+    source: bool,
     /// When its last digit was typed.
     typed: Instant,
 }
@@ -174,16 +178,21 @@ impl App {
         let count = self.count.take().filter(|count| count.typed.elapsed() < COUNT_WAITS);
         if key.len() == 1 && key.chars().all(|c| c.is_ascii_digit()) && (key != "0" || count.is_some()) {
             // A digit is the number of a panel, or the beginning of the number of a step if `g` or `=` follows.
+            let source = count.as_ref().map_or(self.session.source.shown, |count| count.source);
             let (mut digits, panel) = count.map_or_else(
                 || (String::new(), self.session.cursor.panel),
                 |count| (count.digits, count.panel),
             );
             if let Some(panel) = key.parse().ok().and_then(|n: usize| Panel::ALL.get(n.wrapping_sub(1))) {
                 self.focus(*panel);
+                self.session.source.shown &= *panel != Panel::Step;
+            } else if let Some(source) = of_key(key, panel) {
+                self.act(source, "");
+                self.offsets.remove(&Panel::Step);
             }
             digits.push_str(key);
             if digits.len() <= 9 {
-                self.count = Some(Count { digits, panel, typed: Instant::now() });
+                self.count = Some(Count { digits, panel, source, typed: Instant::now() });
             }
             self.message = None;
             return;
@@ -197,6 +206,7 @@ impl App {
         let mut argument = String::new();
         if let (Some(count), Some(Action::Go | Action::Compare)) = (count, entry.map(|entry| entry.action)) {
             self.focus(count.panel);
+            self.session.source.shown = count.source;
             argument = count.digits;
         }
         match entry {
@@ -214,12 +224,12 @@ impl App {
         let (name, argument) = text.trim().split_once(' ').unwrap_or((text.trim(), ""));
         // A number alone is a step.
         let entry = if name.parse::<usize>().is_ok() {
-            Ok((Action::Go, name))
+            Ok((entry_of(Action::Go), name))
         } else {
-            of_name(name).map(|e| (e.action, argument))
+            of_name(name).map(|entry| (entry, argument))
         };
         match entry {
-            Ok((action, argument)) => self.act(entry_of(action), argument.trim()),
+            Ok((entry, argument)) => self.act(entry, argument.trim()),
             Err(_) if name.is_empty() => {}
             Err(problem) => self.message = Some((problem, true)),
         }
@@ -330,6 +340,10 @@ impl App {
     fn act_on_screen(&mut self, entry: &Entry, argument: &str) -> bool {
         let count = argument.parse().unwrap_or(1_usize);
         match entry.action {
+            _ if entry.name == EDIT => match self.session.site_path() {
+                Ok((path, line)) => self.effects.push(Effect::Edit(path, line)),
+                Err(problem) => self.message = Some((problem, true)),
+            },
             Action::Down | Action::Up => self.scroll(entry.action == Action::Down, count),
             Action::PageDown | Action::PageUp => {
                 let height = self.sizes.get(&self.session.cursor.panel).map_or(10, |(_, height)| *height);
@@ -515,10 +529,10 @@ impl App {
     /// The step in words.
     fn step_text(&mut self) -> Vec<String> {
         let mut out = Vec::new();
-        let panel = self.session.cursor.panel;
+        let before = (self.session.cursor.panel, self.session.source.shown);
         let written = plain::run(&mut self.session, "step", &mut out);
         debug_assert!(written.is_ok(), "a vector can be written to");
-        self.session.cursor.panel = panel;
+        (self.session.cursor.panel, self.session.source.shown) = before;
         String::from_utf8_lossy(&out).lines().map(str::to_owned).collect()
     }
 

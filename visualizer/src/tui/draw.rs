@@ -126,12 +126,9 @@ fn framed(app: &App, buffer: &mut Buffer, panel: Panel, rect: Rect, framed: bool
         (false, false) => border::PLAIN,
         (false, true) => border::THICK,
     };
-    let number = panel.number();
-    let mut title = if focused {
-        format!(" [{number}] {} ", panel.name())
-    } else {
-        format!(" {number} {} ", panel.name())
-    };
+    let is_source = panel == Panel::Step && app.session.source.shown;
+    let (number, name) = if is_source { (8, "Source") } else { (panel.number(), panel.name()) };
+    let mut title = if focused { format!(" [{number}] {name} ") } else { format!(" {number} {name} ") };
     title.push_str(&about(app, panel));
     let title = Line::plain(title).fit(usize::from(rect.width.saturating_sub(4)), ">").text();
     let style = app.options.theme.style(if focused { Role::Strong } else { Role::Dim });
@@ -492,7 +489,13 @@ fn footer(app: &mut App, frame: &mut Frame<'_>, rect: Rect) {
             put(app, frame.buffer_mut(), over, i, &Line::of(role, format!(" {text}")).fit(width, ">"));
         }
     } else {
-        for (keys, what) in if app.session.is_live() { LIVE_HINTS } else { HINTS } {
+        let mut hints = if app.session.is_live() { LIVE_HINTS } else { HINTS }.to_vec();
+        if app.session.source.shown {
+            hints.splice(1..1, [("8", "next place"), ("O", "editor")]);
+        } else if app.session.model().has_sites() {
+            hints.insert(4, ("8", "source"));
+        }
+        for (keys, what) in hints {
             let hint = Line::of(Role::Strong, format!(" {keys}")).with(Role::Plain, format!(" {what} "));
             if line.width() + hint.width() <= room {
                 line.append(hint);

@@ -10,6 +10,7 @@
 
 mod app;
 mod draw;
+mod editor;
 mod keys;
 mod palette;
 mod places;
@@ -132,6 +133,10 @@ pub(crate) fn show(session: Session, options: Options) -> io::Result<Vec<String>
                     screen.clear()?;
                 }
                 Effect::Suspend => screen.suspend()?,
+                Effect::Edit(path, line) => {
+                    app.message =
+                        screen.lend(|| editor::open(&path, line))?.err().map(|problem| (problem, true))
+                }
             }
             io::stdout().flush()?;
         }

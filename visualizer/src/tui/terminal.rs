@@ -76,6 +76,15 @@ impl Screen {
         self.terminal.clear()
     }
 
+    /// Gives the terminal to another program while a function runs.
+    pub(super) fn lend<R>(&mut self, run: impl FnOnce() -> R) -> io::Result<R> {
+        give_back();
+        let result = run();
+        enter(self.mouse)?;
+        self.terminal.clear()?;
+        Ok(result)
+    }
+
     /// Whether a signal asks to end.
     pub(super) fn is_ended(&self) -> bool {
         self.signal.load(Ordering::Relaxed) != 0

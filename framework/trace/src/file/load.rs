@@ -306,6 +306,15 @@ fn unknown(json: &[u8]) -> Result<BTreeMap<String, serde_json::Value>, String> {
     Ok(fields.into_iter().filter_map(value).collect())
 }
 
+/// Deserializes a trace inside another JSON value, with its unknown fields.
+pub(crate) fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(from: D) -> Result<T, D::Error> {
+    use serde::de::Error as _;
+    let json = Box::<RawValue>::deserialize(from)?;
+    let mut trace: TraceFile = serde_json::from_str(json.get()).map_err(D::Error::custom)?;
+    trace.unknown = unknown(json.get().as_bytes()).map_err(D::Error::custom)?;
+    Ok(trace.into())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -380,7 +389,7 @@ mod tests {
         let mut has: Vec<&str> =
             schema["properties"].as_object().unwrap().keys().map(String::as_str).collect();
         has.sort_unstable();
-        let mut known = KNOWN.to_vec();
+        let mut known = [&KNOWN[..], &["code", "test"]].concat();
         known.sort_unstable();
         assert_eq!(known, has);
     }

@@ -10,6 +10,7 @@
 //!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
+mod extensions;
 mod load;
 #[cfg(test)]
 mod schema;
@@ -20,7 +21,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::values::{ValueId, Values};
 
+pub use extensions::{Site, SiteKind, Sites, TestOrigin};
 pub use load::TraceFileError;
+pub(crate) use load::embedded;
 
 /// The value of [`TraceFile::format`].
 const FORMAT: &str = "dstrace";
@@ -244,9 +247,19 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Whether the verdict is that something did not happen, or not in time. No single step is to blame for that.
+    /// Whether the verdict is that something did not happen, or not in time, or that a test's own check failed.
+    /// No single step is to blame for that.
     pub fn is_absence(&self) -> bool {
-        matches!(self.kind.as_str(), "goal-not-found" | "time-up" | "waited" | "too-many-events")
+        matches!(
+            self.kind.as_str(),
+            "goal-not-found"
+                | "time-up"
+                | "waited"
+                | "too-many-events"
+                | "check-failed"
+                | "refused"
+                | "panicked"
+        )
     }
 }
 
@@ -459,7 +472,7 @@ pub struct Step {
     /// The failure of the handler.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fault: Option<String>,
-    /// The lines that the handler logged.
+    /// The lines that the handler printed or logged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub log: Vec<String>,
     /// The truth of each of [`TraceFile::predicates`] after the step; may be empty.
@@ -517,6 +530,11 @@ impl TraceFile {
     /// The number of events that lead to the finding.
     pub fn event_count(&self) -> usize {
         self.steps.len() + if self.is_of_run() { self.history.len() } else { 0 }
+    }
+
+    /// The events of the history, then those of the steps.
+    pub fn events(&self) -> impl Iterator<Item = &Happening> {
+        self.history.iter().chain(self.steps.iter().map(|step| &step.event))
     }
 
     /// The JSON Schema of the current version.

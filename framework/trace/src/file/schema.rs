@@ -7,7 +7,14 @@ use super::TraceFile;
 /// The schema is part of the format: a change affects everyone who reads trace files. `UPDATE_SCHEMA=1` writes it.
 #[test]
 fn the_schema_is_current() {
-    let schema = serde_json::to_string_pretty(&schemars::schema_for!(TraceFile)).unwrap() + "\n";
+    let mut generator = schemars::SchemaGenerator::default();
+    let test = generator.subschema_for::<super::TestOrigin>();
+    let code = generator.subschema_for::<super::extensions::Code>();
+    let mut schema = generator.into_root_schema_for::<TraceFile>();
+    let properties = schema.get_mut("properties").unwrap();
+    properties["test"] = test.into();
+    properties["code"] = code.into();
+    let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {
         fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/file/schema.json"), &schema).unwrap();
     } else {

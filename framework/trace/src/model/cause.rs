@@ -80,9 +80,22 @@ impl Model {
 
     /// The pending timers of a node after a step, with the step in which each was set.
     pub fn timers_with_steps(&self, node: usize, step: usize) -> Vec<(&Timer, usize)> {
+        let known = &self.states_of[node];
+        let last = known[..known.partition_point(|s| *s <= step)].last();
+        let all = self.timers_set.get_or_init(|| {
+            let mut all = vec![Vec::new(); self.len() + 1];
+            (0..self.nodes()).for_each(|node| self.follow_timers(node, &mut all));
+            all
+        });
+        let timers = self.state(node, step).timers.iter().enumerate();
+        timers.map(|(place, timer)| (timer, last.map_or(0, |last| all[*last][place]))).collect()
+    }
+
+    /// Stores for each step of a node the steps that set its pending timers.
+    fn follow_timers(&self, node: usize, all: &mut [Vec<usize>]) {
         let mut timers: Vec<(&Timer, usize)> =
             self.file().start.nodes[node].timers.iter().map(|timer| (timer, 0)).collect();
-        for s in self.steps_of(node).iter().take_while(|s| **s <= step) {
+        for s in self.steps_of(node) {
             let Some(happened) = self.step(*s) else { continue };
             let Some(after) = &happened.after else { continue };
             let mut old = std::mem::take(&mut timers);
@@ -100,8 +113,8 @@ impl Model {
                     old.next_if(|(kept, _)| *kept == timer).map_or((timer, *s), |(_, set)| (timer, set))
                 })
                 .collect();
+            all[*s] = timers.iter().map(|(_, set)| *set).collect();
         }
-        timers
     }
 
     /// The cause of a step by the most informative edge: the message, else the timer, else the step before at the same node.

@@ -179,7 +179,12 @@ impl Line {
 
 /// Escapes the characters that would move the cursor, change colours or reverse the direction of writing.
 pub fn harmless(text: &str) -> String {
-    if text.chars().all(is_harmless) {
+    let mut rest = text.as_bytes();
+    // Printable ASCII needs no table lookup.
+    while let [b' '..=b'~', after @ ..] = rest {
+        rest = after;
+    }
+    if text[text.len() - rest.len()..].chars().all(is_harmless) {
         return text.to_owned();
     }
     let mut safe = String::with_capacity(text.len() + 8);

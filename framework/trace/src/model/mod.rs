@@ -31,11 +31,12 @@ pub mod tree;
 pub mod why;
 
 use std::collections::BTreeSet;
+use std::sync::OnceLock;
 
 use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
-use crate::file::{Happening, Mark, Message, MessageId, NodeState, Note, Step, TraceFile, View};
+use crate::file::{Happening, Mark, Message, MessageId, NodeState, Note, Site, Sites, Step, TraceFile, View};
 use crate::values::Values;
 
 /// A trace with everything that is computed from it. See the [module](self).
@@ -58,12 +59,17 @@ pub struct Model {
     /// For each message the numbers of its sender and its receiver, if they are nodes.
     ends: Vec<(Option<usize>, Option<usize>)>,
     predicates: Vec<PredicateRow>,
+    first_violation: usize,
+    /// For each event, also of the history, its source locations.
+    sites: OnceLock<Vec<Sites>>,
+    /// For each step the steps that set the timers which are pending after it.
+    timers_set: OnceLock<Vec<Vec<usize>>>,
 }
 
 impl Model {
     /// The model of the steps in a file.
-    pub fn new(file: TraceFile) -> Self {
-        let steps = file.steps.clone();
+    pub fn new(mut file: TraceFile) -> Self {
+        let steps = std::mem::take(&mut file.steps);
         Self::along(file, "main".to_owned(), steps)
     }
 
@@ -99,7 +105,35 @@ impl Model {
         }
         let ends = file.messages.iter().map(|m| (number(&m.from), number(&m.to))).collect();
         let predicates = predicates::rows(&file);
-        Self { file, branch, lanes, acting, steps_of, states_of, first_sent, arrivals, ends, predicates }
+        let first_violation =
+            predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
+        let (sites, timers_set) = Default::default();
+        Self {
+            file,
+            branch,
+            lanes,
+            acting,
+            steps_of,
+            states_of,
+            first_sent,
+            arrivals,
+            ends,
+            predicates,
+            first_violation,
+            sites,
+            timers_set,
+        }
+    }
+
+    /// The source locations of the event with a [number](Self::number).
+    pub fn sites(&self, number: usize) -> &[Site] {
+        let all = self.sites.get_or_init(|| self.file.sites());
+        all.get(number.wrapping_sub(1)).map_or(&[], |sites| sites)
+    }
+
+    /// Whether any event has a source location.
+    pub fn has_sites(&self) -> bool {
+        (1..=self.number(self.len())).any(|number| !self.sites(number).is_empty())
     }
 
     /// The file.
@@ -223,6 +257,12 @@ impl Model {
     /// The steps that deliver a message.
     pub fn arrivals(&self, id: MessageId) -> &[usize] {
         &self.arrivals[id as usize]
+    }
+
+    /// The first step after one that delivers a message.
+    pub fn next_arrival(&self, id: MessageId, step: usize) -> Option<usize> {
+        let arrivals = self.arrivals(id);
+        arrivals.get(arrivals.partition_point(|arrival| *arrival <= step)).copied()
     }
 
     /// The messages that were dropped and not sent again, after a step, in the order of their numbers.

@@ -112,7 +112,7 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
 impl Model {
     /// The first step that shows the finding; the last step if that is unknown.
     pub fn first_violation(&self) -> usize {
-        self.predicates().first().and_then(PredicateRow::first_finding).unwrap_or_else(|| self.finding())
+        self.first_violation
     }
 
     /// The invariants that are false after a step.

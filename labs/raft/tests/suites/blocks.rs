@@ -37,6 +37,12 @@ pub(crate) fn trials() -> Vec<(&'static str, Trial)> {
 fn compare(name: &str, design: &str, part: &str, test: &str) -> Result<(), Failed> {
     let records = run(design, part, Only::Test(test))?;
     let record = records.first().ok_or_else(|| format!("unknown test `{test}`"))?;
-    insta::assert_snapshot!(name, record.block.join("\n"));
+    // Line numbers change with every edit of a design.
+    let masked = |line: &String| {
+        Some(format!("{}.rs: event {}", line.split_once(".rs:")?.0, line.split_once(": event ")?.1))
+    };
+    let block: Vec<String> =
+        record.block.iter().map(|line| masked(line).unwrap_or_else(|| line.clone())).collect();
+    insta::assert_snapshot!(name, block.join("\n"));
     Ok(())
 }

@@ -1,34 +1,28 @@
-//! The data for the script of the page: the rows of every panel at every step, each row written once.
-//!
-//! Lists of numbers refer to `rows` and `fields`. The script only chooses which of them to show.
+//! The data for the script of the page. Its size is linear in that of the trace.
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 use trace::file::PredicateKind;
 use trace::model::Model;
-use trace::model::diff::Sign;
+use trace::model::cause::Via;
 use trace::model::expression::Expression;
+use trace::model::field::{TIMERS, shown};
 use trace::model::line::{Role, harmless};
-use trace::model::spacetime::{Diagram, Layout, abbreviations};
-use trace::model::tree::{self, Fold, Folds, TreeRow};
+use trace::model::spacetime::abbreviations;
 
-use super::super::ExportError;
-use super::compared::{self, Compared};
+use super::super::{ExportError, SIZE_MAX};
+use super::source::{self, Code, Files};
+use super::system::{self, System};
 use super::watched;
 use crate::find::Facts;
 use crate::panels::{self, Row, RowStyle, Target};
 use crate::session::Session;
-use crate::session::action::{Action, Panel, TABLE};
-
-/// The most references to rows in a page: some 30 megabytes.
-const REFERENCES_MAX: usize = 4_000_000;
-/// The most times that messages are looked at to list the pending ones.
-const LOOKS_MAX: usize = 2_000_000_000;
+use crate::session::action::{Action, EDIT, Panel, TABLE};
 
 /// Everything that the script gets.
-#[derive(Debug, Serialize)]
-pub(super) struct Data {
+#[derive(Serialize)]
+pub(super) struct Data<'a> {
     /// The number by which people call step 0.
     first: usize,
     violation: usize,
@@ -36,16 +30,13 @@ pub(super) struct Data {
     bad: bool,
     nodes: Vec<Node>,
     steps: Vec<Step>,
-    /// For each node its states.
-    states: Vec<States>,
+    #[serde(flatten)]
+    system: System<'a>,
+    code: Code<'a>,
     predicates: Vec<Predicate>,
-    notes: Vec<usize>,
-    /// For each node the differences between any two of its states; nothing if there are too many.
-    compared: Option<Vec<Compared>>,
+    notes: Vec<PanelRow>,
     /// The watched expressions, each with its values.
     watches: Vec<(String, Vec<(usize, String)>)>,
-    rows: Vec<PanelRow>,
-    fields: Vec<Field>,
     /// The actions of the page: the command, its keys, and a description.
     actions: Vec<(&'static str, &'static [&'static str], &'static str)>,
 }
@@ -63,15 +54,16 @@ struct Step {
     facts: SearchedFacts,
     /// The lane of the node that acts.
     node: Option<usize>,
-    mark: String,
     causes: Vec<usize>,
     /// The step that sent the message which arrives.
     sent: Option<usize>,
     /// The step in which the first of the sent messages arrives.
     arrives: Option<usize>,
     walk: Option<usize>,
-    step: Vec<usize>,
-    pending: Vec<usize>,
+    /// The kind of edge to `walk`.
+    via: &'static str,
+    /// The origin and the effects.
+    step: Vec<PanelRow>,
 }
 
 /// The texts in which steps are searched: the sentence, the fault, the kind, the names of node, sender and receiver, and
@@ -95,19 +87,12 @@ struct Predicate {
     /// A letter for each step: `t`, `f` or `?`.
     truth: String,
     flips: Vec<usize>,
-    why: Vec<usize>,
+    why: Vec<PanelRow>,
 }
 
-/// The states of a node: each with its step, and the numbers of its rows.
-type States = Vec<(usize, Vec<usize>)>;
-
 /// A row of a panel: the indentation, pieces of text with their roles, and the step that it leads to.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Debug, Serialize)]
 struct PanelRow(usize, Vec<(&'static str, String)>, Option<usize>);
-
-/// A row of a tree: the depth, the sign, the label, the value before and after, the step that set it, and 1 if it has parts.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub(super) struct Field(usize, char, String, Option<String>, Option<String>, usize, u8);
 
 /// The actions of the viewer that the page has, too.
 const ACTIONS: &[Action] = &[
@@ -149,50 +134,14 @@ const ACTIONS: &[Action] = &[
     Action::Back,
 ];
 
-/// Items that are written once and referred to by their number.
-pub(super) struct Once<T> {
-    numbers: BTreeMap<T, usize>,
-    references: usize,
-}
-
-impl<T: Ord> Once<T> {
-    fn new() -> Self {
-        Self { numbers: BTreeMap::new(), references: 0 }
-    }
-
-    pub(super) fn add(&mut self, item: T) -> Result<usize, ExportError> {
-        self.references += 1;
-        if self.references > REFERENCES_MAX {
-            return Err(ExportError::TooLarge);
-        }
-        let next = self.numbers.len();
-        Ok(*self.numbers.entry(item).or_insert(next))
-    }
-
-    /// All of them, in the order of their numbers.
-    fn all(self) -> Vec<T> {
-        let mut all: Vec<(T, usize)> = self.numbers.into_iter().collect();
-        all.sort_unstable_by_key(|(_, number)| *number);
-        all.into_iter().map(|(item, _)| item).collect()
-    }
-}
-
-impl Once<PanelRow> {
-    fn rows(&mut self, rows: &[Row]) -> Result<Vec<usize>, ExportError> {
-        rows.iter().map(|row| self.add(PanelRow::of(row))).collect()
-    }
-}
-
-pub(super) fn of(model: &Model, watches: &[Expression]) -> Result<Data, ExportError> {
-    let looks = model.nodes().saturating_mul(model.len()).saturating_mul(model.file().messages.len());
-    if looks > LOOKS_MAX {
-        return Err(ExportError::TooLarge);
-    }
-    let mut session = Session::new(model.clone(), None);
-    let (mut rows, mut fields) = (Once::new(), Once::new());
-    let steps = steps(&mut session, &mut rows)?;
-    session.move_to(model.first_violation());
-    let notes = rows.rows(&panels::rows(&mut session, Panel::Notes, RowStyle::PAGE))?;
+pub(super) fn of<'a>(
+    model: &'a Model,
+    session: &mut Session,
+    effects: &[Vec<Row>],
+    watches: &[Expression],
+    files: &'a Files,
+) -> Data<'a> {
+    let notes = PanelRow::all(&panels::rows(session, Panel::Notes, RowStyle::PAGE));
     let mut predicates = Vec::new();
     for (place, row) in model.predicates().iter().enumerate() {
         session.cursor.predicate = place;
@@ -214,7 +163,7 @@ pub(super) fn of(model: &Model, watches: &[Expression]) -> Result<Data, ExportEr
             must,
             truth,
             flips: row.flips(),
-            why: rows.rows(&panels::rows(&mut session, Panel::Why, RowStyle::PAGE))?,
+            why: PanelRow::all(&panels::rows(session, Panel::Why, RowStyle::PAGE)),
         });
     }
     let short = abbreviations(model);
@@ -223,105 +172,76 @@ pub(super) fn of(model: &Model, watches: &[Expression]) -> Result<Data, ExportEr
         type_name: harmless(model.type_name(*node)),
         short: short[*node].clone(),
     };
-    Ok(Data {
+    Data {
         first: model.number(0),
         violation: model.first_violation(),
         bad: model.is_failure(),
         nodes: model.lanes().iter().map(node).collect(),
-        steps,
-        states: states(model, &mut fields)?,
+        steps: steps(model, effects),
+        system: system::of(model),
+        code: source::of(model, files),
         predicates,
         notes,
-        compared: compared::of(model, &mut fields)?,
         watches: watched::of(model, watches),
-        rows: rows.all(),
-        fields: fields.all(),
         actions: actions(),
-    })
+    }
 }
 
-fn steps(session: &mut Session, rows: &mut Once<PanelRow>) -> Result<Vec<Step>, ExportError> {
-    let model = session.model().clone();
-    let marks = session.marks();
-    let layout = Layout::new(&model, 80, false, &Default::default());
-    let diagram = Diagram::rows(&model, &layout, &marks);
+/// The origin and the effects of every step, for the script and for the table.
+pub(super) fn effects(model: &Model) -> Result<Vec<Vec<Row>>, ExportError> {
+    let mut left = SIZE_MAX;
+    let of = |step| {
+        let mut rows = panels::origin(model, step, RowStyle::PAGE);
+        rows.extend(panels::effects(model, step, false, RowStyle::PAGE));
+        let size = rows.iter().flat_map(|row| row.line.spans()).map(|span| span.text.len()).sum();
+        left = left.checked_sub(size).ok_or(ExportError::TooLarge)?;
+        Ok(rows)
+    };
+    (0..=model.len()).map(of).collect()
+}
+
+fn steps(model: &Model, effects: &[Vec<Row>]) -> Vec<Step> {
     let lane_of: BTreeMap<usize, usize> =
         model.lanes().iter().enumerate().map(|(lane, node)| (*node, lane)).collect();
-    let mut steps = Vec::new();
-    for step in 0..=model.len() {
-        session.move_to(step);
-        let arrivals = model.step(step).into_iter().flat_map(|happened| &happened.sent);
-        let arrival = arrivals.flat_map(|id| model.arrivals(*id)).filter(|arrival| **arrival > step).min();
-        let causes: Vec<usize> =
-            [model.sending_step(step), model.previous_of_node(step)].into_iter().flatten().collect();
-        steps.push(Step {
-            facts: SearchedFacts::of(&model, step),
+    let of = |(step, rows): (usize, &Vec<Row>)| {
+        let sent = model.step(step).into_iter().flat_map(|happened| &happened.sent);
+        let link = model.walk_back(step);
+        Step {
+            facts: SearchedFacts::of(model, step, rows),
             node: model.acting(step).and_then(|node| lane_of.get(&node).copied()),
-            mark: diagram.mark(step).0.to_string().trim().to_owned(),
-            causes,
+            causes: [model.sending_step(step), model.previous_of_node(step)].into_iter().flatten().collect(),
             sent: model.sending_step(step),
-            arrives: arrival.copied(),
-            walk: model.walk_back(step).map(|link| link.step),
-            step: rows.rows(&panels::rows(session, Panel::Step, RowStyle::PAGE))?,
-            pending: rows.rows(&panels::rows(session, Panel::Pending, RowStyle::PAGE))?,
-        });
-    }
-    Ok(steps)
+            arrives: sent.filter_map(|id| model.next_arrival(*id, step)).min(),
+            walk: link.map(|link| link.step),
+            via: match link.and_then(|link| link.via) {
+                Some(Via::Message) => "sent",
+                Some(Via::Timer) => "timer set",
+                _ => "before",
+            },
+            step: PanelRow::all(rows),
+        }
+    };
+    effects.iter().enumerate().map(of).collect()
 }
 
 impl SearchedFacts {
-    fn of(model: &Model, step: usize) -> Self {
-        let Facts { sentence, fault, kind, node, from, to, changed } = Facts::of(model, step);
+    fn of(model: &Model, step: usize, effects: &[Row]) -> Self {
+        let Facts { sentence, fault, kind, node, from, to, .. } = Facts::of_event(model, step);
+        let changed = effects.iter().filter_map(|row| match &row.target {
+            Some(Target::Field(field)) if field.path != TIMERS => Some(harmless(shown(&field.path))),
+            _ => None,
+        });
         let [fault, kind, node, from, to] =
             [fault, kind, node, from, to].map(|text| text.map(|text| harmless(&text)));
-        Self(
-            harmless(&sentence),
-            fault,
-            kind,
-            node,
-            from,
-            to,
-            changed.iter().map(|path| harmless(path)).collect(),
-        )
-    }
-}
-
-/// The states of every node, in the order of lanes: at the start, and after each of its steps.
-fn states(model: &Model, fields: &mut Once<Field>) -> Result<Vec<States>, ExportError> {
-    let folds = Folds::all_open();
-    let mut all = Vec::new();
-    for node in model.lanes() {
-        let mut states = Vec::new();
-        // The step that last changed each field.
-        let mut since: BTreeMap<String, usize> = BTreeMap::new();
-        for step in std::iter::once(0).chain(model.steps_of(*node).iter().copied()) {
-            let mut numbers = Vec::new();
-            for row in tree::rows(model, *node, step.saturating_sub(1), step, &folds) {
-                let changed = row.sign != Sign::Same;
-                if changed && step > 0 {
-                    since.insert(row.field.path.clone(), step);
-                }
-                let set = since.get(&row.field.path).copied().unwrap_or_default();
-                let sign = if step == 0 { Sign::Same } else { row.sign };
-                numbers.push(fields.add(Field::of(TreeRow { sign, ..row }, set))?);
-            }
-            states.push((step, numbers));
-        }
-        all.push(states);
-    }
-    Ok(all)
-}
-
-impl Field {
-    /// A row with the step that set the field.
-    pub(super) fn of(row: TreeRow, set: usize) -> Self {
-        let [before, after] = [row.before, row.after].map(|text| text.map(|text| harmless(&text)));
-        let parts = u8::from(row.fold != Fold::Leaf);
-        Self(row.depth, row.sign.character(), harmless(&row.label), before, after, set, parts)
+        Self(harmless(&sentence), fault, kind, node, from, to, changed.collect())
     }
 }
 
 impl PanelRow {
+    fn all(rows: &[Row]) -> Vec<Self> {
+        rows.iter().map(Self::of).collect()
+    }
+
     fn of(row: &Row) -> Self {
         let mut spans: Vec<(&str, String)> = Vec::new();
         let mut indent = 0;
@@ -365,7 +285,7 @@ fn role(role: Role) -> &'static str {
 
 /// The entries of those actions, with the keys that they have everywhere.
 fn actions() -> Vec<(&'static str, &'static [&'static str], &'static str)> {
-    let rows = TABLE.iter().filter(|entry| ACTIONS.contains(&entry.action));
+    let rows = TABLE.iter().filter(|entry| ACTIONS.contains(&entry.action) && entry.name != EDIT);
     rows.map(|entry| (entry.name, entry.keys, entry.title)).collect()
 }
 
@@ -375,7 +295,8 @@ mod tests {
 
     #[test]
     fn every_action_of_the_page_is_one_of_the_viewer() {
-        assert_eq!(actions().len(), ACTIONS.len());
+        // `source` shares its action with `step`.
+        assert_eq!(actions().len(), ACTIONS.len() + 1);
         // The script has a function for each.
         for (name, ..) in actions() {
             assert!(super::super::SCRIPT.contains(&format!("'{name}': ")), "`{name}` is not in the script");

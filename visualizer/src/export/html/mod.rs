@@ -1,13 +1,14 @@
 //! HTML: one page with the whole trace, for people who have only a browser.
 //!
-//! Everything is computed here; the script only shows and hides. The page shows the rows of the panels, so it
-//! says what the terminal viewer says. Without scripts, and on paper, it is a document with every step in a table.
+//! The script derives the state trees and the pending events of the step that it shows; `tests/page.rs` compares them with
+//! those of the terminal viewer. All other rows are computed here. Without scripts, and on paper, it is a document with a table.
 //!
 //! Nothing in a trace can run: values are text in elements, or JSON in a block of data, and the page's policy allows
 //! one script and one style, named by their digests, and no requests.
 
-mod compared;
 mod data;
+pub(super) mod source;
+mod system;
 mod table;
 mod watched;
 
@@ -19,14 +20,17 @@ use sha2::{Digest, Sha256};
 use trace::model::Model;
 use trace::model::expression::Expression;
 use trace::model::label::count;
+use trace::model::spacetime::Marks;
 
 use super::markup::{Escaped, json_in_script};
 use super::svg::{self, Look};
 use super::{ExportError, Output};
+use crate::session::Session;
 
-/// One script in four parts, each of which continues the one before.
+/// One script in five parts, each of which continues the one before.
 const SCRIPT: &str = concat!(
     include_str!("js/see.js"),
+    include_str!("js/derive.js"),
     include_str!("js/ask.js"),
     include_str!("js/draw.js"),
     include_str!("js/act.js"),
@@ -35,7 +39,7 @@ const STYLE: &str = include_str!("page.css");
 /// The measures of the drawing; the style has the same row height.
 const LOOK: Look = Look { spacing: 46, row: 26, top: 40, left: 62, short: true, labels: false };
 /// The most steps that a page shows. A browser is slow with more.
-const STEPS_MAX: usize = 5_000;
+const STEPS_MAX: usize = 20_000;
 /// The most nodes that a page shows.
 const NODES_MAX: usize = 200;
 /// The longest label beside a row of the drawing, in characters.
@@ -45,6 +49,7 @@ pub(super) fn write(
     model: &Model,
     name: &str,
     watches: &[Expression],
+    files: &source::Files,
     out: &mut Output,
 ) -> Result<(), ExportError> {
     for (what, has, max) in [("steps", model.len(), STEPS_MAX), ("nodes", model.nodes(), NODES_MAX)] {
@@ -72,12 +77,14 @@ pub(super) fn write(
     out.write_str(
         "<div id=\"strip\" hidden></div>\n<main>\n<section id=\"trace\" aria-label=\"Trace\">\n<div id=\"scroll\">",
     )?;
-    drawing(model, out)?;
+    let mut session = Session::new(model.clone(), None);
+    drawing(model, &session.marks(), out)?;
     out.write_str("</div>\n<ol id=\"listed\" hidden></ol>\n</section>\n")?;
     out.write_str(include_str!("panels.html"))?;
     out.write_str("</main>\n")?;
-    table::write(model, watches, out)?;
-    let json = serde_json::to_string(&data::of(model, watches)?)?;
+    let effects = data::effects(model)?;
+    table::write(model, &mut session, &effects, watches, out)?;
+    let json = serde_json::to_string(&data::of(model, &mut session, &effects, watches, files))?;
     write!(
         out,
         "<script type=\"application/json\" id=\"data\">{}</script>\n<script>{SCRIPT}</script>\n</body>\n</html>\n",
@@ -118,14 +125,14 @@ fn header(model: &Model, out: &mut Output) -> Result<(), ExportError> {
 }
 
 /// The drawing, with a label beside each step that links to its row of the table.
-fn drawing(model: &Model, out: &mut Output) -> Result<(), ExportError> {
+fn drawing(model: &Model, marks: &Marks, out: &mut Output) -> Result<(), ExportError> {
     let (width, height) = (LOOK.lanes_width(model), LOOK.height(model));
     writeln!(
         out,
         "<svg width=\"{width}\" height=\"{height}\" viewBox=\"0 0 {width} {height}\" role=\"img\" \
          aria-label=\"Space-time diagram; the table of all steps says the same\">"
     )?;
-    svg::draw(model, &LOOK, out)?;
+    svg::draw(model, &LOOK, marks, out)?;
     writeln!(out, "</svg>\n<ol id=\"labels\" start=\"{}\">", model.number(0))?;
     for step in 0..=model.len() {
         let bad = if model.fails_at(step) { " class=\"bad\"" } else { "" };

@@ -16,18 +16,25 @@ use crate::session::action::Panel;
 
 /// The longest text of an event, in characters.
 const TEXT_MAX: usize = 2_000;
+/// The number of steps at the end of a trace whose rows list all predicates; earlier rows list the broken ones.
+const PREDICATES_FOR: usize = 200;
 
-pub(super) fn write(model: &Model, watches: &[Expression], out: &mut Output) -> Result<(), ExportError> {
-    let mut session = Session::new(model.clone(), None);
+pub(super) fn write(
+    model: &Model,
+    session: &mut Session,
+    effects: &[Vec<Row>],
+    watches: &[Expression],
+    out: &mut Output,
+) -> Result<(), ExportError> {
     writeln!(out, "<article id=\"report\">\n<h2>Why</h2>")?;
-    list(&panels::rows(&mut session, Panel::Why, RowStyle::PAGE), out)?;
+    list(&panels::rows(session, Panel::Why, RowStyle::PAGE), out)?;
     write!(
         out,
         "<h2>All steps</h2>\n<table>\n<thead><tr><th>Step</th><th>Node</th><th>What happens</th><th>What comes of it</th>\
          <th>Predicates</th></tr></thead>\n<tbody>\n"
     )?;
-    for step in 0..=model.len() {
-        row(model, step, out)?;
+    for (step, effects) in effects.iter().enumerate() {
+        row(model, step, effects, out)?;
     }
     writeln!(out, "</tbody>\n</table>\n<h2>States at the start</h2>")?;
     for node in model.lanes() {
@@ -47,12 +54,12 @@ pub(super) fn write(model: &Model, watches: &[Expression], out: &mut Output) -> 
     let file = model.file();
     if !(file.notes.is_empty() && file.marks.is_empty()) {
         writeln!(out, "<h2>Notes</h2>")?;
-        list(&panels::rows(&mut session, Panel::Notes, RowStyle::PAGE), out)?;
+        list(&panels::rows(session, Panel::Notes, RowStyle::PAGE), out)?;
     }
     Ok(out.write_str("</article>\n")?)
 }
 
-fn row(model: &Model, step: usize, out: &mut Output) -> fmt::Result {
+fn row(model: &Model, step: usize, effects: &[Row], out: &mut Output) -> fmt::Result {
     let node = model.acting(step).map_or("", |node| model.address(node));
     write!(
         out,
@@ -61,11 +68,11 @@ fn row(model: &Model, step: usize, out: &mut Output) -> fmt::Result {
         Escaped(node),
         Escaped(&model.headline(step, TEXT_MAX)),
     )?;
-    let mut rows = panels::origin(model, step, RowStyle::PAGE);
-    rows.extend(panels::effects(model, step, false, RowStyle::PAGE));
-    list(&rows, out)?;
+    list(effects, out)?;
     write!(out, "</td><td><ul>")?;
-    for predicate in model.predicates() {
+    for predicate in
+        model.predicates().iter().filter(|row| model.len() - step <= PREDICATES_FOR || row.is_broken(step))
+    {
         let truth = match predicate.holds(step) {
             Some(true) => "true",
             Some(false) => "false",
@@ -86,12 +93,14 @@ fn row(model: &Model, step: usize, out: &mut Output) -> fmt::Result {
 /// The rows of a panel as a list. A bold row is a heading.
 fn list(rows: &[Row], out: &mut Output) -> fmt::Result {
     write!(out, "<ul>")?;
-    for row in rows.iter().filter(|row| !row.line.text().trim().is_empty()) {
+    for row in rows {
         let heading = row.line.spans().iter().all(|span| span.role == Role::Strong);
         let text = row.line.text();
-        let words: Vec<&str> = text.split_whitespace().collect();
+        if text.trim().is_empty() {
+            continue;
+        }
         let class = if heading && row.target.is_none() { " class=\"heading\"" } else { "" };
-        write!(out, "<li{class}>{}</li>", Escaped(&words.join(" ")))?;
+        write!(out, "<li{class}>{}</li>", Escaped(text.trim()))?;
     }
     writeln!(out, "</ul>")
 }

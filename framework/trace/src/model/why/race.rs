@@ -47,7 +47,7 @@ pub(super) fn races(model: &Model, steps: &[bool]) -> Vec<Race> {
     };
     let sender =
         |step: usize| model.step(step).and_then(|step| step.event.message()).map(|id| model.ends(id).0);
-    races.sort_by_key(|race| {
+    races.sort_by_cached_key(|race| {
         let alike = kind(race.first) == kind(race.second);
         (alike, sender(race.first) == sender(race.second), race.second - race.first, race.first)
     });

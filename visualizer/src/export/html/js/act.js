@@ -47,6 +47,10 @@
     'why': () => show('why'),
     'step': () => show('step'),
     'notes': () => show('notes'),
+    'source': () => {
+      if (see.panel === 'source' && see.site !== null) see.site += 1;
+      show('source');
+    },
     'help': () => $('help').showModal(),
     'escape': escape,
   };
@@ -74,6 +78,9 @@
     }
     const digit = /^[0-9]$/.test(key);
     const name = keys.get(key);
+    if (digit && see.count === '') see.before = see.panel;
+    // The digits were the number of a step, not of a panel.
+    if (name === 'go' && see.count !== '') see.panel = see.before;
     if (name) {
       event.preventDefault();
       actions[name]();
@@ -91,6 +98,10 @@
     const unwatched = at('[data-unwatch]');
     if (unwatched) {
       unwatch(Number(unwatched.dataset.unwatch));
+    } else if (at('[data-site]')) {
+      event.preventDefault();
+      see.site = Number(at('[data-site]').dataset.site);
+      panel();
     } else if (fold) {
       const key = fold.dataset.fold;
       see.folds.set(key, !fold.dataset.open);
@@ -108,7 +119,7 @@
       go(Number(step.dataset.step));
     } else if (field) {
       look(Number(field.parentElement.dataset.lane));
-      see.field = see.field === field.dataset.path ? null : field.dataset.path;
+      see.field = see.field?.join('.') === field.dataset.path ? null : JSON.parse(field.dataset.labels);
       panel();
     }
   });
@@ -123,7 +134,7 @@
   function linked() {
     const [, step, base] = /^#step=(\d{1,9})(?:&compare=(\d{1,9}))?$/.exec(location.hash) ?? [];
     if (step === undefined) return null;
-    if (data.compared !== null) see.base = base === undefined ? see.base : clamp(Number(base) - data.first);
+    see.base = base === undefined ? see.base : clamp(Number(base) - data.first);
     return clamp(Number(step) - data.first);
   }
   window.addEventListener('hashchange', () => {
@@ -151,5 +162,6 @@
   for (const id of ['strip', 'side', 'bar']) $(id).hidden = false;
   names();
   document.documentElement.classList.add('js');
+  look(data.steps[data.violation].node ?? 0);
   go(linked() ?? data.violation);
 })();

@@ -60,54 +60,38 @@
 
   function compare(text) {
     if (text && !/^\d{1,9}$/.test(text)) return say('`' + text + '` is not a step');
-    if (text && data.compared === null) {
-      return say('this trace is too long for a page to compare any two steps; `cargo lab show` does');
-    }
     see.base = text ? clamp(Number(text) - data.first) : null;
     history.replaceState(null, '', address());
     show('state');
     say(see.base === null ? 'every step is compared with the one before' : 'every step is compared with step ' + number(see.base));
   }
-  // What the tree of a node shows: its rows, and whether their marks are of this step.
+  // What the tree of a node shows: its rows, and the steps that they compare.
   function shown(lane) {
-    const states = data.states[lane];
-    const at = (step) => states.findLastIndex(([other]) => other <= step);
     if (see.base === null) {
-      const [step, rows] = states[at(see.step)];
+      const [step] = stateAt(lane, see.step);
       const fresh = step === see.step && step > 0;
       const when = step === 0 ? 'as at the start' : fresh ? 'changed at ' + number(step) : 'unchanged since ' + number(step);
-      return { rows, fresh, when, none: 'nothing changed; H shows everything' };
+      return { rows: treeRows(lane, fresh ? step - 1 : step, step, see.hide), when, none: 'nothing changed; H shows everything' };
     }
     const steps = [see.base, see.step].sort((a, b) => a - b);
-    const [from, to] = steps.map(at);
     const when = 'from step ' + number(steps[0]) + ' to step ' + number(steps[1]);
-    return { rows: from === to ? [] : data.compared[lane][from + ' ' + to], fresh: true, when, none: 'nothing differs' };
+    return { rows: treeRows(lane, steps[0], steps[1], true), when, none: 'nothing differs' };
   }
 
   // ---- watching
 
   // A path without the signs of its kinds of parts: `log[3].term` is `log.3.term`.
   const parts = (path) => path.replace(/[[\].]+/g, '.').replace(/^\.|\.$/g, '');
-  function fieldAt(lane, path, step) {
-    const [, rows] = data.states[lane].findLast(([other]) => other <= step);
-    const place = paths(rows).findIndex((other) => parts(other) === path);
-    return place < 0 ? 'absent' : data.fields[rows[place]][4] ?? 'absent';
-  }
   // The values of a watched thing: the steps at which it changes, with what it is from there on.
   function values(lane, path) {
-    const all = [];
-    for (const [step] of data.states[lane]) {
-      const text = fieldAt(lane, path, step);
-      if (!all.length || all[all.length - 1][1] !== text) all.push([step, text]);
-    }
-    return all;
+    return writes(lane, path.split('.')).map(([step, value]) => [step, typeof value === 'number' ? full(value, TEXT_MAX) : value ?? 'absent']);
   }
   for (const [text, all] of data.watches) see.watches.push({ text, values: all });
   function watch(text) {
     const [, name, rest] = /^([^.[]*)[.]?(.*)$/s.exec(text.trim());
     const fits = (node) => (name.endsWith('*') ? node.name.startsWith(name.slice(0, -1)) : [node.name, node.short].includes(name));
     const path = parts(rest);
-    const known = (lane) => data.states[lane].some(([, rows]) => paths(rows).some((other) => parts(other) === path));
+    const known = (lane) => writes(lane, path.split('.')).some(([, value]) => value !== null);
     const lanes = data.nodes.map((_, lane) => lane).filter((lane) => fits(data.nodes[lane]) && known(lane));
     if (!lanes.length) {
       return say('unknown field ' + text + '; a page watches fields, such as ' + example()
@@ -118,8 +102,7 @@
     say('');
   }
   function example() {
-    const [, rows] = data.states[0][0];
-    return data.nodes[0].name + (rows.length ? '.' + data.fields[rows[0]][2] : '');
+    return data.nodes[0].name + '.' + treeRows(0, 0, 0, false)[0].labels[0];
   }
   function unwatch(place) {
     if (!see.watches.length) return say('nothing is watched; + watches a field');
@@ -149,7 +132,7 @@
     'find': ['find', find, () => ''],
     'filter': ['only steps that fit', filter, () => see.filter?.text ?? ''],
     'compare': ['compare with step (none: the one before)', compare, () => (see.base === null ? String(number(see.step)) : '')],
-    'watch': ['watch a field', watch, () => data.nodes[see.node].name + '.' + (see.field ?? '')],
+    'watch': ['watch a field', watch, () => data.nodes[see.node].name + '.' + (see.field?.join('.') ?? '')],
   };
   let asked = null;
   function ask(name) {

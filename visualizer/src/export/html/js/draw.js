@@ -3,10 +3,9 @@
   function spans(parts) {
     return parts.map(([role, text]) => make('span', role, text));
   }
-  function rowsOf(ids) {
+  function rowsOf(rows) {
     const list = make('ul', 'rows');
-    for (const id of ids) {
-      const [indent, parts, target] = data.rows[id];
+    for (const [indent, parts, target] of rows) {
       const item = make('li', 'in' + Math.min(indent, 9));
       if (target === null) {
         item.append(...spans(parts));
@@ -20,37 +19,21 @@
     }
     return list;
   }
-  function paths(rows) {
-    const stack = [];
-    return rows.map((id) => {
-      const [depth, , label] = data.fields[id];
-      stack.length = depth;
-      stack.push(label);
-      return stack.join('.');
-    });
-  }
   function tree(lane) {
     const node = data.nodes[lane];
-    const { rows, fresh, when, none } = shown(lane);
+    const { rows, when, none } = shown(lane);
     const head = make('h3', '', make('span', 'node', node.name), ': ' + node.type + ' ', make('span', 'dim', when));
     const list = make('ul', 'tree');
     list.dataset.lane = lane;
-    const all = paths(rows);
-    let closed = Infinity;
-    rows.forEach((id, i) => {
-      const [depth, mark, label, before, after, since, parts] = data.fields[id];
-      const sign = fresh ? mark : ' ';
-      if (depth > closed || (!fresh && after === null)) return;
-      closed = Infinity;
-      if (see.hide && sign === ' ') return;
-      const key = lane + ' ' + all[i];
-      const whole = sign !== '~' || before !== null;
-      const open = parts && (see.folds.get(key) ?? !whole);
-      if (parts && !open) closed = depth;
+    rows.forEach(({ labels, sign, before, after, parts, open }) => {
+      const [depth, label, path] = [labels.length - 1, labels.at(-1), labels.join('.')];
+      const key = lane + ' ' + path;
+      const since = see.base === null ? writes(lane, labels).findLast(([step]) => step <= see.step)[0] : 0;
       const word = { '+': 'added', '-': 'removed', '~': 'changed' }[sign] ?? '';
       const item = make('li', word + ' d' + Math.min(depth, 9));
-      item.dataset.path = all[i];
-      if (lane === see.node && all[i] === see.field) item.classList.add('selected');
+      item.dataset.path = path;
+      item.dataset.labels = JSON.stringify(labels);
+      if (lane === see.node && path === see.field?.join('.')) item.classList.add('selected');
       item.append(make('span', 'sign', sign));
       if (parts) {
         const button = make('button', 'fold', open ? '▾' : '▸');
@@ -65,7 +48,7 @@
       }
       item.append(make('span', 'name', label));
       const value = make('span', 'value');
-      if (fresh && before !== null) {
+      if (before !== null) {
         value.append(make('del', '', before));
         if (after !== null) value.append(' → ', make('ins', '', after));
       } else if (!open && after !== null) {
@@ -78,19 +61,41 @@
     if (!list.children.length) list.append(make('li', 'dim', none));
     return [head, list];
   }
+  /** Draws the locations of the step, and the file of the selected one. @type {(box: HTMLElement) => void} */
+  function source(box) {
+    const [first, sites] = data.code.sites[data.code.steps[see.step]];
+    if (!sites.length) return box.append(make('p', 'dim', 'this step has no source locations'));
+    see.site = (see.site ?? first) % sites.length;
+    box.append(make('ul', 'rows sites', ...sites.map(([file, line, action], place) => {
+      const link = make('a', '', file + ':' + line + ': ' + action);
+      link.href = address();
+      link.dataset.site = place;
+      if (place === see.site) link.setAttribute('aria-current', 'true');
+      return make('li', '', link);
+    })));
+    const [file, line] = sites[see.site];
+    const lines = new Map(data.code.files).get(file);
+    if (!lines) return box.append(make('p', 'dim', 'the page was exported without this file'));
+    const code = make('ol', 'code');
+    for (const text of lines) code.append(make('li', '', text));
+    for (const [other, at] of sites) if (other === file) code.children[at - 1]?.classList.add(at === line ? 'selected' : 'site');
+    box.append(code);
+    code.querySelector('.selected')?.scrollIntoView({ block: 'center' });
+  }
+
   function panel() {
     const box = $('panel');
     box.replaceChildren();
-    const here = data.steps[see.step];
     if (see.panel === 'state') {
-      const lanes = data.nodes.map((_, lane) => lane).filter((lane) => lane !== see.node);
-      [see.node, ...lanes].forEach((lane) => box.append(...tree(lane)));
+      lanes().forEach((lane) => box.append(...tree(lane)));
     } else if (see.panel === 'pending') {
-      box.append(rowsOf(here.pending));
+      box.append(rowsOf(pendingRows(see.step)));
     } else if (see.panel === 'why') {
       box.append(rowsOf(data.predicates[see.predicate].why));
     } else if (see.panel === 'step') {
-      box.append(rowsOf(here.step));
+      box.append(rowsOf(stepRows(see.step)));
+    } else if (see.panel === 'source') {
+      source(box);
     } else {
       if (see.watches.length) box.append(...watched());
       box.append(rowsOf(data.notes));
@@ -107,9 +112,16 @@
     const truth = row.truth[step];
     return row.must ? SIGNS[truth] : { t: '+', f: '-', '?': '?' }[truth];
   }
+  // The strip has cells for three pages of steps around the selected one.
+  const PAGE = 100;
+  let firstCell = null;
+
   function strip() {
     const box = $('strip');
-    if (!box.children.length) {
+    const from = Math.max(0, Math.floor(see.step / PAGE) - 1) * PAGE;
+    if (from !== firstCell) {
+      firstCell = from;
+      box.replaceChildren();
       data.predicates.forEach((row, place) => {
         const line = make('div', 'predicate');
         const name = make('button', 'name', row.name);
@@ -118,7 +130,7 @@
         name.dataset.predicate = place;
         const cells = make('span', 'cells');
         cells.setAttribute('role', 'img');
-        for (let step = 0; step <= last; step += 1) {
+        for (let step = from; step <= Math.min(last, from + 3 * PAGE); step += 1) {
           const bad = row.must && row.truth[step] === 'f';
           const one = make('span', bad ? 'bad' : row.must && row.truth[step] === 't' ? 'good' : '', cell(row, step));
           one.dataset.step = step;
@@ -140,11 +152,11 @@
       sign.className = 'sign ' + (bad ? 'bad' : row.must && row.truth[see.step] === 't' ? 'good' : '');
       name.setAttribute('aria-pressed', place === see.predicate ? 'true' : 'false');
       cells.querySelector('.here')?.classList.remove('here');
-      const here = cells.children[see.step];
+      const here = cells.children[see.step - from];
       here.classList.add('here');
-      // All predicates show the same steps.
-      cells.scrollLeft = here.offsetLeft - cells.clientWidth / 2;
-    });
+      });
+    // All predicates show the same steps. Measured after all changes, so that the page is laid out once.
+    for (const here of box.querySelectorAll('.here')) here.parentElement.scrollLeft = here.offsetLeft - here.parentElement.clientWidth / 2;
   }
   // The names of the nodes, which stay in sight.
   function names() {
@@ -174,23 +186,33 @@
     });
     $('listed').replaceChildren(...items);
   }
+  // The elements of each step, and the view that they show. A move only touches those of two steps.
+  let elements = [];
+  let drawn = {};
+
   function trace() {
-    listed();
-    for (const element of marked('[data-step]')) {
-      const step = Number(element.dataset.step);
-      element.classList.toggle('selected', step === see.step);
-      element.classList.toggle('faint', see.lit !== null && !see.lit.steps.has(step));
-      element.classList.toggle('lit', see.lit !== null && see.lit.steps.has(step));
-      element.classList.toggle('found', see.found.includes(step));
+    if (drawn.filter !== see.filter) {
+      listed();
+      elements = data.steps.map(() => []);
+      for (const element of marked('[data-step]')) elements[element.dataset.step].push(element);
     }
-    for (const list of ['#labels', '#listed']) {
-      document.querySelector(list + ' a.selected')?.scrollIntoView({ block: 'nearest', inline: 'nearest' });
+    const fits = new Set(see.found);
+    const onlyMoved = ['filter', 'lit', 'found'].every((key) => drawn[key] === see[key]);
+    for (const step of onlyMoved ? [drawn.step, see.step] : elements.keys()) {
+      for (const element of elements[step]) {
+        element.classList.toggle('selected', step === see.step);
+        element.classList.toggle('faint', see.lit !== null && !see.lit.steps.has(step));
+        element.classList.toggle('lit', see.lit !== null && see.lit.steps.has(step));
+        element.classList.toggle('found', fits.has(step));
+        if (element.localName === 'a') element.ariaCurrent = step === see.step ? 'step' : null;
+      }
     }
-    for (const other of marked('a')) {
-      if (other.classList.contains('selected')) other.setAttribute('aria-current', 'step');
-      else other.removeAttribute('aria-current');
+    for (const link of elements[see.step].filter((element) => element.localName === 'a')) {
+      link.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     }
+    drawn = { ...see };
   }
+
   function draw() {
     const here = data.steps[see.step];
     $('here').replaceChildren(

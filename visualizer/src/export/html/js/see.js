@@ -5,14 +5,14 @@
   const data = JSON.parse(document.getElementById('data').textContent);
   const $ = (id) => document.getElementById(id);
   const last = data.steps.length - 1;
-  const panels = ['state', 'pending', 'why', 'step', 'notes'];
+  const panels = ['state', 'pending', 'why', 'step', 'notes', 'source'];
   const keys = new Map();
   for (const [name, names] of data.actions) for (const key of names) keys.set(key, name);
 
   const see = {
     step: 0, panel: 'state', predicate: 0, node: 0, hide: false, lit: null,
     folds: new Map(), field: null, found: [], count: '', linking: 0,
-    base: null, filter: null, watches: [],
+    base: null, filter: null, watches: [], site: null, before: 'state',
   };
 
   // Elements: make('td', 'class', child, …); a child is an element or a text.
@@ -24,12 +24,15 @@
   }
   const number = (step) => data.first + step;
   const clamp = (step) => Math.max(0, Math.min(last, step));
+  /** All lanes, the selected one first. @type {() => number[]} */
+  const lanes = () => [see.node, ...[...data.nodes.keys()].filter((lane) => lane !== see.node)];
   const say = (text) => { $('message').textContent = text; };
 
   // ---- moving
 
   function go(step, quiet) {
     see.step = clamp(step);
+    see.site = null;
     const node = data.steps[see.step].node;
     if (node !== null && node !== undefined) look(node);
     if (!quiet) say('');
@@ -111,10 +114,9 @@
   // The next state of the node in which the field that is selected changes.
   function change(forward) {
     const path = see.field;
-    const changes = data.states[see.node].filter(([step, rows]) => step > 0 && (path === null
-      || paths(rows).some((p, i) => p === path && data.fields[rows[i]][1] !== ' '))).map(([step]) => step);
+    const changes = (path === null ? data.states[see.node] : writes(see.node, path)).slice(1).map(([step]) => step);
     const found = forward ? changes.find((s) => s > see.step) : changes.reverse().find((s) => s < see.step);
-    const what = path === null ? data.nodes[see.node].name : path;
+    const what = path === null ? data.nodes[see.node].name : path.join('.');
     jump(found, 'no step ' + (forward ? 'after' : 'before') + ' this one changes ' + what);
     if (found !== undefined) { see.field = path; draw(); }
   }

@@ -1,16 +1,20 @@
 //! The answers to the [questions](trace::question) of a viewer: the effects of events, the states that can follow, the steps that
-//! are needed.
+//! are needed. Drivers and test suites both answer them; each builds the [`Ground`] in its own way.
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `ground.rs` | builds the system, and repeats the events of the path |
+//! | `ground.rs` | repeats the events of the path |
 //! | `resolve.rs` | finds the event of the running system for an event of a file |
 //! | `perform.rs`, `seek.rs`, `orders.rs` | the answers |
+//! | `debug.rs` | runs one handler for a debugger |
 
+mod debug;
 mod ground;
 mod orders;
 mod perform;
 mod resolve;
 mod seek;
 
+pub use debug::{debug, debug_job};
+pub use ground::{Ground, delivery_of};
 pub use perform::perform;

@@ -1,9 +1,7 @@
 //! Performs a job, in the process that has the lab's code.
 
-use framework::testing::Lab;
 use search::record::Recorder;
-use search::{CancelToken, State};
-use supervisor::{Activity, Supervision};
+use search::{CancelToken, State, StepError};
 use trace::TraceFile;
 use trace::file::{EXPLORED, Finding};
 use trace::question::{Ask, Job, Reply, Stuck};
@@ -11,17 +9,8 @@ use trace::question::{Ask, Job, Reply, Stuck};
 use super::ground::{Ground, Walk, failure};
 use super::{orders, seek};
 
-/// Answers a job. An error concerns the job as a whole, such as a lab that cannot build its system.
-pub fn perform(
-    lab: &dyn Lab,
-    job: &Job,
-    cancel: &CancelToken,
-    supervision: &'static Supervision,
-) -> Result<Reply, String> {
-    let ground = {
-        let _noted = supervision.note_text(Activity::SetUp, "the set-up of the lab");
-        Ground::build(lab, job, supervision)?
-    };
+/// Answers a job. An error concerns the job as a whole, such as a path of another system.
+pub fn perform(ground: &Ground, job: &Job, cancel: &CancelToken) -> Result<Reply, String> {
     let walk = ground.walk(job)?;
     if !matches!(job.ask, Ask::Run)
         && let Some(stuck) = &walk.stuck
@@ -29,11 +18,11 @@ pub fn perform(
         return Err(format!("step {} cannot happen any more: {}", stuck.step, stuck.why));
     }
     match &job.ask {
-        Ask::Run => Ok(run(&ground, job, &walk)),
-        Ask::Search { aim, within } => seek::search(&ground, job, &walk, (aim, *within), cancel),
-        Ask::Minimize { predicate } => seek::minimize(&ground, &walk, predicate, cancel),
+        Ask::Run => Ok(run(ground, job, &walk)),
+        Ask::Search { aim, within } => seek::search(ground, job, &walk, (aim, *within), cancel),
+        Ask::Minimize { predicate } => seek::minimize(ground, &walk, predicate, cancel),
         Ask::Orders { races, predicate } => {
-            Ok(Reply::Orders(orders::orders(&ground, job, &walk, races, predicate)))
+            Ok(Reply::Orders(orders::orders(ground, job, &walk, races, predicate)))
         }
     }
 }
@@ -49,8 +38,10 @@ fn run(ground: &Ground, job: &Job, walk: &Walk) -> Reply {
     for (pair, event) in walk.states[from..].windows(2).zip(&walk.events[from..]) {
         recorder.step(&pair[0], event, &pair[1]);
     }
-    if let Some((event, error)) = &walk.failed {
-        recorder.fail(event, failure(error));
+    match &walk.failed {
+        Some((event, error @ StepError::Panicked(_))) => recorder.panic(walk.end(), event, failure(error)),
+        Some((event, error)) => recorder.fail(event, failure(error)),
+        None => {}
     }
     Reply::Ran { trace: Box::new(recorder.finish()), stuck }
 }

@@ -1,10 +1,11 @@
 //! Finds the event of a running system that corresponds to an event of a file, by its content and never by a number.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use framework::Address;
 use framework::testing::{Envelope, Event, Interrupted, PendingTimer};
 use search::State;
+use search::record::new_messages;
 use trace::file::{Happening, Message, MessageId, Timer, TraceFile};
 use trace::model::label;
 
@@ -19,6 +20,10 @@ pub(super) struct Resolver<'a> {
     numbers: BTreeMap<&'a Message, MessageId>,
     /// For each envelope the corresponding message of the file, if any.
     seen: BTreeMap<Envelope, Option<MessageId>>,
+    /// The reverse of `seen`.
+    found: BTreeMap<MessageId, Envelope>,
+    /// For each sender the last state whose messages were compared.
+    compared: BTreeMap<Address, State>,
 }
 
 impl<'a> Resolver<'a> {
@@ -27,7 +32,7 @@ impl<'a> Resolver<'a> {
         for (id, message) in (0..).zip(&file.messages) {
             numbers.entry(message).or_insert(id);
         }
-        Self { file, numbers, seen: BTreeMap::new() }
+        Self { file, numbers, seen: BTreeMap::new(), found: BTreeMap::new(), compared: BTreeMap::new() }
     }
 
     /// The event that corresponds to a happening in this state, or the reason why it is impossible.
@@ -53,7 +58,7 @@ impl<'a> Resolver<'a> {
     /// The envelopes in the network that correspond to these messages, sorted.
     pub(super) fn envelopes(&mut self, messages: &[MessageId], state: &State) -> Vec<Envelope> {
         let mut network = state.network();
-        let wanted: Vec<MessageId> = messages.iter().map(|id| self.first(*id)).collect();
+        let wanted: BTreeSet<MessageId> = messages.iter().map(|id| self.first(*id)).collect();
         network.retain(|envelope| self.number(envelope).is_some_and(|id| wanted.contains(&id)));
         network
     }
@@ -62,6 +67,15 @@ impl<'a> Resolver<'a> {
         let message = self.file.messages.get(id as usize).ok_or("unknown message")?;
         let (from, to) = (address(&message.from)?, address(&message.to)?);
         let id = self.first(id);
+        // The network only grows, so scanning all of it for every event would be quadratic.
+        if let Some(before) = self.compared.insert(from, state.clone()) {
+            for (to, message) in new_messages(&before, state, from) {
+                self.number(&Envelope { from, to, message });
+            }
+        }
+        if let Some(envelope) = self.found.get(&id) {
+            return Ok(envelope.clone());
+        }
         let mut others = Vec::new();
         for envelope in state.network().into_iter().filter(|e| e.from == from && e.to == to) {
             if self.number(&envelope) == Some(id) {
@@ -129,6 +143,7 @@ impl<'a> Resolver<'a> {
             self.numbers.get(&message).copied()
         });
         self.seen.insert(envelope.clone(), number);
+        self.found.extend(number.map(|id| (id, envelope.clone())));
         number
     }
 }

@@ -1,27 +1,26 @@
 //! The system of a job, and the states along its path.
 
-use std::ffi::OsString;
-
 use framework::Address;
-use framework::testing::{Envelope, Event, Lab, Local, Scenario};
+use framework::testing::Event;
 use search::record::{Asked, network};
 use search::{CancelToken, Delivery, Faults, HandlerFault, Settings, State, StepError};
-use supervisor::Supervision;
-use trace::file::{Encoded, Network, Options, Origin, TraceFile};
-use trace::question::{Job, Setup, Stuck};
+use trace::file::{Network, Origin, TraceFile};
+use trace::question::{Job, Stuck};
 
 use super::resolve::Resolver;
-use crate::options;
-use crate::set_up;
 
 /// A system that is ready to run.
-pub(super) struct Ground {
-    pub(super) scenario: Scenario,
-    pub(super) asked: Asked,
-    pub(super) delivery: Delivery,
-    faults: Faults,
-    pub(super) start: State,
-    pub(super) origin: Origin,
+pub struct Ground {
+    /// Its predicates.
+    pub asked: Asked,
+    /// The links and timers that are on.
+    pub delivery: Delivery,
+    /// The faults that a search may inject.
+    pub faults: Faults,
+    /// The state before the first event, also of earlier stages.
+    pub start: State,
+    /// The origin of the traces in answers.
+    pub origin: Origin,
 }
 
 /// A path whose events happened again.
@@ -44,62 +43,6 @@ impl Walk {
 }
 
 impl Ground {
-    pub(super) fn build(
-        lab: &dyn Lab,
-        Job { setup, way, .. }: &Job,
-        supervision: &'static Supervision,
-    ) -> Result<Self, String> {
-        let (options, command, switches, network) = match setup {
-            Setup::Arguments(args) => {
-                let args: Vec<OsString> = args.iter().map(OsString::from).collect();
-                let request = options::parse_explore(lab, &args).map_err(|error| error.to_string())?;
-                (request.lab, request.command, Some(request.switches), None)
-            }
-            Setup::Trace { options, network } => (options.clone().into(), String::new(), None, Some(network)),
-        };
-        let mut options = options;
-        for own in lab.options() {
-            options.own.entry(own.name.to_owned()).or_insert_with(|| own.default.to_owned());
-        }
-        let scenario = set_up::scenario(lab, &options).map_err(|error| error.to_string())?;
-        let nodes: Vec<Address> = scenario.system.nodes().map(|(address, _)| address).collect();
-        if nodes.len() > search::NODES_MAX {
-            return Err(format!(
-                "{} nodes are too many: at most {} can be run",
-                nodes.len(),
-                search::NODES_MAX
-            ));
-        }
-        let (delivery, faults) = match (switches, network) {
-            (Some(switches), _) => {
-                let (delivery, _notes) = switches.delivery(&nodes).map_err(|error| error.to_string())?;
-                (delivery, switches.faults())
-            }
-            (None, network) => (network.map_or_else(Delivery::default, delivery_of), Faults::default()),
-        };
-        let start = match &way.start.encoded {
-            Some(encoded) => in_a_run(way, encoded, &scenario, supervision)?,
-            None => State::supervised(&scenario.system, supervision).map_err(|error| error.to_string())?,
-        };
-        let asked = Asked {
-            supervision,
-            invariants: scenario.invariants.clone(),
-            step_invariants: scenario.step_invariants.clone(),
-            monitors: scenario.monitors.clone(),
-            goals: scenario.goals.clone(),
-            prunes: Vec::new(),
-        };
-        let options = Options {
-            servers: options.servers,
-            clients: options.clients,
-            workload: options.workload,
-            seed: options.seed,
-            own: options.own,
-        };
-        let origin = Origin { lab: lab.name().to_owned(), command, options };
-        Ok(Self { scenario, asked, delivery, faults, start, origin })
-    }
-
     /// The links and timers that are switched off, in the form of a trace file.
     pub(super) fn network(&self) -> Network {
         network(&self.delivery, self.start.addresses())
@@ -183,37 +126,6 @@ impl Ground {
     }
 }
 
-/// Builds a state in the middle of a recorded run from its bytes.
-fn in_a_run(
-    way: &TraceFile,
-    encoded: &Encoded,
-    scenario: &Scenario,
-    supervision: &'static Supervision,
-) -> Result<State, String> {
-    let made: Vec<_> = scenario.system.nodes().filter(|(_, node)| node.as_worker().is_none()).collect();
-    let (_, like) = made.first().ok_or("the lab builds no nodes but clients")?;
-    let bytes = |digits: &str| Encoded::bytes(digits).ok_or("its start is not written in hexadecimal digits");
-    let address = |text: &str| text.parse::<Address>().map_err(|error| error.to_string());
-    let mut nodes = Vec::new();
-    for (node, digits) in way.nodes.iter().zip(&encoded.nodes) {
-        let address = address(&node.address)?;
-        let known = made.iter().find(|(other, _)| *other == address);
-        let new = known.map_or_else(|| deploy::replay::client(*like), |(_, node)| node.boxed());
-        let local = Local::new(new).rebuild(&bytes(digits)?);
-        nodes.push((address, local.map_err(|error| format!("{address} has other fields now: {error}"))?));
-    }
-    let mut network = Vec::new();
-    for (id, digits) in way.start.network.iter().zip(&encoded.network) {
-        let message = way.messages.get(*id as usize).ok_or("it has a message without a number")?;
-        let (from, to) = (address(&message.from)?, address(&message.to)?);
-        let message = like
-            .message(&bytes(digits)?)
-            .map_err(|error| format!("a message is another one now: {error}"))?;
-        network.push(Envelope { from, to, message });
-    }
-    Ok(State::of_run(nodes, network, supervision))
-}
-
 /// The failure of a handler, in a few words and in full; `None` if the event could not happen at all.
 pub(super) fn failing(error: &StepError) -> Option<(&'static str, &HandlerFault)> {
     match error {
@@ -234,7 +146,8 @@ pub(super) fn failure(error: &StepError) -> String {
     }
 }
 
-fn delivery_of(network: &Network) -> Delivery {
+/// Returns the links and timers that a trace had switched on.
+pub fn delivery_of(network: &Network) -> Delivery {
     let mut delivery = Delivery::default();
     let parse = |address: &str| address.parse::<Address>().ok();
     for (from, to) in &network.links_off {

@@ -38,9 +38,9 @@ pub(super) fn search(
     let wanted = match aim {
         Aim::Goal => {
             // Goals that already hold are not worth a search.
-            settings.goals = ground.scenario.goals.iter().filter(|goal| !holds(goal)).cloned().collect();
+            settings.goals = ground.asked.goals.iter().filter(|goal| !holds(goal)).cloned().collect();
             if settings.goals.is_empty() {
-                let why = if ground.scenario.goals.is_empty() {
+                let why = if ground.asked.goals.is_empty() {
                     "the lab has no goals"
                 } else {
                     "all goals hold here"
@@ -51,12 +51,12 @@ pub(super) fn search(
             format!("satisfies {}", names.join(" or "))
         }
         Aim::Violation => {
-            settings.invariants = ground.scenario.invariants.iter().filter(|i| holds(i)).cloned().collect();
-            settings.step_invariants = ground.scenario.step_invariants.clone();
+            settings.invariants = ground.asked.invariants.iter().filter(|i| holds(i)).cloned().collect();
+            settings.step_invariants = ground.asked.step_invariants.clone();
             let intact = |monitor: &&framework::linearizability::Monitor| {
                 Follower::at(monitor, &start).map_or(true, |follower| follower.outcome().is_ok())
             };
-            settings.monitors = ground.scenario.monitors.iter().filter(intact).cloned().collect();
+            settings.monitors = ground.asked.monitors.iter().filter(intact).cloned().collect();
             "violates anything more than here".to_owned()
         }
         Aim::Expression(text) => {
@@ -98,11 +98,11 @@ pub(super) fn minimize(
     cancel: &CancelToken,
 ) -> Result<Reply, String> {
     let mut settings = ground.settings(cancel);
-    let scenario = &ground.scenario;
-    settings.invariants.clone_from(&scenario.invariants);
-    settings.step_invariants.clone_from(&scenario.step_invariants);
-    settings.monitors.clone_from(&scenario.monitors);
-    settings.goals.clone_from(&scenario.goals);
+    let asked = &ground.asked;
+    settings.invariants.clone_from(&asked.invariants);
+    settings.step_invariants.clone_from(&asked.step_invariants);
+    settings.monitors.clone_from(&asked.monitors);
+    settings.goals.clone_from(&asked.goals);
     let mut events = walk.events.clone();
     let verdict = match &walk.failed {
         Some((event, error)) => {
@@ -145,35 +145,35 @@ pub(super) fn minimize(
 
 /// The finding at the end of a path: the requested predicate if it is broken, else another broken one, else a goal.
 fn shown(ground: &Ground, walk: &Walk, predicate: &str) -> Option<Verdict> {
-    let scenario = &ground.scenario;
+    let asked = &ground.asked;
     let end = walk.end();
     let violated = |name: &str, outcome: Outcome| {
         (!outcome.is_ok()).then(|| Verdict::Violated { invariant: name.to_owned(), outcome })
     };
     let mut broken: Vec<Verdict> = Vec::new();
-    for invariant in &scenario.invariants {
+    for invariant in &asked.invariants {
         let outcome = guard::catch(|| invariant.explained(&end.view())).ok();
         broken.extend(outcome.and_then(|outcome| violated(invariant.name(), outcome)));
     }
     if let ([.., before, after], Some(event)) = (walk.states.as_slice(), walk.events.last()) {
-        for invariant in &scenario.step_invariants {
+        for invariant in &asked.step_invariants {
             let (before, after) = (before.view(), after.view());
             let step = Step { before: &before, event, after: &after };
             let outcome = guard::catch(|| invariant.explained(&step)).ok();
             broken.extend(outcome.and_then(|outcome| violated(invariant.name(), outcome)));
         }
     }
-    for monitor in &scenario.monitors {
+    for monitor in &asked.monitors {
         let follower = Follower::at(monitor, end).ok();
         broken.extend(follower.and_then(|follower| violated(monitor.name(), follower.outcome().clone())));
     }
-    let asked = broken
+    let wanted = broken
         .iter()
         .position(|verdict| matches!(verdict, Verdict::Violated { invariant, .. } if invariant == predicate));
     if !broken.is_empty() {
-        return Some(broken.swap_remove(asked.unwrap_or(0)));
+        return Some(broken.swap_remove(wanted.unwrap_or(0)));
     }
     let goal =
-        scenario.goals.iter().find(|goal| guard::catch(|| goal.check(&end.view()).is_ok()) == Ok(true))?;
+        asked.goals.iter().find(|goal| guard::catch(|| goal.check(&end.view()).is_ok()) == Ok(true))?;
     Some(Verdict::GoalFound { goal: goal.name().to_owned() })
 }

@@ -1,0 +1,69 @@
+//! Links events to the lab's source code.
+//!
+//! The locations of sends, timers, `persist` and panics are exact. Those of handlers and of field writes are inferred from the
+//! source text when a trace is recorded, because safe Rust has no hook for them.
+
+mod locate;
+mod scan;
+mod suspects;
+
+use std::fs;
+use std::path::{Component, Path, PathBuf};
+
+pub use locate::{handlers, locate};
+pub use suspects::suspects;
+
+/// The size of the largest source file that is read, in bytes.
+const SOURCE_MAX: u64 = 1 << 20;
+
+/// Returns the path of a source file that a trace names. Traces are untrusted, so it must be a Rust file inside `root`.
+pub fn source_path(root: &Path, file: &str) -> Option<PathBuf> {
+    let path = root.join(normal(file)?).canonicalize().ok()?;
+    let is_small = path.metadata().is_ok_and(|about| about.is_file() && about.len() <= SOURCE_MAX);
+    (is_small && path.extension()? == "rs" && path.starts_with(root.canonicalize().ok()?)).then_some(path)
+}
+
+/// Reads the file at a [`source_path`].
+pub fn source(root: &Path, file: &str) -> Option<String> {
+    let text = fs::read_to_string(source_path(root, file)?).ok()?;
+    Some(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+}
+
+/// Returns the digest of a [`source`].
+pub fn digest(text: &str) -> String {
+    format!("{:016x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()))
+}
+
+/// Resolves the `..` in a relative path; `None` if the path is absolute or leaves its root.
+fn normal(file: &str) -> Option<String> {
+    let mut parts = Vec::new();
+    for part in Path::new(file).components() {
+        match part {
+            Component::Normal(name) => parts.push(name.to_str()?),
+            Component::ParentDir => parts.truncate(parts.len().checked_sub(1)?),
+            Component::CurDir => {}
+            Component::RootDir | Component::Prefix(_) => return None,
+        }
+    }
+    Some(parts.join("/"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_rust_files_inside_the_workspace_are_read() {
+        let dir = tempfile::tempdir().unwrap();
+        let (root, outside) = (dir.path().join("root"), dir.path().join("outside.rs"));
+        fs::create_dir(&root).unwrap();
+        for path in [&outside, &root.join("a.rs"), &root.join("a.txt")] {
+            fs::write(path, "\u{feff}a\r\nb\r\n").unwrap();
+        }
+        std::os::unix::fs::symlink(&outside, root.join("link.rs")).unwrap();
+        assert_eq!(source(&root, "x/../a.rs").as_deref(), Some("a\nb\n"));
+        for file in ["a.txt", "../outside.rs", "link.rs", outside.to_str().unwrap(), ""] {
+            assert_eq!(source(&root, file), None, "{file}");
+        }
+    }
+}

@@ -1,0 +1,234 @@
+//! Finds functions, calls, match arms and assignments in Rust source by its tokens. A full parser would lengthen every
+//! student's first build, and a wrong guess only costs a hint.
+
+use std::ops::Range;
+
+/// The tokens of more than one character that matter here.
+const OPERATORS: [&str; 10] = ["::", "=>", "->", "==", "!=", "<=", ">=", "+=", "-=", "|="];
+
+/// A word or an operator. Comments are dropped, and a literal is one token.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Token<'a> {
+    pub(super) text: &'a str,
+    pub(super) line: usize,
+}
+
+/// A function with a body.
+#[derive(Debug)]
+pub(super) struct Function<'a> {
+    pub(super) file: &'a str,
+    pub(super) name: &'a str,
+    /// The type of its `impl` block; may be empty.
+    pub(super) owner: &'a str,
+    pub(super) lines: Range<usize>,
+    /// Whether a parameter is mutable, so that it can have effects.
+    pub(super) mutates: bool,
+    pub(super) body: Vec<Token<'a>>,
+}
+
+/// The code that follows a pattern.
+#[derive(Debug)]
+pub(super) struct Arm<'t, 'a> {
+    pub(super) line: usize,
+    pub(super) is_guarded: bool,
+    pub(super) body: &'t [Token<'a>],
+}
+
+fn tokens(text: &str) -> Vec<Token<'_>> {
+    let (mut tokens, mut rest, mut line) = (Vec::new(), text, 1);
+    while !rest.is_empty() {
+        let (token, after) = rest.split_at(rest.ceil_char_boundary(length(rest)));
+        if !matches!(token.as_bytes(), [..=b' ', ..] | [b'/', b'/' | b'*', ..]) {
+            tokens.push(Token { text: token, line });
+        }
+        line += token.bytes().filter(|byte| *byte == b'\n').count();
+        rest = after;
+    }
+    tokens
+}
+
+/// The length of the first token, comment or white space in bytes; at least 1.
+fn length(text: &str) -> usize {
+    let bytes = text.as_bytes();
+    let until = |from: usize, end: &str| {
+        text.get(from..).and_then(|rest| rest.find(end)).map_or(text.len(), |at| from + at + end.len())
+    };
+    let run = |is: fn(u8) -> bool| bytes.iter().take_while(|byte| is(**byte)).count().max(1);
+    match bytes {
+        [..=b' ', ..] => run(|byte| byte <= b' '),
+        [b'/', b'/', ..] => until(2, "\n"),
+        [b'/', b'*', ..] => until(2, "*/"),
+        [b'r', b'"', ..] => until(2, "\""),
+        [b'r', b'#', b'"' | b'#', ..] => until(3, "\"#"),
+        [b'\'', b'\\', ..] => until(3, "'"),
+        [b'\'', _, b'\'', ..] => 3,
+        [b'"', ..] => {
+            let mut at = 1;
+            while at < bytes.len() && bytes[at] != b'"' {
+                at += if bytes[at] == b'\\' { 2 } else { 1 };
+            }
+            at + 1
+        }
+        [_, b':' | b'>' | b'=', ..] if OPERATORS.contains(&&text[..2]) => 2,
+        _ => run(|byte| byte.is_ascii_alphanumeric() || byte == b'_' || byte > 127),
+    }
+}
+
+/// The index of the first of some tokens outside brackets, or of the bracket that closes the enclosing group.
+fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
+    let mut depth = 0_usize;
+    for (at, token) in tokens.iter().enumerate().skip(from) {
+        match token.text.as_bytes() {
+            _ if depth == 0 && ends.contains(&token.text) => return at,
+            [b'(' | b'[' | b'{'] => depth += 1,
+            [b')' | b']' | b'}'] if depth == 0 => return at,
+            [b')' | b']' | b'}'] => depth -= 1,
+            _ => {}
+        }
+    }
+    tokens.len()
+}
+
+fn word<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
+    tokens.get(at).map_or("", |token| token.text)
+}
+
+/// Returns the functions of a file. A nested function counts as part of the one around it.
+pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
+    let tokens = tokens(text);
+    let (mut found, mut owner, mut at) = (Vec::new(), ("", 0), 0);
+    while at < tokens.len() {
+        if matches!(tokens[at].text, "impl" | "fn") {
+            let open = next(&tokens, at, &["{", ";"]);
+            if word(&tokens, open) == "{" {
+                let (head, close) = (&tokens[at..open], next(&tokens, open + 1, &[]));
+                if tokens[at].text == "impl" {
+                    (owner, at) = ((implemented(head), close), open);
+                } else {
+                    found.push(Function {
+                        file,
+                        name: word(head, 1),
+                        owner: if at < owner.1 { owner.0 } else { "" },
+                        lines: tokens[at].line..tokens.get(close).map_or(usize::MAX, |end| end.line + 1),
+                        mutates: head.iter().any(|token| token.text == "mut"),
+                        body: tokens[open + 1..close].to_vec(),
+                    });
+                    at = close;
+                }
+            }
+        }
+        at += 1;
+    }
+    found
+}
+
+/// The type in the header of an `impl`: the last word outside angle brackets.
+fn implemented<'a>(head: &[Token<'a>]) -> &'a str {
+    let (mut depth, mut name) = (0, "");
+    for token in head.iter().take_while(|token| token.text != "where") {
+        match token.text {
+            "<" => depth += 1,
+            ">" => depth -= 1,
+            text if depth == 0 => name = text,
+            _ => {}
+        }
+    }
+    name
+}
+
+/// Returns the names that are called, each with its receiver or qualifier: `("log", "append")`.
+pub(super) fn calls<'a>(body: &[Token<'a>]) -> Vec<(&'a str, &'a str)> {
+    let opening = (1..body.len()).filter(|at| body[*at].text == "(");
+    let call = |at: usize| match word(body, at.wrapping_sub(2)) {
+        "." | "::" => (word(body, at.wrapping_sub(3)), body[at - 1].text),
+        _ => ("", body[at - 1].text),
+    };
+    opening.map(call).collect()
+}
+
+/// Returns the match arms and `let` patterns that name an enum variant.
+pub(super) fn arms<'t, 'a>(body: &'t [Token<'a>], variant: &str) -> Vec<Arm<'t, 'a>> {
+    let arm = |at: usize| {
+        const ENDS: [&str; 4] = ["=>", "=", ",", ";"];
+        let mut arrow = next(body, at, &ENDS);
+        // The variant may be wrapped in another pattern.
+        while word(body, arrow) == ")" {
+            arrow = next(body, arrow + 1, &ENDS);
+        }
+        let end = match (word(body, arrow), word(body, arrow + 1)) {
+            ("=>", "{") => next(body, arrow + 2, &[]),
+            ("=>", _) => next(body, arrow, &[",", ";"]),
+            ("=", _) => next(body, arrow, &[]),
+            _ => return None,
+        };
+        let is_guarded = body[at..arrow].iter().any(|token| token.text == "if");
+        Some(Arm { line: body[at].line, is_guarded, body: &body[arrow..end] })
+    };
+    (0..body.len()).filter(|at| body[*at].text == variant).filter_map(arm).collect()
+}
+
+/// Returns the lines that assign to a field or call a mutating method on it.
+pub(super) fn writes(body: &[Token<'_>], field: &str, mutates: &dyn Fn(&str) -> bool) -> Vec<usize> {
+    let is_write = |at: &usize| {
+        let after = if word(body, at + 1) == "[" { next(body, at + 2, &[]) + 1 } else { at + 1 };
+        match word(body, after) {
+            "=" | "+=" | "-=" | "|=" => matches!(word(body, at.wrapping_sub(1)), "." | "*"),
+            "." => word(body, after + 2) == "(" && mutates(word(body, after + 1)),
+            _ => false,
+        }
+    };
+    (0..body.len()).filter(|at| body[*at].text == field).filter(is_write).map(|at| body[at].line).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    const TEXT: &str = r#"impl<A: App<B>> Node for Server<A> where A: Clone {
+    // fn commented() {
+    fn on_message(&mut self, m: &'static [M; 1]) -> impl Sized {
+        let term = ("}\"", '}', '\'');
+        match m {
+            M::Wrap(Rpc::Vote { a, b }) if a => self.vote(M::Ack(1)),
+            M::Ack(_) => {
+                if self.term == 1 { self.log.len(); }
+                self.term += 1;
+                self.log.push(2);
+            }
+        }
+    }
+}
+fn free() {}"#;
+
+    #[test]
+    fn functions_arms_and_writes_are_found() {
+        let all = functions("a.rs", TEXT);
+        let found: Vec<_> = all.iter().map(|f| (f.owner, f.name, f.lines.clone(), f.mutates)).collect();
+        assert_eq!(found, [("Server", "on_message", 3..14, true), ("", "free", 15..16, false)]);
+        let body = &all[0].body;
+        let of = |variant| {
+            arms(body, variant)
+                .iter()
+                .map(|arm| (arm.line, arm.is_guarded, calls(arm.body)[0]))
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(of("Vote"), [(6, true, ("self", "vote"))]);
+        assert_eq!(of("Ack"), [(7, false, ("log", "len"))]);
+        assert_eq!(["term", "log"].map(|field| writes(body, field, &|name| name == "push")), [[9], [10]]);
+    }
+
+    proptest! {
+        #[test]
+        fn broken_source_keeps_lines_in_range(at in 0..TEXT.len(), junk in "[\"'\\\\{}()\\[/*r#=>é]{0,4}", rest in 0..TEXT.len()) {
+            let text = format!("{}{junk}{}", &TEXT[..at], &TEXT[rest..]);
+            for function in functions("a.rs", &text) {
+                let arms = arms(&function.body, "Ack").into_iter().map(|arm| arm.line);
+                for line in arms.chain(writes(&function.body, "log", &|_| true)) {
+                    prop_assert!(function.lines.contains(&line));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! The optional top-level fields `test` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
+//! malformed one counts as missing.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::TraceFile;
+
+const TEST: &str = "test";
+const CODE: &str = "code";
+/// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
+const CODE_MAX: usize = 640 << 10;
+/// The largest number of locations of one event.
+const SITES_MAX: usize = 40;
+
+/// The test that saved a trace. Running it up to this stage or run builds the system again.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct TestOrigin {
+    /// The cargo target of the suite.
+    pub suite: String,
+    /// The full name of the test.
+    pub name: String,
+    /// Its seed.
+    pub seed: u64,
+    /// The name of the stage; missing for a run.
+    pub stage: Option<String>,
+    /// The number of the run, or of the stage among those with this name, from 1.
+    pub number: usize,
+}
+
+impl TestOrigin {
+    /// Whether a suite is a student's own: an example target, not a graded test target.
+    pub fn is_own(suite: &str) -> bool {
+        suite.starts_with("my_")
+    }
+}
+
+/// The relation of a source line to an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum SiteKind {
+    /// The handler panicked here.
+    Panic,
+    /// A write to a field that changed; inferred from the source text.
+    Write,
+    /// A send.
+    Send,
+    /// A call of `persist`.
+    Persist,
+    /// The function to which the handler passes the event; inferred from the source text.
+    Callee,
+    /// The handler, or its match arm for the event; inferred from the source text.
+    Handler,
+    /// A call of `set_timer`.
+    Timer,
+}
+
+/// A source location of an event.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Site {
+    /// The relation to the event.
+    pub kind: SiteKind,
+    /// The path, relative to the workspace.
+    pub file: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// The enclosing function; may be empty.
+    pub function: String,
+    /// The message, timer or field; may be empty.
+    pub subject: String,
+    /// The digest of the file when the trace was recorded; empty if it could not be read.
+    pub digest: String,
+}
+
+impl Site {
+    /// A location whose file has not been read.
+    pub fn new(kind: SiteKind, file: &str, line: usize, subject: String) -> Self {
+        Self { kind, file: file.to_owned(), line, function: String::new(), subject, digest: String::new() }
+    }
+
+    /// Describes the line: `on_request sends Reply`.
+    pub fn action(&self) -> String {
+        let verb = match self.kind {
+            SiteKind::Panic => "panics",
+            SiteKind::Write => "may set",
+            SiteKind::Send => "sends",
+            SiteKind::Persist => "persists",
+            SiteKind::Callee | SiteKind::Handler if self.subject.is_empty() => "begins",
+            SiteKind::Callee | SiteKind::Handler => "handles",
+            SiteKind::Timer => "sets timer",
+        };
+        format!("{} {verb} {}", self.function, self.subject).trim().to_owned()
+    }
+}
+
+/// Prints `file:line`, which editors and terminals link.
+impl fmt::Display for Site {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.file, self.line)
+    }
+}
+
+/// The source locations of one event.
+pub type Sites = Arc<[Site]>;
+
+/// The source locations of all events. A trace never contains source text.
+#[derive(Default, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(super) struct Code {
+    /// The distinct lists of locations.
+    sites: Vec<Vec<Site>>,
+    /// An index into `sites` for each event of `history`, then for each step.
+    events: Vec<usize>,
+}
+
+impl TraceFile {
+    /// The test that saved the trace, if one did.
+    pub fn test(&self) -> Option<TestOrigin> {
+        TestOrigin::deserialize(self.unknown.get(TEST)?).ok()
+    }
+
+    /// Records the test that saves the trace.
+    pub fn set_test(&mut self, test: Option<TestOrigin>) {
+        match test {
+            Some(test) => self.unknown.insert(TEST.to_owned(), serde_json::json!(test)),
+            None => self.unknown.remove(TEST),
+        };
+    }
+
+    /// The source locations of each event of the history, then of each step.
+    pub fn sites(&self) -> Vec<Sites> {
+        let code = self.unknown.get(CODE).and_then(|code| Code::deserialize(code).ok()).unwrap_or_default();
+        let lists: Vec<Sites> =
+            code.sites.into_iter().map(|sites| sites.into_iter().take(SITES_MAX).collect()).collect();
+        let of = |event: usize| lists.get(*code.events.get(event)?).cloned();
+        (0..self.history.len() + self.steps.len()).map(|event| of(event).unwrap_or_default()).collect()
+    }
+
+    /// Replaces the [source locations](Self::sites).
+    pub fn set_sites(&mut self, events: &[Sites]) {
+        let (mut code, mut known) = (Code::default(), BTreeMap::new());
+        for sites in events {
+            code.events.push(*known.entry(sites).or_insert_with(|| {
+                code.sites.push(sites.iter().take(SITES_MAX).cloned().collect());
+                code.sites.len() - 1
+            }));
+        }
+        let json = serde_json::json!(code);
+        // Indented, as the JSON export writes it.
+        if events.iter().all(|sites| sites.is_empty()) || format!("{json:#}").len() > CODE_MAX {
+            self.unknown.remove(CODE);
+        } else {
+            self.unknown.insert(CODE.to_owned(), json);
+        }
+    }
+}

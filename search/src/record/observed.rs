@@ -1,0 +1,75 @@
+//! Runs a handler once more for a trace, and observes its messages, its output, and the source locations of its effects.
+
+use std::env;
+use std::path::PathBuf;
+
+use framework::testing::{Call, Calls, Event, Local, NextCommand, Sent, Stimulus, collect_calls, guard};
+use trace::file::{Site, SiteKind};
+
+use super::handler_log;
+
+/// One call of a handler.
+pub(super) struct Observed {
+    /// The messages in order; `None` if the handler failed.
+    pub(super) sent: Option<Vec<Sent>>,
+    pub(super) log: Vec<String>,
+    pub(super) sites: Vec<Site>,
+}
+
+/// Runs the handler of an event on a copy of its node. `prints` says whether the output of the process is captured.
+pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
+    let mut local = before.clone();
+    let handle = |stimulus: Stimulus<'_>| local.handle(event.node(), stimulus);
+    let ((result, mut calls), log) =
+        handler_log::collect(prints, || collect_calls(|| guard::catch(|| event.with_stimulus(handle))));
+    if let Event::Crash { during: Some(interrupted), .. } = event {
+        let mut persists = (0..calls.len()).filter(|at| calls[*at].0 == Call::Persist);
+        let end = persists.nth(interrupted.persist).unwrap_or(calls.len());
+        calls.truncate(end);
+    }
+    let panic = result.as_ref().err().and_then(|panic| panic_site(&panic.text));
+    let sent = result.ok().and_then(Result::ok);
+    let mut sites = sites(&calls, sent.as_deref(), &local);
+    sites.extend(panic);
+    Observed { sent, log, sites }
+}
+
+fn sites(calls: &Calls, sent: Option<&[Sent]>, after: &Local) -> Vec<Site> {
+    // Calls and effects correspond one to one, unless a handler makes contexts of its own.
+    let sends = calls.iter().filter(|(call, _)| matches!(call, Call::Send(_))).count();
+    let sent = sent.filter(|sent| sent.len() == sends);
+    let mut messages = sent.into_iter().flatten().map(|(_, message)| message);
+    let timers = after.timers.as_slice().iter().map(|pending| &pending.timer);
+    let mut timers = timers.filter(|timer| sent.is_some() && timer.get::<NextCommand>().is_none());
+    // New timers are at the end of the queue, so both are matched from the back.
+    let site = |(call, at): &(Call, &std::panic::Location<'_>)| {
+        let (kind, subject) = match call {
+            Call::Send(_) => (SiteKind::Send, messages.next_back()),
+            Call::SetTimer => (SiteKind::Timer, timers.next_back()),
+            _ => (SiteKind::Persist, None),
+        };
+        Site::new(
+            kind,
+            at.file(),
+            at.line() as usize,
+            subject.map(|payload| payload.kind()).unwrap_or_default(),
+        )
+    };
+    let mut sites: Vec<Site> = calls.iter().rev().map(site).collect();
+    sites.reverse();
+    sites
+}
+
+/// The location at the end of a [panic's text](guard::Panic::text).
+fn panic_site(text: &str) -> Option<Site> {
+    let mut parts = text.rsplit_once(", at ")?.1.rsplitn(3, ':').skip(1);
+    let line = parts.next()?.parse().ok()?;
+    Some(Site::new(SiteKind::Panic, parts.next()?, line, String::new()))
+}
+
+/// The workspace around the current folder, to which the compiler's paths are relative.
+pub(super) fn workspace() -> PathBuf {
+    let here = env::current_dir().unwrap_or_default();
+    let root = here.ancestors().find(|dir| dir.join("Cargo.toml").is_file() && dir.join("labs").is_dir());
+    root.unwrap_or(&here).to_owned()
+}

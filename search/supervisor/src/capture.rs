@@ -1,0 +1,57 @@
+//! Captures what one call writes to the standard output and error of a supervised process.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Seek, Write};
+use std::os::fd::{AsFd, OwnedFd};
+
+use rustix::stdio::{dup2_stderr, dup2_stdout};
+
+/// The number of bytes that are kept.
+const BYTES_MAX: u64 = 1 << 20;
+
+/// A redirection of both streams into a file. It applies to all threads, and lasts until it is dropped.
+#[derive(Debug)]
+pub struct Capture {
+    file: File,
+    stdout: OwnedFd,
+    stderr: OwnedFd,
+}
+
+impl Capture {
+    /// Starts to capture. A file rather than a pipe, so that a long output cannot block.
+    ///
+    /// # Errors
+    ///
+    /// When no temporary file can be created.
+    pub fn start() -> io::Result<Self> {
+        let path = std::env::temp_dir().join(format!("search-prints-{}", crate::supervisor::nonce()));
+        let file = File::options().read(true).write(true).create_new(true).open(&path)?;
+        fs::remove_file(path)?;
+        io::stdout().flush()?;
+        let stdout = io::stdout().as_fd().try_clone_to_owned()?;
+        let stderr = io::stderr().as_fd().try_clone_to_owned()?;
+        let capture = Self { file, stdout, stderr };
+        dup2_stdout(&capture.file)?;
+        dup2_stderr(&capture.file)?;
+        Ok(capture)
+    }
+
+    /// Restores the streams, and returns the text.
+    ///
+    /// # Errors
+    ///
+    /// When the file cannot be read.
+    pub fn finish(mut self) -> io::Result<String> {
+        io::stdout().flush()?;
+        self.file.rewind()?;
+        let mut bytes = Vec::new();
+        (&self.file).take(BYTES_MAX).read_to_end(&mut bytes)?;
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
+    }
+}
+
+impl Drop for Capture {
+    fn drop(&mut self) {
+        let _cannot_fail_for_open_files = (dup2_stdout(&self.stdout), dup2_stderr(&self.stderr));
+    }
+}

@@ -1,0 +1,69 @@
+//! Answers a viewer's question about the trace of a test.
+//!
+//! Only the test can build its system and its predicates. So its body runs again with the recorded seed, until the stage or the
+//! run of the trace is at hand. Then the process answers and exits.
+
+use std::sync::{Mutex, PoisonError};
+
+use replayer::Ground;
+use search::record::{Asked, system_of};
+use search::{CancelToken, Settings, State};
+use supervisor::Capture;
+use trace::file::TestOrigin;
+use trace::question::{Job, Reply, Setup};
+
+use crate::context::{Context, StageContext};
+
+/// A question that waits for its system.
+#[derive(Debug)]
+pub(crate) struct Replay {
+    pub(crate) job: Job,
+    pub(crate) origin: TestOrigin,
+    /// The token of the supervisor; `None` under a debugger.
+    pub(crate) cancel: Option<CancelToken>,
+    /// Hides the output of other handlers from a debugger's terminal.
+    pub(crate) silence: Mutex<Option<Capture>>,
+}
+
+impl Replay {
+    /// Answers for an initial state and the settings of a stage, or with the reason why there are none. Exits.
+    pub(crate) fn answer(&self, context: &Context, system: Result<(State, &Settings), String>) -> ! {
+        let ground = system.map(|(start, settings)| Ground {
+            asked: Asked::of(settings, &[]),
+            delivery: match &self.job.setup {
+                Setup::Trace { network, .. } => replayer::delivery_of(network),
+                Setup::Arguments(_) => settings.delivery.clone(),
+            },
+            faults: settings.faults.clone(),
+            start,
+            origin: self.job.way.origin.clone(),
+        });
+        match &self.cancel {
+            Some(cancel) => {
+                reply(context, &ground.and_then(|ground| replayer::perform(&ground, &self.job, cancel)))
+            }
+            None => {
+                let silence = self.silence.lock().unwrap_or_else(PoisonError::into_inner).take();
+                replayer::debug(ground, &self.job, silence)
+            }
+        }
+    }
+}
+
+/// Sends an answer to the viewer, and exits.
+pub(crate) fn reply(context: &Context, reply: &Result<Reply, String>) -> ! {
+    std::process::exit((!context.reporter.send(reply)).into())
+}
+
+/// Answers and exits, if this process replays a trace of this stage.
+pub(crate) fn at_stage(stage: &StageContext<'_>) {
+    let (Some(replay), Some(start)) = (stage.context.due_replay(), stage.starts.first()) else { return };
+    let initial = match start.depth() {
+        0 => Ok(start.clone()),
+        _ => State::supervised(&system_of(start), stage.context.supervision),
+    };
+    replay.answer(
+        stage.context,
+        initial.map(|start| (start, stage.settings)).map_err(|error| error.to_string()),
+    )
+}

@@ -1,0 +1,47 @@
+//! Opens the user's editor at a line of a file.
+
+use std::env;
+use std::path::Path;
+use std::process::Command;
+
+/// Runs `$VISUAL`, `$EDITOR` or `vi`, and waits for it.
+pub(super) fn open(path: &Path, line: usize) -> Result<(), String> {
+    let mut named = ["VISUAL", "EDITOR"].into_iter().filter_map(|name| env::var(name).ok());
+    let editor = named.find(|editor| !editor.trim().is_empty()).unwrap_or_else(|| "vi".to_owned());
+    match command(&editor, path, line).status() {
+        Ok(status) if status.success() => Ok(()),
+        _ => Err(format!("`{editor}` failed; set EDITOR to your editor")),
+    }
+}
+
+/// The editor is a shell command, as for git. The path is an argument, which the shell does not interpret.
+fn command(editor: &str, path: &Path, line: usize) -> Command {
+    let is = |names: &[&str]| editor.split(['/', ' ', '"', '\'']).any(|word| names.contains(&word));
+    let place = if is(&["code", "code-insiders", "codium", "cursor"]) {
+        r#"--goto "$1:$2""#
+    } else if is(&["hx", "subl", "zed"]) {
+        r#""$1:$2""#
+    } else {
+        r#""+$2" "$1""#
+    };
+    let mut command = Command::new("sh");
+    command.args(["-c", &format!("{editor} {place}"), "sh"]).arg(path).arg(line.to_string());
+    command
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_editor_gets_the_line_in_its_own_way() {
+        let arguments = |editor: &str| {
+            let output =
+                command(&format!("printf '%s|' {editor}"), Path::new("/a b/$x.rs"), 7).output().unwrap();
+            String::from_utf8(output.stdout).unwrap()
+        };
+        assert_eq!(arguments("nano"), "nano|+7|/a b/$x.rs|");
+        assert_eq!(arguments("/bin/code -w"), "/bin/code|-w|--goto|/a b/$x.rs:7|");
+        assert_eq!(arguments("hx"), "hx|/a b/$x.rs:7|");
+    }
+}
