@@ -147,6 +147,9 @@ struct Bugs {
     /// Only the N bugs that the matrices in `--out` lack, or that ran longest ago
     #[arg(long, value_name = "N", requires = "out", conflicts_with = "sample")]
     oldest: Option<usize>,
+    /// Instead of the matrix, check that failures replay and that their blocks name the changed code
+    #[arg(long, conflicts_with_all = ["out", "jobs", "fresh"])]
+    locate: bool,
     /// Run only the tests that a bug names: faster, but the matrix lacks the other tests that find it
     #[arg(long, conflicts_with = "out")]
     named: bool,
@@ -360,6 +363,7 @@ pub(crate) fn main() -> ExitCode {
             named: command.named,
             fresh: command.fresh,
             oldest: command.oldest,
+            locate: command.locate,
             out: command.out,
         }),
         Command::Grade(command) => command.run(),

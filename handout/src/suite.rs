@@ -1,6 +1,6 @@
 //! Compiles and runs the graded suites of a workspace that the instructors trust.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
@@ -53,24 +53,35 @@ pub(crate) fn run(place: &Place, suite: &Suite, only: &[String]) -> Result<Outco
     };
     // The program itself and not `cargo test`: cargo would wait for other builds.
     let out = tempfile::tempdir_in(&place.scratch)?;
+    run_program(place, suite, &program, only, out.path()).map(Outcome::Ran)
+}
+
+/// Runs a suite that is built. Its results and traces go into `out`.
+pub(crate) fn run_program(
+    place: &Place,
+    suite: &Suite,
+    program: &Path,
+    only: &[String],
+    out: &Path,
+) -> Result<Vec<Record>> {
     let folder = place.work.join(&suite.folder);
-    let output = Command::new(&program)
+    let output = Command::new(program)
         .args(only)
         .current_dir(&folder)
         .stdin(Stdio::null())
         .env("CARGO_MANIFEST_DIR", &folder)
-        .env("TESTKIT_OUT", out.path())
+        .env("TESTKIT_OUT", out)
         .env("TESTKIT_FAILURES", "off")
         .output()
         .with_context(|| format!("cannot run `{}`", program.display()))?;
     // The exit code says less than the results.
-    let records = results::read(&out.path().join(results::FILE))
+    let records = results::read(&out.join(results::FILE))
         .map_err(|error| error.context(String::from_utf8_lossy(&output.stderr).into_owned()))?;
-    Ok(Outcome::Ran(records))
+    Ok(records)
 }
 
 /// The program of a suite, or why the compiler refuses it.
-fn build(place: &Place, suite: &Suite) -> Result<Result<PathBuf, String>> {
+pub(crate) fn build(place: &Place, suite: &Suite) -> Result<Result<PathBuf, String>> {
     let target = ["--package", &suite.package, "--test", &suite.name];
     let built = place.cargo().run(&[&["test", "--no-run", cargo::MESSAGES], &target[..]].concat())?;
     if !built.success() {

@@ -1,5 +1,6 @@
 //! Seeded bugs: mistakes put into the reference on purpose, and the tests that must find each of them.
 
+mod locate;
 mod matrix;
 mod patch;
 mod runs;
@@ -178,6 +179,7 @@ pub(crate) struct Options {
     pub(crate) jobs: usize,
     pub(crate) named: bool,
     pub(crate) fresh: bool,
+    pub(crate) locate: bool,
     /// The number of bugs to run: those that the matrices in `out` know least, or longest ago.
     pub(crate) oldest: Option<usize>,
     /// The folder with the matrices to bring up to date, in place of new ones in `target/handout-bugs`.
@@ -212,6 +214,9 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
     if let Some(count) = options.sample {
         bugs = sample(bugs, count, &options.seed);
+    }
+    if options.locate {
+        return locate::run(&root, &bugs, options.named);
     }
     let how =
         How { jobs: options.jobs, named: options.named, fresh: options.fresh, reference: true, quiet: false };
