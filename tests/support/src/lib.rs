@@ -49,6 +49,7 @@ mod child;
 mod console;
 mod context;
 mod corpus;
+mod effort;
 mod failed;
 mod filters;
 mod harness;

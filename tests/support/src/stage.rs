@@ -6,6 +6,7 @@ use search::{Delivery, RandomDfs, Results, Settings, State};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
+use crate::effort::{self, Need};
 use crate::failed::Failed;
 use crate::judge;
 use crate::search_test::{Explored, Reached, SearchTest, Starts};
@@ -41,6 +42,12 @@ pub enum Covering {
     Depth(u32),
     /// This many random probes.
     Probes(u64),
+}
+
+/// The kind of a stage's search.
+enum Strategy {
+    Bfs(Need),
+    Random(RandomDfs),
 }
 
 /// A stage of a search test. Change its settings, give it an aim ([`goal`](Stage::goal),
@@ -95,7 +102,8 @@ impl<'a> Stage<'a, Aimless> {
     }
 
     /// Makes the stage pass when this many states, in breadth-first order, violate nothing, or there are no more within
-    /// [`max_depth`](Stage::max_depth).
+    /// [`max_depth`](Stage::max_depth). It also passes after three handler calls for each of these states, but at least
+    /// 500,000: in a narrow, deep space, calls grow with the square of the states.
     pub fn bounded(mut self, states: u64) -> Stage<'a, Covering> {
         self.settings.max_states = Some(states);
         self.aim(Covering::States(states))
@@ -160,7 +168,7 @@ impl<'a, Aim> Stage<'a, Aim> {
     }
 
     /// Searches, or repeats the failure of an earlier run, and judges the result.
-    fn run(&mut self, starts: &[State], random: Option<RandomDfs>, judge: Judge) -> Result<Results, Failed> {
+    fn run(&mut self, starts: &[State], strategy: Strategy, judge: Judge) -> Result<Results, Failed> {
         let context = &mut self.test.context;
         context.begin_stage(&self.name, self.settings.max_states);
         let stage = StageContext { context, name: &self.name, settings: &self.settings, starts };
@@ -169,11 +177,22 @@ impl<'a, Aim> Stage<'a, Aim> {
             context.end_stage(stage_record(&self.name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        let results = match random {
-            Some(random) => search::random_dfs(&starts[0], &self.settings, random),
-            None => search::bfs_from(starts, &self.settings),
+        let (results, out_of_work) = match strategy {
+            Strategy::Random(random) => (search::random_dfs(&starts[0], &self.settings, random), false),
+            Strategy::Bfs(need) => {
+                let searched = effort::search(starts, &self.settings, need);
+                (searched.results, searched.out_of_work)
+            }
         };
-        let failure = judge(&stage, &results);
+        let mut failure = judge(&stage, &results);
+        if let Some(failure) = failure.as_mut().filter(|_| out_of_work) {
+            let calls = trace::numbers::grouped(results.stats.handler_calls);
+            let limit = format!("the search stopped after {calls} handler calls, this stage's limit");
+            failure.message = match failure.judgement {
+                Judgement::Inconclusive => format!("not decided: {limit}"),
+                _ => format!("{}; {limit}", failure.message),
+            };
+        }
         context.end_stage(stage_record(&self.name, &results, failure.as_ref()));
         match failure {
             None => Ok(results),
@@ -223,7 +242,7 @@ impl Stage<'_, ToGoal> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
-        let results = self.run(start.states(), None, &judge::goal_stage)?;
+        let results = self.run(start.states(), Strategy::Bfs(Need::Goal), &judge::goal_stage)?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
             unreachable!("a goal stage passes only with a goal")
         };
@@ -248,7 +267,7 @@ impl Stage<'_, Perhaps> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Option<Reached>, Failed> {
-        let results = self.run(start.states(), None, &judge::optional_stage)?;
+        let results = self.run(start.states(), Strategy::Bfs(Need::Decision), &judge::optional_stage)?;
         Ok(match results.verdict {
             search::Verdict::GoalFound { goal } => {
                 Some(Reached { goal, states: results.goal_states, stats: results.stats })
@@ -318,15 +337,16 @@ impl Stage<'_, Covering> {
             return Ok(Explored { stats: search::Stats::default() });
         }
         let aim = self.aim;
-        let random = match aim {
+        let strategy = match aim {
             Covering::Probes(probes) => {
                 assert_eq!(start.states().len(), 1, "random probes start from one state");
-                Some(RandomDfs { seed: self.test.context.seed, probes: Some(probes) })
+                Strategy::Random(RandomDfs { seed: self.test.context.seed, probes: Some(probes) })
             }
-            _ => None,
+            Covering::States(_) => Strategy::Bfs(Need::Budget),
+            Covering::All | Covering::Depth(_) => Strategy::Bfs(Need::Decision),
         };
         let results =
-            self.run(start.states(), random, &|stage, results| judge::covering_stage(stage, results, aim))?;
+            self.run(start.states(), strategy, &|stage, results| judge::covering_stage(stage, results, aim))?;
         Ok(Explored { stats: results.stats })
     }
 }

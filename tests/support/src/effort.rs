@@ -1,0 +1,129 @@
+//! The breadth-first search of a stage: the bound on its work, and its use of the reduction.
+//!
+//! The reduction only decides what the plain search would leave open, or proves sooner that it would find nothing. So goal
+//! states and shortest counterexamples stay those of the plain search.
+
+use search::{BreadthFirst, Budget, Searched, Settings, State, Verdict};
+
+/// The result that a stage needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Need {
+    /// A goal state.
+    Goal,
+    /// A verdict on all states: a spent budget is inconclusive.
+    Decision,
+    /// No violation within the budget.
+    Budget,
+}
+
+/// The handler calls that a stage may make for each state of its budget, and at least.
+const CALLS_PER_STATE: u64 = 3;
+const CALLS_MIN: u64 = 500_000;
+
+/// The least limit where reaching it costs points.
+const CALLS_MIN_TO_FAIL: u64 = 5_000_000;
+
+/// The parts of its budgets that a stage gives to a reduced search before and after the plain one. A reduced state costs about
+/// ten plain ones.
+const SHARE_BEFORE: u64 = 25;
+const SHARE_AFTER: u64 = 4;
+
+/// Searches. The result depends on no clock.
+pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Searched {
+    let states = settings.max_states.unwrap_or(u64::MAX);
+    let least = if need == Need::Budget { CALLS_MIN } else { CALLS_MIN_TO_FAIL };
+    let calls = states.saturating_mul(CALLS_PER_STATE).max(least);
+    let reduced = |share: u64, minimize| {
+        // All depths include those of the stage.
+        let settings =
+            Settings { max_states: Some(states / share), max_depth: None, minimize, ..settings.clone() };
+        BreadthFirst::new(&settings).reduce(true).max_handler_calls(calls / share).run(starts)
+    };
+    if need == Need::Budget && settings.max_depth.is_none() {
+        let searched = reduced(SHARE_BEFORE, false);
+        // A second search would hang or die again.
+        if matches!(
+            searched.results.verdict,
+            Verdict::Exhausted | Verdict::HandlerHung(_) | Verdict::HandlerDied(_)
+        ) {
+            return searched;
+        }
+    }
+    let plain = BreadthFirst::new(settings).max_handler_calls(calls).run(starts);
+    if need == Need::Decision
+        && matches!(plain.results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory))
+    {
+        let searched = reduced(SHARE_AFTER, settings.minimize);
+        // A finding may lie beyond the depth of the stage.
+        let has_finding = searched.results.trace.is_some() && settings.max_depth.is_none();
+        if has_finding || searched.results.verdict == Verdict::Exhausted {
+            return searched;
+        }
+    }
+    plain
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::{Predicate, System};
+    use framework::{Address, Context, Node};
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+
+    /// Counts up to `last` by messages to itself, and answers each of `chatter` others with one that does nothing.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Counter {
+        count: i32,
+        last: i32,
+        chatter: i32,
+    }
+
+    impl Node for Counter {
+        type Message = i32;
+        type Timer = ();
+
+        fn init(&mut self, ctx: &mut Context<i32, ()>) {
+            (-self.chatter..=0).for_each(|number| ctx.send(ctx.address(), number));
+        }
+
+        fn on_message(&mut self, from: Address, number: i32, ctx: &mut Context<i32, ()>) {
+            if (-self.chatter..0).contains(&number) {
+                ctx.send(from, number - self.chatter);
+            } else if number == self.count && number < self.last {
+                self.count += 1;
+                ctx.send(from, self.count);
+            }
+        }
+
+        fn on_timer(&mut self, (): (), _: &mut Context<i32, ()>) {}
+    }
+
+    fn start(last: i32, chatter: i32) -> [State; 1] {
+        let mut system = System::new();
+        system.add(Address::server(1), Counter { count: 0, last, chatter }).unwrap();
+        [State::initial(&system).unwrap()]
+    }
+
+    #[test]
+    fn a_chatty_design_is_decided() {
+        let verdict =
+            |settings: &Settings, need| search(&start(10, 20), settings, need).results.verdict.word();
+        let settings = Settings::default().max_states(1_000);
+        assert_eq!(verdict(&settings, Need::Goal), "budget-states");
+        assert_eq!(verdict(&settings, Need::Decision), "exhausted");
+        assert_eq!(verdict(&settings, Need::Budget), "exhausted");
+        let settings =
+            settings.invariant(Predicate::for_each("low", |_, node: &Counter| (node.count < 10).into()));
+        assert_eq!(verdict(&settings, Need::Decision), "violated");
+        // An invariant need not hold beyond the depth of its stage.
+        assert_eq!(verdict(&settings.max_depth(9), Need::Decision), "budget-states");
+    }
+
+    #[test]
+    fn a_narrow_deep_space_is_bounded_by_work() {
+        let searched = search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget);
+        assert!(searched.out_of_work);
+        assert_eq!(searched.results.stats.states, 1_000);
+    }
+}
