@@ -164,6 +164,7 @@ impl Clients {
             start: 1,
             number,
             saved: 0,
+            epoch: 0,
             message,
         });
         self.router.send(letters);

@@ -1,10 +1,11 @@
 //! The processes of a cluster on this machine: they are started, watched, disturbed and stopped.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::TcpListener;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Stdio};
@@ -20,10 +21,12 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
 use crate::clients::{self, ClientError, Clients};
+use crate::credentials::Secret;
 use crate::disk::{self, DiskError};
 use crate::gateway::Gateway;
 use crate::log::{LogError, LogReader, logs};
-use crate::plan::{Plan, PlanError, random};
+use crate::plan::{Plan, PlanError, nodes, random};
+use crate::private;
 use crate::server::{ServerError, serve};
 use crate::status::Status;
 use crate::transport::{self, Caller, Faults, Frame, Hello};
@@ -143,8 +146,8 @@ pub struct Cluster {
     /// The changes of the network so far, for nodes that start later.
     actions: Vec<Action>,
     faults: Arc<Faults>,
-    /// The nodes whose processes are stopped.
-    paused: BTreeSet<Address>,
+    /// The nodes whose processes are stopped, each with the number of `actions` that it knows.
+    paused: BTreeMap<Address, usize>,
 }
 
 impl Cluster {
@@ -160,12 +163,12 @@ impl Cluster {
         program: &Path,
         first_port: Option<u16>,
     ) -> Result<Self, ClusterError> {
-        fs::create_dir_all(run).map_err(failed("create", run))?;
+        private::folder(run).map_err(failed("create", run))?;
         let mut ports = Ports::new(first_port);
         let plan = Plan::new(lab, options, || format!("127.0.0.1:{}", ports.next()))?;
         for node in plan.nodes.keys() {
             let folder = disk::folder(run, *node);
-            fs::create_dir_all(&folder).map_err(failed("create", &folder))?;
+            private::folder(&folder).map_err(failed("create", &folder))?;
         }
         clients::begin_names(run).map_err(failed("write", run))?;
         let mut cluster = Self::with(run, plan);
@@ -195,16 +198,21 @@ impl Cluster {
         hosts: BTreeMap<Address, String>,
         node: Address,
     ) -> Result<(), ClusterError> {
-        let plan = Plan::with_hosts(lab, options, hash(program)?, hosts)?;
+        let mut plan = Plan::with_hosts(lab, options, hash(program)?, hosts)?;
         match Plan::load(run) {
             Err(PlanError::Missing { .. }) => {
+                private::folder(run).map_err(failed("create", run))?;
                 let folder = disk::folder(run, node);
-                fs::create_dir_all(&folder).map_err(failed("create", &folder))?;
+                private::folder(&folder).map_err(failed("create", &folder))?;
             }
             Ok(before) if before.cluster != plan.cluster => {
                 return Err(ClusterError::OtherCluster { run: run.to_owned() });
             }
-            before => drop(before?),
+            before => {
+                let program = plan.program;
+                plan = before?;
+                plan.program = program;
+            }
         }
         keep_program(run, program)?;
         Ok(plan.save(run)?)
@@ -217,7 +225,7 @@ impl Cluster {
             children: BTreeMap::new(),
             actions: Vec::new(),
             faults: Arc::default(),
-            paused: BTreeSet::new(),
+            paused: BTreeMap::new(),
         }
     }
 
@@ -229,6 +237,48 @@ impl Cluster {
     /// The folder.
     pub fn run(&self) -> &Path {
         &self.run
+    }
+
+    /// Changes the plan, for nodes that start from now on.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be written.
+    pub fn configure(&mut self, change: impl FnOnce(&mut Plan)) -> Result<(), ClusterError> {
+        change(&mut self.plan);
+        Ok(self.plan.save(&self.run)?)
+    }
+
+    /// Gives a stopped cluster options that add nodes, such as more spares. They must build the present nodes as before.
+    ///
+    /// # Errors
+    ///
+    /// When the lab refuses the options, or the folder cannot be written.
+    pub fn grow(&mut self, lab: &dyn Lab, options: LabOptions) -> Result<(), ClusterError> {
+        let mut ports = Ports::new(None);
+        for (node, _) in nodes(lab, &options)? {
+            while !self.plan.nodes.contains_key(&node) {
+                let host = format!("127.0.0.1:{}", ports.next());
+                if !self.plan.nodes.values().any(|taken| *taken == host) {
+                    let folder = disk::folder(&self.run, node);
+                    private::folder(&folder).map_err(failed("create", &folder))?;
+                    self.plan.nodes.insert(node, host);
+                }
+            }
+        }
+        self.configure(|plan| plan.options = options)
+    }
+
+    /// Lets a cluster that has never run begin from a backup, which its [`Gateway`] loads.
+    ///
+    /// # Errors
+    ///
+    /// When the folder cannot be written.
+    pub fn restore(&mut self, backup: &[u8]) -> Result<(), ClusterError> {
+        // In this order, a failure leaves a cluster that refuses clients, not an empty one that serves them.
+        self.configure(|plan| plan.restored = true)?;
+        let path = Plan::backup(&self.run);
+        private::replace(&path, &[backup]).map_err(failed("write", &path))
     }
 
     /// Prepares another start: nodes that do not run yet will be processes of this program, and have ports from this one on.
@@ -252,6 +302,10 @@ impl Cluster {
 
     /// Makes the next nodes processes of a program.
     fn set_program(&mut self, program: &Path) -> Result<(), ClusterError> {
+        if self.plan.secret == Secret::default() {
+            let path = self.run.join(Secret::FILE);
+            self.plan.secret = Secret::create(&path).map_err(failed("write", &path))?;
+        }
         self.plan.program = hash(program)?;
         keep_program(&self.run, program)?;
         Ok(self.plan.save(&self.run)?)
@@ -273,8 +327,12 @@ impl Cluster {
             return Err(DiskError::Lost { node, folder }.into());
         }
         let output = folder.join(OUTPUT);
-        let file =
-            File::options().create(true).append(true).open(&output).map_err(failed("write", &output))?;
+        let file = File::options()
+            .create(true)
+            .append(true)
+            .mode(0o600)
+            .open(&output)
+            .map_err(failed("write", &output))?;
         let program = self.run.join(PROGRAM);
         let mut command = Command::new(&program);
         command.args([ROLE, &role]).stdin(if tied { Stdio::piped() } else { Stdio::null() });
@@ -325,7 +383,7 @@ impl Cluster {
     pub fn stop(&mut self) {
         let nodes: Vec<Address> = self.plan.nodes.keys().copied().collect();
         for node in &nodes {
-            if self.paused.remove(node) {
+            if self.paused.remove(node).is_some() {
                 self.signal(*node, Signal::CONT);
             }
             self.tell(*node, Frame::Stop);
@@ -406,7 +464,7 @@ impl Cluster {
     /// When a node's process ends, or time is up.
     pub fn wait_until_ready(&mut self, time: Duration) -> Result<(), ClusterError> {
         let begun = Instant::now();
-        let nodes: Vec<Address> = self.plan.nodes.keys().copied().collect();
+        let nodes = self.plan.active();
         loop {
             let answers: Vec<_> = nodes.iter().map(|node| (*node, self.status(*node))).collect();
             let is_ready = |(_, status): &(Address, Result<Status, String>)| {
@@ -444,12 +502,16 @@ impl Cluster {
             Action::Restart(node) => self.start(*node, true)?,
             Action::Pause(node) => {
                 if self.signal(*node, Signal::STOP) {
-                    self.paused.insert(*node);
+                    self.paused.entry(*node).or_insert(self.actions.len());
                 }
             }
             Action::Resume(node) => {
-                if self.paused.remove(node) {
+                if let Some(known) = self.paused.remove(node) {
                     self.signal(*node, Signal::CONT);
+                    if known < self.actions.len() {
+                        let missed = Frame::Act(self.actions[known..].to_vec());
+                        let _not_running = self.ask(*node, &[missed, Frame::Ask]);
+                    }
                 }
             }
             other => self.change_network(other),
@@ -463,9 +525,7 @@ impl Cluster {
         let nodes: Vec<Address> = self.plan.nodes.keys().copied().collect();
         for node in nodes {
             let frame = Frame::Act(vec![action.clone()]);
-            if self.paused.contains(&node) {
-                self.tell(node, frame);
-            } else {
+            if !self.paused.contains_key(&node) {
                 // A node that does not run learns it when it starts.
                 let _not_running = self.ask(node, &[frame, Frame::Ask]);
             }

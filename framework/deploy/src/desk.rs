@@ -6,7 +6,7 @@
 use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-use std::thread::{self, JoinHandle};
+use std::thread;
 use std::time::Duration;
 
 use framework::testing::Lab;
@@ -22,15 +22,6 @@ const ROOM: usize = 10_000;
 
 /// The longest sleep of a node that has nothing to do.
 const LONG: Duration = Duration::from_secs(3600);
-
-/// The stack of a thread that may let a node work: that of the main thread on most systems, for which handlers are written.
-const STACK: usize = 8 << 20;
-
-/// Starts a thread that may let a node work.
-pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) -> JoinHandle<()> {
-    let thread = thread::Builder::new().stack_size(STACK).spawn(work);
-    thread.expect("a node has few threads")
-}
 
 /// The place of a node and its events.
 pub(crate) struct Desk {

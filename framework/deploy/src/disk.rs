@@ -8,13 +8,17 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use framework::testing::{DurableEncoder, DurablePiece, EncodeError, Payload};
+use framework::testing::{DurableEncoder, DurablePiece, EncodeError, Local, Payload};
 use framework::{Address, Durable};
 
 use crate::change::Change;
+use crate::checkpoint::Position;
 use crate::log::{self, LogError, LogReader, LogWriter, Parts, numbered};
 use crate::plan::Plan;
+use crate::private;
 use crate::record::{Batch, Event, Header};
+use crate::retention::{Retention, SEGMENTS};
+use crate::witness::Witness;
 
 /// The length of a log file at which the next one begins, unless the durable state alone is a quarter of that.
 const LOG_MAX: u64 = 64 << 20;
@@ -28,8 +32,8 @@ const LOCK: &str = "running";
 pub enum DiskError {
     /// The folder of the node is gone.
     #[error(
-        "the disk of {node} is lost: `{}` is missing. It has made promises that the others rely on: restore the folder from a \
-         copy, or begin again in another folder",
+        "the disk of {node} is lost: `{}` is missing. It has made promises that the others rely on: bring the folder back, or \
+         see \"A lost disk\" in docs/clusters.md",
         folder.display()
     )]
     Lost {
@@ -38,6 +42,9 @@ pub enum DiskError {
         /// Its folder.
         folder: PathBuf,
     },
+    /// The folder of the node was emptied, or replaced by an older copy.
+    #[error("{0}")]
+    RolledBack(String),
     /// Another process runs the node.
     #[error("{node} is already running, as process {process}")]
     Running {
@@ -69,6 +76,10 @@ pub(crate) struct Disk {
     /// Their number.
     len: u64,
     record: bool,
+    retention: Retention,
+    /// The oldest part that a checkpoint may not delete. The newest always stays, so that no number is used twice.
+    oldest_part: u32,
+    pub(crate) witness: Arc<Witness>,
     /// Locked as long as the process lives.
     _lock: File,
 }
@@ -119,12 +130,18 @@ impl Disk {
         if !folder.is_dir() {
             return Err(DiskError::Lost { node, folder });
         }
+        private::restrict(&folder).map_err(LogError::io("restrict access to", &folder))?;
         let lock = lock(node, &folder)?;
+        let witness = Arc::new(Witness::open(&folder, node)?);
         let last = numbered(&folder, log::ENDING)?.into_values().next_back();
-        let last = last.map(|path| read(&path)).transpose()?;
+        let last = last.map(|path| read(&path, plan, &witness)).transpose()?;
         let (start, saved, durable) = last.map_or((1, 0, None), |log| {
             (log.header().start + 1, log.saved(), log.durable().map(<[u8]>::to_vec))
         });
+        if let Some(loss) = witness.begin(start, saved)? {
+            return Err(DiskError::RolledBack(loss));
+        }
+        witness.save()?;
         let before = if start == 1 { Before::Never } else { Before::Persisted(durable.clone()) };
         let header = Header {
             lab: plan.lab.clone(),
@@ -136,11 +153,15 @@ impl Disk {
             durable,
         };
         let log = LogWriter::create(&folder, &header)?;
+        witness.publish(saved)?;
         let bytes = header.durable.clone();
         let parts = Arc::new(Parts::open(&folder)?);
         // The new log needs none.
         let old = parts.numbers()?;
         let mut disk = Self {
+            retention: Retention::open(&folder, plan.record_limit.filter(|_| plan.record))?,
+            oldest_part: old.last().copied().unwrap_or_default(),
+            witness,
             folder,
             log,
             parts,
@@ -200,7 +221,50 @@ impl Disk {
                 None => Some(Change::of(vec![DurablePiece::New(new.clone())])),
             });
         }
-        Ok(Some(Change::of(pieces)))
+        Ok(Some(self.without_deleted_parts(Change::of(pieces), durable)))
+    }
+
+    /// Returns the change, or the whole state if the node has kept a part unpersisted for so long that its file may be gone.
+    fn without_deleted_parts(&self, change: Change, state: &Durable) -> Change {
+        if change.files().all(|(file, _)| file >= self.oldest_part) {
+            return change;
+        }
+        Change::of(vec![DurablePiece::New(state.bytes().to_vec())])
+    }
+
+    /// The size of the durable state.
+    pub(crate) fn state_len(&self) -> u64 {
+        self.len
+    }
+
+    /// The epoch of the last checkpoint.
+    pub(crate) fn epoch(&self) -> u32 {
+        self.retention.epoch
+    }
+
+    pub(crate) fn needs_checkpoint(&self) -> bool {
+        self.retention.is_due(self.len)
+    }
+
+    /// Enters an epoch with a checkpoint of the node, all of whose events are saved.
+    pub(crate) fn checkpoint(&mut self, epoch: u32, local: Local, sent: u64) -> Result<(), LogError> {
+        self.log.sync()?;
+        self.oldest_part = self.needed.keys().next().copied().unwrap_or(self.oldest_part);
+        let (log, batches) = (self.log.number, self.log.batches);
+        let position = Position { previous: self.epoch(), log, batches, sent, part: self.oldest_part };
+        self.retention.checkpoint(epoch, position, local)
+    }
+
+    /// Completes all writes before the process exits.
+    pub(crate) fn close(&mut self) -> Result<(), LogError> {
+        self.witness.publish(self.saved())?;
+        self.retention.finish();
+        Ok(())
+    }
+
+    /// The size of the newest log file with its parts.
+    fn log_len(&self) -> u64 {
+        self.log.len() + self.needed.values().sum::<usize>() as u64
     }
 
     /// Saves events and a change of the durable state. When this returns, that state survives whatever happens.
@@ -211,21 +275,24 @@ impl Disk {
         }
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let time = u64::try_from(since.as_nanos()).unwrap_or(u64::MAX);
-        let is_changed = change.is_some();
+        let (is_changed, before) = (change.is_some(), self.log_len());
         self.needed.extend(change.iter().flat_map(Change::files));
         self.log.append(&Batch { time, events, change })?;
         if is_changed {
             self.log.sync()?;
             self.header.saved += 1;
         }
-        let len = self.log.len() + self.needed.values().sum::<usize>() as u64;
-        if len > LOG_MAX.max(4 * self.len) {
+        let len = self.log_len();
+        self.retention.written += len - before;
+        if len > LOG_MAX.min(self.retention.limit / (2 * SEGMENTS)).max(4 * self.len) {
             let state = self.last.as_ref().map(|last| {
-                Change::of(
-                    DurableEncoder::default().encode(last).expect("it was encoded when it was persisted"),
-                )
+                let pieces =
+                    DurableEncoder::default().encode(last).expect("it was encoded when it was persisted");
+                self.without_deleted_parts(Change::of(pieces), last)
             });
+            self.witness.save()?;
             self.log = LogWriter::begin(&self.folder, &self.header, state.as_ref())?;
+            self.retention.written += self.log.len();
             let needed = state.iter().flat_map(Change::files).collect();
             let old = std::mem::replace(&mut self.needed, needed).into_keys();
             let old = old.filter(|number| !self.needed.contains_key(number)).collect();
@@ -257,11 +324,19 @@ pub(crate) enum Before {
     Persisted(Option<Vec<u8>>),
 }
 
-/// Reads a log to its end.
-fn read(path: &Path) -> Result<LogReader, LogError> {
+/// Reads a log to its end, and tells the witness what it says about other nodes.
+fn read(path: &Path, plan: &Plan, witness: &Witness) -> Result<LogReader, LogError> {
     let mut log = LogReader::open(path)?;
+    let is_upgrade = log.header().program != plan.program;
     for batch in &mut log {
-        batch?;
+        for event in batch?.events {
+            if let Event::Deliver { from, start, saved, .. } = event {
+                if is_upgrade {
+                    witness.recall(from, start);
+                }
+                witness.hear(from, saved);
+            }
+        }
     }
     Ok(log)
 }

@@ -3,6 +3,7 @@
 //! It speaks to all nodes as clients do, so what it asks for is recorded like any other request. It also sees the node after each
 //! batch of events, before anything is sent that depends on them: a client with a response finds its effect in what the gateway saw.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::path::PathBuf;
@@ -10,12 +11,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use framework::Address;
-use framework::testing::{AnyNode, Payload};
+use framework::testing::{AnyNode, LabOption, Payload};
 
 use crate::desk::Desk;
 use crate::plan::Plan;
 use crate::status::Status;
-use crate::transport::{self, Caller, Clients, Faults, Frame, Hello, Inbox, Letter, Mail, Receiver, Router};
+use crate::transport::{
+    self, Caller, Clients, Faults, Frame, Hello, Inbox, Letter, Mail, Receiver, Responder, Router,
+};
 
 /// A gateway to the nodes of a lab.
 pub trait Gateway: Sync {
@@ -28,12 +31,38 @@ pub trait Gateway: Sync {
 
     /// Returns its name and a command that uses it, for those who have started a cluster.
     fn usage(&self, plan: &Plan) -> (&'static str, String);
+
+    /// Returns its settings. Handlers do not see them, so unlike a lab's options they may change between two starts.
+    fn settings(&self) -> Vec<LabOption> {
+        Vec::new()
+    }
+
+    /// Checks settings before they are stored.
+    ///
+    /// # Errors
+    ///
+    /// When a value is invalid.
+    fn check_settings(&self, _given: &BTreeMap<String, String>) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Checks a backup before a cluster is [made from it](crate::Cluster::restore).
+    ///
+    /// # Errors
+    ///
+    /// When it is damaged, or the gateway restores none.
+    fn check_backup(&self, _backup: &[u8]) -> Result<(), String> {
+        Err("this lab has no backups".to_owned())
+    }
 }
 
 /// The side of a gateway that sees its node.
 pub trait Observer: Send {
     /// Looks at the node, whose thread waits for it. What the node sent in its last events leaves afterwards.
     fn observe(&mut self, node: &dyn AnyNode);
+
+    /// Learns the size of the durable state, before each [`observe`](Self::observe).
+    fn persisted(&mut self, _bytes: u64) {}
 }
 
 /// The node to which a gateway belongs, and the way to all others.
@@ -50,9 +79,15 @@ pub struct Entrance {
     pub(crate) kind: Arc<dyn AnyNode>,
     pub(crate) clients: Clients,
     pub(crate) faults: Arc<Faults>,
+    pub(crate) responder: Responder,
 }
 
 impl Entrance {
+    /// Sets the function that answers the [questions](Callers::question) of other gateways. The first call counts.
+    pub fn respond(&self, answer: impl Fn(&[u8]) -> Vec<u8> + Send + Sync + 'static) {
+        self.responder.get_or_init(|| Box::new(answer));
+    }
+
     /// Connects clients with these names to all nodes. Messages for them go to `receive`, with their sender and their receiver. It should
     /// return soon: the node may wait for it.
     ///
@@ -113,12 +148,27 @@ impl Callers {
     pub fn send(&self, messages: impl IntoIterator<Item = (Address, Address, Payload)>) {
         let letters = messages.into_iter().map(|(from, to, message)| {
             let number = self.sent.fetch_add(1, Ordering::Relaxed) + 1;
-            Letter { from, to, start: self.entrance.start, number, saved: 0, message }
+            Letter { from, to, start: self.entrance.start, number, saved: 0, epoch: 0, message }
         });
         let (own, others): (Vec<_>, Vec<_>) = letters.partition(|letter| letter.to == self.entrance.node);
         self.router.send(others);
         let own = own.into_iter().filter(|letter| self.entrance.faults.may_deliver(letter.from, letter.to));
         self.entrance.desk.post(own.map(Mail::Message));
+    }
+
+    /// Asks the gateway of a node, and waits for its answer. No handler sees this, and it is not recorded.
+    ///
+    /// # Errors
+    ///
+    /// When no answer arrives within a second, or a test has cut the link.
+    pub fn question(&self, node: Address, question: Vec<u8>) -> io::Result<Vec<u8>> {
+        let Entrance { plan, node: own, faults, .. } = &self.entrance;
+        let is_linked = faults.may_deliver(*own, node) && faults.may_deliver(node, *own);
+        let host = plan.nodes.get(&node).filter(|_| is_linked).ok_or(io::ErrorKind::HostUnreachable)?;
+        match transport::ask(host, &self.hello, &[Frame::Gateway(question)])? {
+            Frame::Gateway(answer) => Ok(answer),
+            _ => Err(io::ErrorKind::InvalidData.into()),
+        }
     }
 
     /// Asks a node for its state, and waits for the answer.

@@ -3,8 +3,8 @@
 //! The handlers are those that are searched and simulated. A node still handles one event at a time; what it sends leaves only
 //! when the state that it persisted before is on the disk.
 //!
-//! This is *not* a way to run a service: connections are neither encrypted nor authenticated, so nodes listen on this machine only
-//! unless they get another host.
+//! Peers and administrators authenticate with the secret in the folder of the run, or with [`PeerCertificates`]. Only the latter
+//! encrypt connections. `docs/clusters.md` describes how to operate a cluster.
 //!
 //! # The smallest example
 //!
@@ -48,6 +48,7 @@
 //!   server1/000002.log     the next one: it started again, or the first one was long enough
 //!   server2/000001.log     the first log file of server2
 //!   server2/000001.part    a large part of its durable state, which a log file names
+//!   server2/000001.state   a checkpoint, from which a replay starts when older logs are deleted
 //! ```
 //!
 //! A log file has a [`Header`] (lab, options, node, hash of the program, durable state at its beginning) and then [`Batch`]es. A
@@ -90,22 +91,29 @@
 //! ```
 
 mod change;
+mod checkpoint;
 mod clients;
 mod cluster;
+mod credentials;
 mod desk;
 mod disk;
 mod gateway;
 mod log;
 mod plan;
+mod private;
 mod record;
 pub mod replay;
+mod retention;
 mod server;
 mod status;
+mod threads;
 mod transport;
+mod witness;
 
 pub use change::Change;
 pub use clients::{ClientError, Clients};
 pub use cluster::{Cluster, ClusterError, enter, enter_with};
+pub use credentials::{PeerCertificates, Tls, install_tls};
 pub use disk::DiskError;
 pub use gateway::{Callers, Entrance, Gateway, Observer};
 pub use log::{LogError, LogReader, LogWriter, logs};

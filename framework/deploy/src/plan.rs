@@ -1,7 +1,7 @@
 //! The plan of a cluster: its lab, its nodes and their addresses in the network. It is a file in the folder of the run.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
+
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -10,11 +10,17 @@ use framework::testing::{AnyNode, Lab, LabOptions, encode, guard};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
+use crate::credentials::{PeerCertificates, Secret};
+use crate::private;
+
+/// The size limit of a node's recording in a new cluster.
+const RECORD_LIMIT: u64 = 256 << 20;
+
 /// The name of the file.
 const FILE: &str = "cluster.json";
 
-/// The version of the file and of what nodes say to each other.
-pub(crate) const VERSION: u32 = 3;
+/// The version of the file.
+const VERSION: u32 = 3;
 
 /// The description of a cluster, the same for all its nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +38,23 @@ pub struct Plan {
     pub nodes: BTreeMap<Address, String>,
     /// Whether the events are recorded, for a replay.
     pub record: bool,
+    /// The size in bytes beyond which a node deletes the oldest part of its recording; `None` keeps all of it.
+    #[serde(default)]
+    pub record_limit: Option<u64>,
+    /// The nodes that are no longer started or contacted.
+    #[serde(default)]
+    pub retired: BTreeSet<Address>,
+    /// The files for mutual TLS between nodes, on this machine.
+    #[serde(default)]
+    pub peer_certificates: Option<PeerCertificates>,
+    /// The [settings of the gateway](crate::Gateway::settings) that were given.
+    #[serde(default)]
+    pub settings: BTreeMap<String, String>,
+    /// Whether the cluster began from a [backup](crate::Cluster::restore).
+    #[serde(default)]
+    pub restored: bool,
+    #[serde(skip)]
+    pub(crate) secret: Secret,
 }
 
 /// The reason why a plan cannot be used.
@@ -121,7 +144,43 @@ impl Plan {
         nodes: BTreeMap<Address, String>,
     ) -> Self {
         let lab = lab.name().to_owned();
-        Self { version: VERSION, lab, options, cluster, program, nodes, record: true }
+        Self {
+            version: VERSION,
+            lab,
+            options,
+            cluster,
+            program,
+            nodes,
+            record: true,
+            record_limit: Some(RECORD_LIMIT),
+            retired: BTreeSet::new(),
+            peer_certificates: None,
+            settings: BTreeMap::new(),
+            restored: false,
+            secret: Secret::default(),
+        }
+    }
+
+    /// Returns the nodes that are not retired.
+    pub fn active(&self) -> Vec<Address> {
+        self.nodes.keys().filter(|node| !self.retired.contains(node)).copied().collect()
+    }
+
+    /// Returns whether the peer port asks for credentials.
+    pub fn is_protected(&self) -> bool {
+        self.secret != Secret::default() || self.peer_certificates.is_some()
+    }
+
+    /// Derives a key for one purpose from the cluster's secret. It is the same on all nodes, and public if there is no secret.
+    pub fn key(&self, purpose: &str) -> Vec<u8> {
+        [0, 1]
+            .map(|half| self.secret.sign(&format!("key {half} {} {purpose}", self.cluster)).to_le_bytes())
+            .concat()
+    }
+
+    /// Returns the place of a [backup](crate::Cluster::restore) in the folder of a run. A gateway deletes it once the nodes have it.
+    pub fn backup(run: &Path) -> PathBuf {
+        run.join("backup.restoring")
     }
 
     /// Reads the plan of the run in a folder.
@@ -139,6 +198,7 @@ impl Plan {
             Err(source) => return Err(PlanError::Io { action: "read", path, source }),
         };
         let malformed = |reason: String| PlanError::Malformed { path: path.clone(), reason };
+
         let json: serde_json::Value =
             serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))?;
         // The version comes first: the other fields may differ between versions.
@@ -147,7 +207,10 @@ impl Plan {
                 "version {version}, and this program reads {VERSION}; use the program that created the cluster, or another `--dir`"
             )));
         }
-        serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))
+        let plan: Self = serde_json::from_str(&text).map_err(|error| malformed(error.to_string()))?;
+        let path = run.join(Secret::FILE);
+        let secret = Secret::load(&path).map_err(|source| PlanError::Io { action: "read", path, source })?;
+        Ok(Self { secret, ..plan })
     }
 
     /// Writes the plan into the folder of its run.
@@ -157,12 +220,14 @@ impl Plan {
     /// When that is not possible. Then an older plan is still there.
     pub fn save(&self, run: &Path) -> Result<(), PlanError> {
         let path = run.join(FILE);
-        let temporary = path.with_extension("new");
+
         let mut text = serde_json::to_string_pretty(self).expect("a plan has plain fields");
         text.push('\n');
-        fs::write(&temporary, text)
-            .and_then(|()| fs::rename(&temporary, &path))
-            .map_err(|source| PlanError::Io { action: "write", path, source })
+        private::replace(&path, &[text.as_bytes()]).map_err(|source| PlanError::Io {
+            action: "write",
+            path,
+            source,
+        })
     }
 }
 

@@ -59,7 +59,7 @@ pub enum Event {
         /// the events after the last of them, but none of these.
         saved: u64,
     },
-    /// A message of a client arrives, which has no log.
+    /// A message arrives whose sender has no log of it: a client, or a node that sent it before a checkpoint.
     Request {
         /// The client.
         from: Address,

@@ -13,14 +13,15 @@ use framework::Address;
 use framework::testing::{EncodeError, HandlerFault, Lab, Local, Payload, Stimulus, Summary, guard};
 use runner::{Action, Timers};
 
-use crate::desk::{Desk, spawn};
+use crate::desk::Desk;
 use crate::disk::{self, Before, Disk, DiskError};
 use crate::gateway::{Entrance, Gateway, Observer};
 use crate::log::{LogError, Parts};
 use crate::plan::{Plan, PlanError, nodes, random};
 use crate::record::Event;
 use crate::status::Status;
-use crate::transport::{Caller, Faults, Inbox, Letter, Mail, Receiver, Router, listen};
+use crate::threads::spawn;
+use crate::transport::{Caller, Faults, Inbox, Letter, Mail, Receiver, Responder, Router, listen};
 
 /// The reason why a node does not run.
 #[derive(Debug, thiserror::Error)]
@@ -91,25 +92,38 @@ pub fn serve(
         host: host.clone(),
         source,
     })?;
-    let (disk, before) = Disk::open(run, &plan, node)?;
+    let (disk, before) = Disk::open(run, &plan, node).map_err(|error| match error {
+        DiskError::RolledBack(why) => ServerError::Forgot(why),
+        other => other.into(),
+    })?;
     let (desk, faults) = (Arc::new(Desk::new()), Arc::<Faults>::default());
     let inbox: Arc<dyn Inbox> = Arc::<Desk>::clone(&desk);
     let receiver = Receiver { inbox, node: Arc::from(made.boxed()), faults: Arc::clone(&faults) };
     if !network.is_empty() {
         faults.act(network);
     }
-    let (start, saved) = (disk.start(), disk.saved());
-    let caller = Caller::Node { address: node, start, saved, life: random() };
+    let caller = Caller::Node { address: node, life: disk.witness.life() };
+    let responder = Responder::default();
     let router = Router::new(&plan, Some(node), caller, &receiver);
     let others = plan.nodes.keys().copied().collect();
     let observer = gateway.map(|gateway| {
         let (plan, start, clients) = (plan.clone(), disk.start(), router.clients().clone());
         let (desk, kind, faults) = (Arc::clone(&desk), Arc::clone(&receiver.node), Arc::clone(&faults));
         let disk = disk::folder(run, node);
-        gateway.open(Entrance { plan, node, start, disk, desk, kind, clients, faults })
+        gateway.open(Entrance {
+            plan,
+            node,
+            start,
+            disk,
+            desk,
+            kind,
+            clients,
+            faults,
+            responder: Arc::clone(&responder),
+        })
     });
     let observer = observer.transpose().map_err(ServerError::Gateway)?;
-    listen(listener, node, plan, router.clients().clone(), receiver);
+    listen(listener, node, plan, router.clients().clone(), receiver, Arc::clone(&disk.witness), responder);
     let to_itself = returning(disk.parts(), Arc::clone(&desk));
     if tied {
         end_with_input(Arc::clone(&desk));
@@ -128,6 +142,7 @@ pub fn serve(
         sent: Vec::new(),
         is_changed: false,
         sent_count: 0,
+        sent_before_checkpoint: 0,
         to_itself,
         event_count: 0,
         asked: Vec::new(),
@@ -180,6 +195,7 @@ pub(crate) struct Server {
     is_changed: bool,
     /// The number of messages since the start.
     sent_count: u64,
+    sent_before_checkpoint: u64,
     to_itself: Sender<(Event, Payload)>,
     event_count: u64,
     /// The questions for its state that are not answered yet.
@@ -213,12 +229,23 @@ impl Server {
         for mail in mail {
             if let Next::Ends = self.take(mail)? {
                 self.commit()?;
+                self.disk.close().map_err(ServerError::NotSaved)?;
                 return Ok(Next::Ends);
             }
         }
         self.fire()?;
         self.commit()?;
+        if self.disk.needs_checkpoint() {
+            self.checkpoint(self.disk.epoch() + 1)?;
+        }
         Ok(Next::Goes)
+    }
+
+    /// Ends the batch, and enters an epoch.
+    fn checkpoint(&mut self, epoch: u32) -> Result<(), ServerError> {
+        self.commit()?;
+        self.sent_before_checkpoint = self.sent_count;
+        self.disk.checkpoint(epoch, self.local.clone(), self.sent_count).map_err(ServerError::NotSaved)
     }
 
     fn now(&self) -> u64 {
@@ -248,8 +275,11 @@ impl Server {
 
     fn take(&mut self, mail: Mail) -> Result<Next, ServerError> {
         match mail {
-            Mail::Message(Letter { from, start, number, saved, message, .. }) => {
-                let event = if self.nodes.contains(&from) {
+            Mail::Message(Letter { from, start, number, saved, epoch, message, .. }) => {
+                if epoch > self.disk.epoch() {
+                    self.checkpoint(epoch)?;
+                }
+                let event = if self.nodes.contains(&from) && epoch == self.disk.epoch() {
                     Event::Deliver { from, start, number, saved }
                 } else {
                     Event::Request { from, message: message.bytes().to_vec() }
@@ -261,6 +291,12 @@ impl Server {
                     let node_type = self.local.node.type_name();
                     ServerError::Fault(HandlerFault::new(self.own, node_type, "send", error.to_string()))
                 })?;
+                let event = match event {
+                    Event::Deliver { from, number, .. } if number <= self.sent_before_checkpoint => {
+                        Event::Request { from, message: message.bytes().to_vec() }
+                    }
+                    event => event,
+                };
                 self.handle(event, Stimulus::Message { from: self.own, message: &message })?;
             }
             Mail::Ask(answer) => self.asked.push(answer),
@@ -275,7 +311,10 @@ impl Server {
                 }
                 self.faults.act(&actions);
             }
-            Mail::Forgot(why) => return Err(ServerError::Forgot(why)),
+            Mail::Forgot(why) => {
+                self.disk.witness.condemn(&why).map_err(ServerError::NotSaved)?;
+                return Err(ServerError::Forgot(why));
+            }
             Mail::Stop => return Ok(Next::Ends),
         }
         Ok(Next::Goes)
@@ -335,6 +374,7 @@ impl Server {
         }
         self.save()?;
         if let Some(observer) = &mut self.observer {
+            observer.persisted(self.disk.state_len());
             observer.observe(self.local.node.as_ref());
         }
         let (from, start, saved) = (self.own, self.disk.start(), self.disk.saved());
@@ -346,7 +386,7 @@ impl Server {
                 let _ends = self.to_itself.send((Event::Deliver { from, start, number, saved }, message));
                 return None;
             }
-            Some(Letter { from, to, start, number, saved, message })
+            Some(Letter { from, to, start, number, saved, epoch: self.disk.epoch(), message })
         });
         self.router.send(letters);
         Ok(())

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 use framework::Address;
 
-pub(crate) use parts::Parts;
+pub(crate) use parts::{ENDING as PART, Parts};
 pub use reader::LogReader;
 pub use writer::LogWriter;
 
@@ -60,7 +60,7 @@ pub enum LogError {
 
 impl LogError {
     /// For `map_err`: the action on a file that failed.
-    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+    pub(crate) fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
         let path = path.to_owned();
         move |source| Self::Io { action, path, source }
     }

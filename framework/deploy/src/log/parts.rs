@@ -11,7 +11,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{LogError, numbered};
 
 /// The ending of such a file.
-const ENDING: &str = "part";
+pub(crate) const ENDING: &str = "part";
 
 /// The least number of bytes of a large part. Smaller ones are written into the log.
 const LARGE: usize = 1 << 20;
@@ -71,7 +71,7 @@ fn path(folder: &Path, number: u32) -> PathBuf {
 }
 
 fn write(folder: &Path, number: u32, bytes: &[u8]) -> io::Result<()> {
-    let mut file = File::create(path(folder, number))?;
+    let mut file = crate::private::file(&path(folder, number))?;
     for chunk in bytes.chunks(CHUNK) {
         file.write_all(chunk)?;
         file.sync_data()?;

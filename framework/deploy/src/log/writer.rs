@@ -21,6 +21,9 @@ pub struct LogWriter {
     path: PathBuf,
     file: File,
     len: u64,
+    /// The number of the file, and that of its batches.
+    pub(crate) number: u32,
+    pub(crate) batches: u64,
     /// The memory of the last record, which is used again.
     record: Vec<u8>,
 }
@@ -43,8 +46,8 @@ impl LogWriter {
         let number = numbered(folder, ENDING)?.last_key_value().map_or(1, |(last, _)| last + 1);
         let path = folder.join(format!("{number:06}.{ENDING}"));
         let temporary = path.with_extension("new");
-        let file = File::create(&temporary).map_err(LogError::io("write", &temporary))?;
-        let mut log = Self { path: temporary.clone(), file, len: 0, record: Vec::new() };
+        let file = crate::private::file(&temporary).map_err(LogError::io("write", &temporary))?;
+        let mut log = Self { path: temporary.clone(), file, len: 0, number, batches: 0, record: Vec::new() };
         let written = log.write(&MAGIC).and_then(|()| log.add(&(header, state))).and_then(|()| log.sync());
         if let Err(error) = written {
             // Also this may fail; then the next file replaces it.
@@ -64,6 +67,7 @@ impl LogWriter {
     ///
     /// When it cannot be written completely.
     pub fn append(&mut self, batch: &Batch) -> Result<(), LogError> {
+        self.batches += 1;
         self.add(batch)
     }
 

@@ -10,6 +10,7 @@
 //! | File | Responsibility |
 //! |---|---|
 //! | `tape.rs` | the log files of one node as one sequence of events |
+//! | `origin.rs` | the state to start from, if the oldest logs are deleted |
 //! | `player.rs` | one node: its events happen again, and its disk is compared |
 //! | `network.rs` | the messages that were sent, by number |
 //! | `client.rs` | the clients, of which only the requests are known |
@@ -20,6 +21,7 @@
 mod client;
 mod network;
 mod nodes;
+mod origin;
 mod outcome;
 mod past;
 mod player;
@@ -41,6 +43,7 @@ use crate::record::{self, Header};
 pub use client::client;
 use network::{Awaited, MessageId, Network};
 use nodes::{Judgement, Nodes, judge, panicked};
+pub use origin::is_complete;
 use outcome::Stop;
 pub use outcome::{Cut, Finding, Problem, ReplayError, Replayed, Settings, Window};
 use past::{Happened, Past};
@@ -53,7 +56,8 @@ use player::Player;
 /// When the folder has no logs, or they cannot be read.
 pub fn header(run: &Path) -> Result<Header, ReplayError> {
     let logs = logs(run)?;
-    let first = logs.values().flatten().next();
+    // Only the options of the last node include all spares that were added later.
+    let first = logs.values().next_back().and_then(|files| files.first());
     let first = first.ok_or_else(|| ReplayError::Empty(run.display().to_string()))?;
     Ok(LogReader::open(first)?.header().clone())
 }
@@ -72,6 +76,7 @@ pub fn replay(
     let mut replay = Replay::open(run, scenario, settings)?;
     let mut stop = replay.play();
     if stop.is_ok()
+        && is_complete(run)?
         && let Some((event, problem)) = judge_clients(lab, &replay.exchanges)
     {
         // Once more, up to the message that no order explains.
@@ -131,19 +136,19 @@ struct Replay<'a> {
 
 impl<'a> Replay<'a> {
     fn open(run: &Path, scenario: &'a Scenario, settings: &'a Settings) -> Result<Self, ReplayError> {
-        let logs = logs(run)?;
+        let logs = origin::recordings(run)?;
         if logs.is_empty() {
             return Err(ReplayError::Empty(run.display().to_string()));
         }
         let nodes: BTreeMap<Address, _> = scenario.system.nodes().collect();
         let numbers: BTreeMap<Address, usize> = logs.keys().copied().zip(0..).collect();
         let network = Network::expecting(&logs, &numbers)?;
-        let players = logs.into_iter().map(|(address, files)| {
+        let players = logs.into_iter().map(|(address, recording)| {
             let node = nodes.get(&address).ok_or_else(|| ReplayError::NoSuchNode {
                 node: address,
                 nodes: nodes.keys().map(Address::to_string).collect::<Vec<_>>().join(", "),
             })?;
-            Ok::<_, ReplayError>(Player::new(address, Local::new(node.boxed()), files))
+            Player::new(address, Local::new(node.boxed()), &recording)
         });
         Ok(Self {
             players: players.collect::<Result<_, _>>()?,
@@ -258,7 +263,8 @@ impl<'a> Replay<'a> {
             }
             record::Event::Deliver { from, start, number, saved } => {
                 let Some(sender) = self.numbers.get(from) else {
-                    let why = format!("it got a message of {from}, which has no log in this run");
+                    let why =
+                        format!("it got a message of {from}, which has no log in this run: its disk is lost");
                     return Err(self.players[i].differs(why).into());
                 };
                 let id = MessageId { sender: *sender, start: *start, number: *number };
@@ -282,12 +288,14 @@ impl<'a> Replay<'a> {
                         .differs(format!("the request of {from} is not a message of this lab: {error}"))
                 })?;
                 let at = self.outcome.events + 1;
-                self.exchanges.push(Exchange {
-                    at,
-                    client: *from,
-                    message: message.clone(),
-                    is_request: true,
-                });
+                if !self.numbers.contains_key(from) {
+                    self.exchanges.push(Exchange {
+                        at,
+                        client: *from,
+                        message: message.clone(),
+                        is_request: true,
+                    });
+                }
                 (vec![Event::Deliver(Envelope { from: *from, to: node, message })], 0)
             }
             record::Event::Fire { place } => {

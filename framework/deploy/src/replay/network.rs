@@ -1,12 +1,12 @@
 //! The messages that were sent, by the numbers under which the logs name them.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
-use std::path::PathBuf;
 
 use framework::Address;
 use framework::testing::{Envelope, Sent};
 
-use super::tape::{Next, Tape};
+use super::origin::Recording;
+use super::tape::Next;
 use crate::log::LogError;
 use crate::record::Event;
 
@@ -43,12 +43,12 @@ pub(super) struct Network {
 impl Network {
     /// Reads from the logs which messages arrive.
     pub(super) fn expecting(
-        logs: &BTreeMap<Address, Vec<PathBuf>>,
+        logs: &BTreeMap<Address, Recording>,
         numbers: &BTreeMap<Address, usize>,
     ) -> Result<Self, LogError> {
         let mut expected = HashMap::new();
-        for files in logs.values() {
-            let mut tape = Tape::new(files.clone());
+        for recording in logs.values() {
+            let mut tape = recording.tape()?;
             loop {
                 let batch = match tape.next()? {
                     Next::File { .. } => continue,

@@ -129,7 +129,8 @@ pub enum ReplayError {
     },
     /// The beginning of a log is missing.
     #[error(
-        "the log of {node} begins with its start number {start}: a replay needs all logs from the first start on"
+        "the log of {node} begins with its start number {start}: a replay needs all logs from the first start on, or \
+         from a checkpoint that every node has"
     )]
     NoBeginning {
         /// The node.

@@ -1,7 +1,6 @@
 //! One node of a replay: its events happen again, and its disk is compared with what it persists.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::path::PathBuf;
 
 use framework::Address;
 use framework::testing::guard;
@@ -10,10 +9,11 @@ use framework::testing::{
     Value,
 };
 
+use super::origin::{Origin, Recording};
 use super::outcome::{Problem, ReplayError, Stop};
 use super::tape::{Next, Tape};
 use crate::change::Change;
-use crate::record;
+use crate::{checkpoint, record};
 
 /// A node and the rest of its log.
 #[derive(Debug)]
@@ -41,21 +41,31 @@ pub(super) struct Player {
 }
 
 impl Player {
-    pub(super) fn new(address: Address, local: Local, files: Vec<PathBuf>) -> Self {
-        Self {
+    pub(super) fn new(address: Address, new: Local, recording: &Recording) -> Result<Self, ReplayError> {
+        let tape = recording.tape()?;
+        let (mut local, sent) = match &recording.origin {
+            Origin::Beginning => (new, 0),
+            Origin::Checkpoint(path, position) => {
+                let rebuilt = new.rebuild(&checkpoint::read(path)?);
+                (rebuilt.map_err(|error| ReplayError::Handler(error.to_string()))?, position.sent)
+            }
+            Origin::End => (Local::new_down(new.node), 0),
+        };
+        local.durable = tape.durable().map(Payload::raw);
+        Ok(Self {
             address,
             local,
-            start: 0,
-            sent: 0,
-            saved: BTreeMap::new(),
-            tape: Tape::new(files),
+            start: tape.start(),
+            sent,
+            saved: BTreeMap::from([(tape.start(), tape.saved())]),
+            tape,
             batch: VecDeque::new(),
             time: 0,
             number: 1,
             persisted: false,
             changes: Vec::new(),
             encoder: DurableEncoder::default(),
-        }
+        })
     }
 
     /// The next event of its log.

@@ -41,6 +41,11 @@ impl Tape {
         Ok(Next::File { start: log.header().start })
     }
 
+    /// The start to which the last batch belongs; 0 before the first file.
+    pub(super) fn start(&self) -> u64 {
+        self.log.as_ref().map_or(0, |log| log.header().start)
+    }
+
     /// The number of changes of the durable state that were saved up to the last batch, in all starts.
     pub(super) fn saved(&self) -> u64 {
         self.log.as_ref().map_or(0, LogReader::saved)

@@ -6,10 +6,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use super::handshake;
 use super::outlet::Outlet;
-use super::wire::{self, Frame, Hello, Refusal, Welcome};
+use super::wire::{self, Frame, Hello, Refusal};
 use super::{Mail, Receiver};
-use crate::desk::spawn;
+use crate::credentials::secure;
+use crate::threads::spawn;
 
 /// The time until a node that cannot be reached is tried again.
 const RETRY: Duration = Duration::from_millis(20);
@@ -55,7 +57,12 @@ impl Link {
                             receiver.inbox.rest();
                         }
                         tell(Some(error.to_string()));
-                        thread::sleep(RETRY);
+                        // A failed handshake costs both sides more than a closed port.
+                        thread::sleep(if error.kind() == io::ErrorKind::ConnectionRefused {
+                            RETRY
+                        } else {
+                            5 * RETRY
+                        });
                     }
                 }
             }
@@ -74,11 +81,10 @@ fn connect(host: &str, hello: &Hello) -> io::Result<TcpStream> {
     let mut last = io::Error::new(io::ErrorKind::NotFound, format!("`{host}` has no address"));
     for address in host.to_socket_addrs()? {
         match TcpStream::connect_timeout(&address, PATIENCE) {
-            Ok(mut stream) => {
-                stream.set_nodelay(true)?;
+            Ok(stream) => {
+                let stream = secure(hello.certificates.as_ref(), stream, Some(host))?;
                 stream.set_read_timeout(Some(PATIENCE))?;
-                wire::write(&mut stream, hello)?;
-                wire::read::<Welcome>(&mut stream)?.map_err(io::Error::other)?;
+                handshake::call(&stream, host, hello)?;
                 stream.set_read_timeout(None)?;
                 return Ok(stream);
             }
@@ -113,13 +119,16 @@ pub(crate) fn ask(host: &str, hello: &Hello, frames: &[Frame]) -> io::Result<Fra
     wire::read(&mut stream)
 }
 
-/// Sends a frame to a node that may be paused: it reads the frame when it continues.
+/// Sends a frame to a node and expects no answer.
 ///
 /// # Errors
 ///
 /// When nothing listens there.
 pub(crate) fn tell(host: &str, hello: &Hello, frame: &Frame) -> io::Result<()> {
-    let mut stream = TcpStream::connect(host)?;
-    wire::write(&mut stream, hello)?;
-    wire::write(&mut stream, frame)
+    let mut stream = connect(host, hello)?;
+    wire::write(&mut stream, frame)?;
+    // With TLS another thread sends it, so this process must not exit before the node has closed the connection.
+    stream.shutdown(Shutdown::Write)?;
+    stream.set_read_timeout(Some(PATIENCE))?;
+    io::copy(&mut stream, &mut io::sink()).map(drop)
 }

@@ -2,21 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::io::{self, BufReader, Write};
+use std::io::{self, BufReader};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
 use std::time::Duration;
 
 use framework::Address;
 
+use super::handshake;
 use super::outlet::Outlet;
-use super::wire::{self, Caller, Frame, Letter, Refusal, Welcome};
+use super::wire::{Caller, Frame, Letter};
 use super::{Mail, Receiver};
-use crate::desk::spawn;
+use crate::credentials::secure;
 use crate::plan::Plan;
+use crate::threads::spawn;
+use crate::witness::Witness;
 
 /// The time within which a stranger has to greet.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -53,6 +56,9 @@ impl Clients {
     }
 
     fn disconnect(&self, clients: &[Address], number: u64) {
+        if clients.is_empty() {
+            return;
+        }
         let is_old = |way: &Way| matches!(way, Way::Connection(other, _) if *other == number);
         self.with(|all| all.retain(|client, way| !is_old(way) || !clients.contains(client)));
     }
@@ -79,33 +85,36 @@ struct Door {
     plan: Arc<Plan>,
     clients: Clients,
     receiver: Receiver,
-    /// The latest life of each other node, by which one is recognized that has lost some of what it had saved.
-    lives: Arc<Mutex<BTreeMap<Address, Life>>>,
+    witness: Arc<Witness>,
+    responder: Responder,
     /// The number of connections so far.
     connections: Arc<AtomicU64>,
 }
 
-/// A node from one start to the next.
-#[derive(Clone, Copy, Debug)]
-struct Life {
-    /// A random number.
-    id: u64,
-    /// The number of the start.
-    start: u64,
-    /// The number of changes that it has saved, as far as its messages say.
-    saved: u64,
-}
+/// The function of a gateway that answers other gateways.
+pub(crate) type Responder = Arc<OnceLock<Box<dyn Fn(&[u8]) -> Vec<u8> + Send + Sync>>>;
 
 /// Accepts connections from now on.
-pub(crate) fn listen(listener: TcpListener, own: Address, plan: Plan, clients: Clients, receiver: Receiver) {
+pub(crate) fn listen(
+    listener: TcpListener,
+    own: Address,
+    plan: Plan,
+    clients: Clients,
+    receiver: Receiver,
+    witness: Arc<Witness>,
+    responder: Responder,
+) {
     let plan = Arc::new(plan);
-    let door = Door { own, plan, clients, receiver, lives: Arc::default(), connections: Arc::default() };
+    let door = Door { own, plan, clients, receiver, witness, responder, connections: Arc::default() };
     thread::spawn(move || {
         for stream in listener.incoming() {
             match stream {
                 Ok(stream) => {
                     let door = door.clone();
                     spawn(move || {
+                        let Ok(stream) = secure(door.plan.peer_certificates.as_ref(), stream, None) else {
+                            return;
+                        };
                         // The other side sees that the connection ends, and needs no more than that.
                         let _ended = door.serve(&stream);
                         let _closed_already = stream.shutdown(Shutdown::Both);
@@ -120,18 +129,11 @@ pub(crate) fn listen(listener: TcpListener, own: Address, plan: Plan, clients: C
 
 impl Door {
     fn serve(&self, stream: &TcpStream) -> io::Result<()> {
-        stream.set_nodelay(true)?;
         stream.set_read_timeout(Some(PATIENCE))?;
-        let mut input = BufReader::with_capacity(1 << 16, stream);
-        let hello = wire::read_hello(&mut input)?;
-        let unfit = hello.refusal(&self.plan, self.own).map(Refusal::Unfit);
-        let refusal = unfit.or_else(|| self.forgot(&hello.from).map(Refusal::Forgetful));
-        let mut out = stream;
-        wire::write(&mut out, &Welcome::from(refusal.clone().map_or(Ok(()), Err)))?;
-        out.flush()?;
-        if refusal.is_some() {
+        let Some(caller) = handshake::answer(stream, &self.plan, self.own, &self.witness)? else {
             return Ok(());
-        }
+        };
+        let mut input = BufReader::with_capacity(1 << 16, stream);
         stream.set_read_timeout(None)?;
         let (out, writer) = (Arc::<Outlet>::default(), stream.try_clone()?);
         out.open(stream)?;
@@ -140,7 +142,7 @@ impl Door {
             let _ended = serving.serve(&writer);
             let _closed_already = writer.shutdown(Shutdown::Both);
         });
-        let addresses = match &hello.from {
+        let addresses = match &caller {
             Caller::Clients(addresses) => addresses.as_slice(),
             Caller::Node { .. } => &[],
         };
@@ -152,44 +154,13 @@ impl Door {
         ended
     }
 
-    /// Returns why a node may not take part that knows less about itself than this one.
-    fn forgot(&self, caller: &Caller) -> Option<String> {
-        let Caller::Node { address, start, saved, life } = *caller else { return None };
-        let new = Life { id: life, start, saved };
-        let mut lives = self.lives.lock().unwrap_or_else(PoisonError::into_inner);
-        let last = lives.entry(address).or_insert(new);
-        if last.id != life && (start <= last.start || saved < last.saved) {
-            return Some(format!(
-                "{address} has lost some of what it had saved: its disk knows of {} starts and {saved} changes, and {} of {} and {}. \
-                 The others rely on what it has promised, so it may not continue. Let another node take its place, or begin again \
-                 in another folder",
-                start - 1,
-                self.own,
-                last.start,
-                last.saved
-            ));
-        }
-        if last.id != life {
-            *last = new;
-        }
-        None
-    }
-
-    /// Remembers what a node had saved when it sent a message.
-    fn remember(&self, letter: &Letter) {
-        let mut lives = self.lives.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(life) = lives.get_mut(&letter.from) {
-            life.saved = life.saved.max(letter.saved);
-        }
-    }
-
     /// Handles frames until the connection ends.
     fn read(&self, input: &mut BufReader<&TcpStream>, out: &Outlet) -> io::Result<()> {
         let inbox = &self.receiver.inbox;
         self.receiver.read(input, |frame| {
             let mail = match frame {
                 Frame::Message(letter) => {
-                    self.remember(&letter);
+                    self.witness.hear(letter.from, letter.saved);
                     return self.receiver.receive(letter);
                 }
                 Frame::Ask => {
@@ -197,6 +168,11 @@ impl Door {
                     inbox.put(Mail::Ask(answer));
                     inbox.rest();
                     out.add(&Frame::Report(Box::new(status.recv().ok()?)));
+                    out.flush();
+                    return Some(());
+                }
+                Frame::Gateway(question) => {
+                    out.add(&Frame::Gateway(self.responder.get()?(&question)));
                     out.flush();
                     return Some(());
                 }

@@ -1,6 +1,7 @@
 //! Messages between processes, over TCP. What cannot be sent now is lost: nodes are written for that.
 
 mod faults;
+mod handshake;
 mod link;
 mod listener;
 mod outlet;
@@ -22,7 +23,7 @@ use crate::status::Status;
 
 pub(crate) use faults::Faults;
 pub(crate) use link::{ask, tell};
-pub(crate) use listener::{Clients, listen};
+pub(crate) use listener::{Clients, Responder, listen};
 pub(crate) use wire::{Caller, Frame, Hello, Letter};
 
 use link::Link;
@@ -64,7 +65,10 @@ impl Router {
     /// Connects to all nodes of a plan but this process's own.
     pub(crate) fn new(plan: &Plan, own: Option<Address>, from: Caller, receiver: &Receiver) -> Self {
         let hello = Hello::new(plan, from);
-        let others = plan.nodes.iter().filter(|(address, _)| Some(**address) != own);
+        let others = plan
+            .nodes
+            .iter()
+            .filter(|(address, _)| Some(**address) != own && !plan.retired.contains(address));
         let links = others
             .map(|(address, host)| (*address, Link::open(host.clone(), hello.clone(), receiver.clone())));
         Self { links: links.collect(), clients: Clients::default(), faults: Arc::clone(&receiver.faults) }

@@ -8,8 +8,13 @@ use runner::Action;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::plan::{Plan, VERSION};
+use crate::credentials::{PeerCertificates, Secret};
+use crate::plan::Plan;
 use crate::status::Status;
+use crate::witness::Life;
+
+/// The version of this protocol.
+const VERSION: u32 = 4;
 
 /// The first bytes on every connection, by which a stranger is recognized.
 const MAGIC: [u8; 8] = *b"lab-node";
@@ -31,13 +36,17 @@ pub(crate) struct Hello {
     cluster: u64,
     program: u64,
     pub(crate) from: Caller,
+    #[serde(skip)]
+    pub(super) secret: Secret,
+    #[serde(skip)]
+    pub(super) certificates: Option<PeerCertificates>,
 }
 
 /// The side that opens a connection.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum Caller {
-    /// A node of the cluster, since this start, before which it had saved so many changes. Each start has a random number, too.
-    Node { address: Address, start: u64, saved: u64, life: u64 },
+    /// A node of the cluster.
+    Node { address: Address, life: Life },
     /// A process with these clients, to which messages may come back.
     Clients(Vec<Address>),
 }
@@ -69,6 +78,8 @@ pub(crate) enum Frame {
     Act(Vec<Action>),
     /// Ends the process of a node.
     Stop,
+    /// A question of one gateway to another, or the answer.
+    Gateway(Vec<u8>),
 }
 
 /// A message of the lab on its way.
@@ -81,6 +92,8 @@ pub(crate) struct Letter {
     pub(crate) start: u64,
     pub(crate) number: u64,
     pub(crate) saved: u64,
+    /// The epoch of the sender's last checkpoint.
+    pub(crate) epoch: u32,
     /// Its content; only bytes after a transport, until the receiver's node has decoded them.
     #[serde(with = "content")]
     pub(crate) message: Payload,
@@ -104,7 +117,15 @@ mod content {
 
 impl Hello {
     pub(crate) fn new(plan: &Plan, from: Caller) -> Self {
-        Self { magic: MAGIC, version: VERSION, cluster: plan.cluster, program: plan.program, from }
+        Self {
+            magic: MAGIC,
+            version: VERSION,
+            cluster: plan.cluster,
+            program: plan.program,
+            from,
+            secret: plan.secret,
+            certificates: plan.peer_certificates.clone(),
+        }
     }
 
     /// Returns why a greeting does not fit to a node of this plan.
@@ -155,8 +176,8 @@ pub(crate) fn is_whole(bytes: &[u8]) -> bool {
     head.is_some_and(|(len, value)| value.len() >= u32::from_le_bytes(*len) as usize)
 }
 
-/// Reads a greeting.
-pub(crate) fn read_hello(input: &mut impl Read) -> io::Result<Hello> {
+/// Reads a value from a side that has not authenticated yet.
+pub(crate) fn read_short<T: DeserializeOwned>(input: &mut impl Read) -> io::Result<T> {
     read_up_to(HELLO_MAX, input)
 }
 

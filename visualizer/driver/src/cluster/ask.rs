@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::time::{Duration, Instant};
 
-use deploy::{Clients, Cluster};
+use deploy::{Clients, Cluster, Plan};
 use framework::testing::{AnyNode, Lab, LabOptions};
 use shell::{Console, ExitCode};
 
@@ -38,6 +38,9 @@ pub(super) fn send(
     timeout: Duration,
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
+    if Plan::backup(&folder.path).exists() {
+        return Err(cluster("the cluster is still restoring its backup"));
+    }
     let scenario = set_up::scenario(lab, options).map_err(cluster)?;
     let workers = scenario.system.nodes().filter(|(_, node)| node.as_worker().is_some());
     let workers: Vec<Box<dyn AnyNode>> = workers.map(|(_, node)| node.boxed()).collect();

@@ -2,6 +2,7 @@
 
 mod ask;
 mod member;
+mod operation;
 mod options;
 mod replay;
 mod serve;
@@ -41,6 +42,10 @@ pub(crate) fn run(
     };
     done.unwrap_or_else(|problem| match problem {
         Problem::Options(error) => console.clap(&error),
+        Problem::BadFile(text) => {
+            console.error(text);
+            ExitCode::BadFile
+        }
         Problem::Cluster(text) => {
             console.error(text);
             ExitCode::NotRunning
@@ -54,6 +59,8 @@ enum Problem {
     Options(clap::Error),
     /// The cluster is not there, does not run, or does not answer.
     Cluster(String),
+    /// A backup cannot be used.
+    BadFile(String),
 }
 
 impl From<clap::Error> for Problem {

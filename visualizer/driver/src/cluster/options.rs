@@ -1,14 +1,17 @@
 //! The options of the commands for clusters.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, value_parser};
+use deploy::Gateway;
 use framework::Address;
 use framework::testing::{Lab, LabOption, LabOptions};
 
+use super::operation::Operation;
 use crate::amount;
 use crate::options::{flag, own_options, valued, with_own_options};
 
@@ -28,9 +31,12 @@ impl Folder {
 /// The request of `up`.
 pub(super) struct Up {
     pub(super) folder: Folder,
-    /// The options of the system, and whether the user gave any.
+    /// The options of the system, and the names of the lab's own that the user gave.
     pub(super) lab: LabOptions,
-    pub(super) is_given: bool,
+    pub(super) given: Vec<&'static str>,
+    pub(super) operation: Operation,
+    pub(super) retire: Vec<Address>,
+    pub(super) restore: Option<PathBuf>,
     pub(super) port: Option<u16>,
     pub(super) detach: bool,
 }
@@ -40,6 +46,7 @@ pub(super) struct Serve {
     pub(super) folder: Folder,
     pub(super) lab: LabOptions,
     pub(super) node: Address,
+    pub(super) operation: Operation,
     pub(super) hosts: Vec<(Address, String)>,
 }
 
@@ -57,6 +64,8 @@ pub(super) struct Member {
     pub(super) folder: Folder,
     /// The commands of the administrator.
     pub(super) commands: String,
+    /// The new voters, if they change.
+    pub(super) voters: BTreeSet<Address>,
     pub(super) timeout: Duration,
 }
 
@@ -100,38 +109,48 @@ fn system(lab: &dyn Lab, matches: &ArgMatches) -> LabOptions {
     LabOptions { servers: matches.get_one("servers").copied(), own, ..LabOptions::default() }
 }
 
-/// Whether the user gave an option of the system.
-fn gives_system(lab: &dyn Lab, matches: &ArgMatches) -> bool {
-    let own = lab.options();
-    let mut names = own.iter().map(|option| option.name).chain(["servers"]);
-    names.any(|name| matches.value_source(name) == Some(ValueSource::CommandLine))
+/// The lab's own options that the user gave.
+fn given(lab: &dyn Lab, matches: &ArgMatches) -> Vec<&'static str> {
+    let names = lab.options().into_iter().map(|option| option.name);
+    names.filter(|name| matches.value_source(name) == Some(ValueSource::CommandLine)).collect()
 }
 
-pub(super) fn up(lab: &dyn Lab, args: &[OsString]) -> Result<Up, clap::Error> {
+pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
     let own = deployed_options(lab);
     let about = "Run the nodes of the lab on this machine, each in a process with a disk of its own";
     let command = with_own_options(with_servers(command(lab, "up", about)), &own);
     let port = valued("port", "N").value_parser(value_parser!(u16).range(1..));
-    let matches = command
+    let retire = valued("retire", "NODE,…").value_delimiter(',').value_parser(value_parser!(Address));
+    let restore = valued("restore", "FILE").value_parser(value_parser!(PathBuf)).hide(gateway.is_none());
+    let matches = Operation::define(command, gateway)
+        .arg(retire.help("Never start these nodes again: they have lost their disks, or left the group"))
+        .arg(restore.help("Begin a new cluster with the data of a backup"))
         .arg(port.help("The port of the first node, followed by those of the others; free ones unless given"))
         .arg(flag("detach").help("Return as soon as the cluster can answer; it runs until `cargo lab down`"))
         .try_get_matches_from(args)?;
     Ok(Up {
         folder: folder(&matches),
         lab: system(lab, &matches),
-        is_given: gives_system(lab, &matches),
+        given: given(lab, &matches),
+        operation: Operation::of(&matches, gateway)?,
+        retire: matches.get_many("retire").unwrap_or_default().copied().collect(),
+        restore: matches.get_one("restore").cloned(),
         port: matches.get_one("port").copied(),
         detach: matches.get_flag("detach"),
     })
 }
 
-pub(super) fn serve(lab: &dyn Lab, args: &[OsString]) -> Result<Serve, clap::Error> {
+pub(super) fn serve(
+    lab: &dyn Lab,
+    gateway: Option<&dyn Gateway>,
+    args: &[OsString],
+) -> Result<Serve, clap::Error> {
     let own = deployed_options(lab);
     let about = "Run one node of a cluster of several machines";
     let command = with_own_options(with_servers(command(lab, "serve", about)), &own);
     let node = valued("node", "NODE").required(true).value_parser(value_parser!(Address));
     let hosts = valued("hosts", "NODE=HOST:PORT,…").value_delimiter(',').value_parser(host);
-    let matches = command
+    let matches = Operation::define(command, gateway)
         .after_help(
             "`cargo lab ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
              the DIR of one machine, and give it to `cargo lab replay --run`.",
@@ -140,6 +159,7 @@ pub(super) fn serve(lab: &dyn Lab, args: &[OsString]) -> Result<Serve, clap::Err
         .arg(hosts.required(true).help("The hosts of all nodes, the same on every machine"))
         .try_get_matches_from(args)?;
     Ok(Serve {
+        operation: Operation::of(&matches, gateway)?,
         folder: folder(&matches),
         lab: system(lab, &matches),
         node: *matches.get_one("node").expect("it is required"),
@@ -184,7 +204,9 @@ pub(super) fn member(lab: &dyn Lab, args: &[OsString]) -> Result<Member, clap::E
         _ => "CONFIG".to_owned(),
     };
     let timeout = *matches.get_one("timeout").expect("it has a default");
-    Ok(Member { folder: folder(&matches), commands, timeout })
+    let voters = matches.subcommand_matches("change").and_then(|change| change.get_many::<u16>("voters"));
+    let voters = voters.unwrap_or_default().copied().map(Address::server).collect();
+    Ok(Member { folder: folder(&matches), commands, voters, timeout })
 }
 
 pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
@@ -266,14 +288,14 @@ mod tests {
     #[test]
     fn every_option_arrives() {
         let request =
-            up(&Toy, &args("--dir d --port 7001 --detach")).unwrap_or_else(|error| panic!("{error}"));
-        assert_eq!((request.port, request.detach, request.is_given), (Some(7001), true, false));
+            up(&Toy, None, &args("--dir d --port 7001 --detach")).unwrap_or_else(|error| panic!("{error}"));
+        assert_eq!((request.port, request.detach, request.given.len()), (Some(7001), true, 0));
         assert_eq!(["fast", "fair"].map(|name| request.lab.own[name].as_str()), ["true", "false"]);
         let request =
             ask(&Toy, &args("--dir d GET:a GET:b --timeout 2s")).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!((request.commands.len(), request.timeout), (2, Duration::from_secs(2)));
         let hosts = "--dir d --node server1 --hosts server1=10.0.0.1:7001,server2=ann.example:7001";
-        let request = serve(&Toy, &args(hosts)).unwrap_or_else(|error| panic!("{error}"));
+        let request = serve(&Toy, None, &args(hosts)).unwrap_or_else(|error| panic!("{error}"));
         assert_eq!(request.hosts[1], (Address::server(2), "ann.example:7001".to_owned()));
     }
 
@@ -282,8 +304,8 @@ mod tests {
         let nothing = ask(&Toy, &args("--dir d")).err().unwrap().to_string();
         assert!(nothing.contains("nothing to ask; give a command, such as `PUT:foo:bar`"), "{nothing}");
         let no_port =
-            serve(&Toy, &args("--dir d --node server1 --hosts server1=ann")).err().unwrap().to_string();
+            serve(&Toy, None, &args("--dir d --node server1 --hosts server1=ann")).err().unwrap().to_string();
         assert!(no_port.contains("expected `server1=192.168.0.1:7001`"), "{no_port}");
-        assert!(up(&Toy, &args("")).err().unwrap().to_string().contains("--dir <DIR>"));
+        assert!(up(&Toy, None, &args("")).err().unwrap().to_string().contains("--dir <DIR>"));
     }
 }

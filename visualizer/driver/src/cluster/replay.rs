@@ -90,6 +90,9 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     };
     let time = begun.elapsed();
     let mut lines = report(&replayed, &scenario);
+    if matches!(replay::is_complete(&run), Ok(false)) {
+        lines.push("note: the replay starts at the oldest checkpoint that `--record-limit` has kept, so responses to clients were not judged".to_owned());
+    }
     #[expect(clippy::cast_precision_loss, reason = "it is rounded anyway")]
     let rate = replayed.events as f64 / time.as_secs_f64().max(1e-9);
     lines.push(format!("{} ({} events/s)", seconds(time), rough(rate)));

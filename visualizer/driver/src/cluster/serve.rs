@@ -14,14 +14,18 @@ pub(super) fn run(
     args: &[OsString],
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
-    let request = options::serve(lab, args)?;
+    let request = options::serve(lab, gateway, args)?;
     let run = &request.folder.path;
     let program = std::env::current_exe().map_err(cluster)?;
     let hosts = request.hosts.into_iter().collect();
     Cluster::join(run, lab, request.lab, &program, hosts, request.node).map_err(cluster)?;
+    let mut joined = Cluster::open(run).map_err(cluster)?;
+    joined.configure(|plan| request.operation.apply(plan)).map_err(cluster)?;
+    let warning = "warning: anyone who reaches the peer port controls this node; see \"Credentials\" in docs/clusters.md";
+    let warning = (!joined.plan().is_protected()).then(|| warning.to_owned());
     let line = format!("{} runs; it ends with Ctrl-C, and continues with the same command", request.node);
     // The reader may be gone.
-    let _not_read = console.print(&[line]);
+    let _not_read = console.print(&[line].into_iter().chain(warning).collect::<Vec<_>>());
     deploy::serve(lab, run, request.node, false, &[], gateway).map_err(cluster)?;
     Ok(ExitCode::Success)
 }

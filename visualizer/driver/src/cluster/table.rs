@@ -11,7 +11,7 @@ pub(super) type States = Vec<(Address, Result<Status, String>)>;
 
 /// Asks all nodes.
 pub(super) fn states(cluster: &mut Cluster) -> States {
-    let nodes: Vec<Address> = cluster.plan().nodes.keys().copied().collect();
+    let nodes = cluster.plan().active();
     nodes.into_iter().map(|node| (node, cluster.status(node))).collect()
 }
 

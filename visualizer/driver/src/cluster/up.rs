@@ -1,12 +1,13 @@
 //! `cargo lab up`: starts the nodes of a cluster that do not run, and shows their states until it is ended.
 
 use std::ffi::OsString;
-use std::thread;
+use std::path::Path;
 use std::time::Duration;
+use std::{fs, thread};
 
 use deploy::{Cluster, Gateway, Plan, PlanError};
-use framework::Address;
-use framework::testing::Lab;
+
+use framework::testing::{Lab, LabOptions};
 use shell::{Console, ExitCode};
 
 use super::options::{self, Folder, Up};
@@ -14,6 +15,12 @@ use super::{Problem, cluster, table, up_again};
 
 /// The time within which a cluster can answer that has just started.
 const READY: Duration = Duration::from_secs(10);
+
+/// The option of labs whose groups can grow: the number of servers that wait to be added.
+const SPARE: &str = "spare";
+
+/// The largest backup: nodes keep their data in memory.
+const BACKUP_MAX: u64 = 2 << 30;
 
 /// The time between two looks at the nodes.
 const ROUND: Duration = Duration::from_millis(200);
@@ -24,13 +31,17 @@ pub(super) fn run(
     args: &[OsString],
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
-    let request = options::up(lab, args)?;
-    let mut cluster_of_folder = open(lab, &request)?;
-    let nodes: Vec<Address> = cluster_of_folder.plan().nodes.keys().copied().collect();
-    for node in &nodes {
-        cluster_of_folder.start(*node, !request.detach).map_err(cluster)?;
+    let request = options::up(lab, gateway, args)?;
+    let mut cluster_of_folder = open(lab, gateway, &request)?;
+    let nodes = cluster_of_folder.plan().active();
+    // One lost disk does not keep the others from starting.
+    let started: Vec<_> = nodes.iter().map(|node| cluster_of_folder.start(*node, !request.detach)).collect();
+    started.into_iter().collect::<Result<(), _>>().map_err(cluster)?;
+    let mut ready = cluster_of_folder.wait_until_ready(READY);
+    while ready.is_ok() && Plan::backup(&request.folder.path).exists() {
+        thread::sleep(ROUND);
+        ready = cluster_of_folder.wait_until_ready(READY);
     }
-    let ready = cluster_of_folder.wait_until_ready(READY);
     let how = how_to_ask(lab, gateway, &cluster_of_folder, &request.folder);
     if request.detach {
         ready.map_err(cluster)?;
@@ -66,12 +77,12 @@ fn how_to_ask(
 }
 
 /// Opens the cluster in the folder, or makes one.
-fn open(lab: &dyn Lab, request: &Up) -> Result<Cluster, Problem> {
+fn open(lab: &dyn Lab, gateway: Option<&dyn Gateway>, request: &Up) -> Result<Cluster, Problem> {
     let run = &request.folder.path;
     let program = std::env::current_exe().map_err(cluster)?;
     let plan = match Plan::load(run) {
-        Err(PlanError::Missing { .. }) => {
-            return Cluster::create(run, lab, request.lab.clone(), &program, request.port).map_err(cluster);
+        Err(PlanError::Missing { .. }) if request.retire.is_empty() => {
+            return create(lab, gateway, request, &program);
         }
         plan => plan.map_err(cluster)?,
     };
@@ -82,14 +93,80 @@ fn open(lab: &dyn Lab, request: &Up) -> Result<Cluster, Problem> {
             plan.lab
         )));
     }
-    if request.is_given && plan.options != request.lab {
+    if request.restore.is_some() {
+        return Err(cluster(format!("{folder} already has a cluster; restore into a new folder")));
+    }
+    let Some(options) = continued(&plan.options, request) else {
         return Err(cluster(format!(
             "the cluster in {folder} was made with other options; leave them out, or give another folder"
         )));
+    };
+    if let Some(node) = request.retire.iter().find(|node| !plan.nodes.contains_key(node)) {
+        return Err(cluster(format!("the cluster in {folder} has no node `{node}`")));
     }
     let mut cluster_of_folder = Cluster::open(run).map_err(cluster)?;
+    let mut changed = plan.clone();
+    request.operation.apply(&mut changed);
+    let needs_restart = changed != plan || options != plan.options;
+    let mut affected = plan.nodes.keys().filter(|node| needs_restart || request.retire.contains(node));
+    if let Some(node) = affected.find(|node| cluster_of_folder.process(**node).is_some()) {
+        return Err(cluster(format!(
+            "{node} runs with other options; first run `cargo lab down --dir {folder}`"
+        )));
+    }
     cluster_of_folder.renew(&program, request.port).map_err(cluster)?;
+    if options != plan.options {
+        cluster_of_folder.grow(lab, options).map_err(cluster)?;
+    }
+    let configured = cluster_of_folder.configure(|plan| {
+        request.operation.apply(plan);
+        plan.retired.extend(&request.retire);
+    });
+    configured.map_err(cluster)?;
     Ok(cluster_of_folder)
+}
+
+/// Returns the options with which a cluster continues; `None` if the request changes anything but to add spares.
+fn continued(stored: &LabOptions, request: &Up) -> Option<LabOptions> {
+    let mut options = stored.clone();
+    if let (Ok(old), Ok(new)) = (stored.own::<u16>(SPARE), request.lab.own::<u16>(SPARE))
+        && new > old
+    {
+        options.own.insert(SPARE.to_owned(), new.to_string());
+    }
+    let is_same = request.given.iter().all(|name| options.own.get(*name) == request.lab.own.get(*name));
+    (is_same && request.lab.servers.is_none_or(|servers| Some(servers) == stored.servers)).then_some(options)
+}
+
+/// Makes a cluster. A backup is checked before anything is written.
+fn create(
+    lab: &dyn Lab,
+    gateway: Option<&dyn Gateway>,
+    request: &Up,
+    program: &Path,
+) -> Result<Cluster, Problem> {
+    let backup = request.restore.as_deref().map(|path| {
+        backup(gateway, path)
+            .map_err(|why| Problem::BadFile(format!("cannot restore `{}`: {why}", path.display())))
+    });
+    let backup = backup.transpose()?;
+    let mut new = Cluster::create(&request.folder.path, lab, request.lab.clone(), program, request.port)
+        .map_err(cluster)?;
+    if let Some(backup) = backup {
+        new.restore(&backup).map_err(cluster)?;
+    }
+    new.configure(|plan| request.operation.apply(plan)).map_err(cluster)?;
+    Ok(new)
+}
+
+fn backup(gateway: Option<&dyn Gateway>, path: &Path) -> Result<Vec<u8>, String> {
+    let gateway = gateway.ok_or("this lab has no backups")?;
+    let file = fs::metadata(path).map_err(|error| error.to_string())?;
+    if !file.is_file() || file.len() > BACKUP_MAX {
+        return Err("expected a file of at most 2 GiB".to_owned());
+    }
+    let bytes = fs::read(path).map_err(|error| error.to_string())?;
+    gateway.check_backup(&bytes).map(|()| bytes)
 }
 
 /// Shows the nodes until somebody ends this process, and with it those that it started.

@@ -1,0 +1,40 @@
+//! Files and folders that only their owner can read.
+
+use std::fs::{self, DirBuilder, File, Permissions};
+use std::io::{self, Write};
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
+use std::path::Path;
+
+/// The bytes written between two fsyncs: a log on the same disk may have to wait for them.
+const CHUNK: usize = 4 << 20;
+
+/// Creates a folder, unless it exists.
+pub(crate) fn folder(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), fs::create_dir_all)?;
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+/// Closes an existing folder to other users.
+pub(crate) fn restrict(folder: &Path) -> io::Result<()> {
+    fs::set_permissions(folder, Permissions::from_mode(0o700))
+}
+
+/// Creates or truncates a file.
+pub(crate) fn file(path: &Path) -> io::Result<File> {
+    File::options().write(true).create(true).truncate(true).mode(0o600).open(path)
+}
+
+/// Replaces a file atomically and durably by these pieces.
+pub(crate) fn replace(path: &Path, pieces: &[&[u8]]) -> io::Result<()> {
+    let temporary = path.with_added_extension("tmp");
+    let mut file = file(&temporary)?;
+    for chunk in pieces.iter().flat_map(|piece| piece.chunks(CHUNK)) {
+        file.write_all(chunk)?;
+        if chunk.len() == CHUNK {
+            file.sync_data()?;
+        }
+    }
+    file.sync_all()?;
+    fs::rename(&temporary, path)?;
+    File::open(path.with_file_name("."))?.sync_all()
+}
