@@ -6,11 +6,11 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use raft::{Handout, Raft, server_addresses};
 
-use crate::arena::{Arena, CLIENTS, Deployed, last_words, with_clients};
+use crate::arena::{Arena, CLIENTS, Deployed, STUCK, last_words, with_clients};
 use crate::labs::leader;
 
 fn lab() -> Deployed<Handout> {
@@ -75,15 +75,18 @@ pub(crate) fn a_full_disk_loses_nothing() {
     a_bad_disk_loses_nothing("trap '' XFSZ; ulimit -f 200; exec", "cannot write `", "File too large");
 }
 
+const INJECT: &str = "strace -f -qq -o /dev/null -e trace=fdatasync -e inject=fdatasync:error=EIO:when=";
+
+/// Returns whether `strace` can inject errors here.
+pub(crate) fn can_fail() -> bool {
+    let works = Command::new("sh").args(["-c", &format!("{INJECT}9+ true")]).stderr(Stdio::null()).status();
+    works.is_ok_and(|status| status.success())
+}
+
 /// A disk that cannot save what was written to it.
 pub(crate) fn a_failing_disk_loses_nothing() {
-    let inject = "strace -f -qq -o /dev/null -e trace=fdatasync -e inject=fdatasync:error=EIO:when=";
-    let works = Command::new("sh").args(["-c", &format!("{inject}9+ true")]).stderr(Stdio::null()).status();
-    if works.is_ok_and(|status| status.success()) {
-        a_bad_disk_loses_nothing(&format!("exec {inject}40+"), "cannot save `", "Input/output error");
-    } else {
-        println!("skipped: it needs `strace`, which is missing or not permitted");
-    }
+    assert!(can_fail(), "it needs `strace`, which is missing or not permitted");
+    a_bad_disk_loses_nothing(&format!("exec {INJECT}40+"), "cannot save `", "Input/output error");
 }
 
 /// Starts servers with a command that gives them a bad disk, until the disks are repaired. What they acknowledged before is there.
@@ -101,7 +104,9 @@ fn a_bad_disk_loses_nothing(command: &str, problem: &str, reason: &str) {
     let mut arena = Arena::create(&lab, Some(3), &program).started();
     let nodes = arena.nodes();
     with_clients(&mut arena, &lab.design, |cluster, progress| {
+        let begun = Instant::now();
         let ended = loop {
+            assert!(begun.elapsed() < STUCK, "no server has noticed its bad disk within {STUCK:?}");
             if let Some(ended) = nodes.iter().find(|node| cluster.process(**node).is_none()) {
                 break *ended;
             }

@@ -11,7 +11,7 @@ use raft::{Design, ELECTION_TIMEOUT, server_addresses};
 use runner::{Action, Nemesis, Run, Schedule, Settings};
 
 use crate::arena::{Arena, CLIENTS, Deployed, STUCK, seed, with_clients, workers};
-use crate::labs::leader;
+use crate::leaders;
 
 const SERVERS: u16 = 3;
 
@@ -35,6 +35,8 @@ pub(crate) fn are_survived<D: Design + Clone>(lab: &Deployed<D>, seconds: u64) {
         });
         times.sort_unstable();
         assert!(times[HEALINGS / 2] <= 2 * SLOWER * *ELECTION_TIMEOUT.end(), "{}: {times:?}", lab.name());
+        // Each failed election costs one more timeout.
+        assert!(times[HEALINGS - 1] <= 4 * SLOWER * *ELECTION_TIMEOUT.end(), "{}: {times:?}", lab.name());
     });
     arena.replay(lab);
 }
@@ -86,18 +88,14 @@ fn simulate<D: Design>(lab: &Deployed<D>, schedule: &Schedule, length: Duration)
 pub(crate) fn reveal_a_leader_that_answers_early() {
     let lab = Deployed::new("early", crate::EARLY);
     let mut arena = Arena::start(&lab, Some(SERVERS));
-    let nodes = arena.nodes();
+
     let broken = guard::catch(|| {
         with_clients(&mut arena, &lab.design, |cluster, progress| {
-            // On a busy machine another server may lead before the split.
-            for _ in 0..5 {
-                let leader = leader(cluster);
-                let others = nodes.iter().copied().filter(|node| *node != leader).collect();
-                cluster.act(&Action::Split(vec![vec![leader], others])).unwrap();
-                progress.wait_for(4 * CLIENTS);
-                cluster.act(&Action::Heal).unwrap();
-                progress.wait_for(CLIENTS);
-            }
+            let leader = leaders::isolate(cluster);
+            // No majority is connected, so every response is early, and is lost with the leader.
+            progress.wait_for(6 * CLIENTS);
+            cluster.kill(leader);
+            cluster.act(&Action::Heal).unwrap();
         });
     });
     let problem = broken.unwrap_err().text;

@@ -20,6 +20,8 @@ mod disks;
 mod faults;
 mod kills;
 mod labs;
+#[path = "../leaders/mod.rs"]
+mod leaders;
 
 use std::process::ExitCode;
 
@@ -61,7 +63,8 @@ fn main() -> ExitCode {
         Trial::test("disks_damage_is_refused", || run(disks::damage_is_refused)),
         Trial::test("disks_that_forget", || run(disks::forgotten_entries_end_a_server)),
         Trial::test("disks_full", || run(disks::a_full_disk_loses_nothing)),
-        Trial::test("disks_failing", || run(disks::a_failing_disk_loses_nothing)),
+        Trial::test("disks_failing", || run(disks::a_failing_disk_loses_nothing))
+            .with_ignored_flag(!disks::can_fail() && std::env::var_os("CI").is_none()),
         Trial::test("faults_reveal_a_leader_that_answers_early", || {
             run(faults::reveal_a_leader_that_answers_early)
         }),

@@ -8,6 +8,8 @@
     reason = "clippy knows a test by its attribute, and helpers of tests have none"
 )]
 
+#[path = "../leaders/mod.rs"]
+mod leaders;
 mod real;
 mod recorded;
 
@@ -93,13 +95,17 @@ fn main() -> ExitCode {
                 played(&old_terms, |cluster, wait| (0..6).for_each(|_| depose(cluster, wait)));
             assert_eq!(violated(&replayed), "only entries of its own term are committed by a leader");
         }),
-        test("a_stale_read_after_a_pause_is_found", move || {
-            // A read is stale only if it reaches the old leader between the end of the pause and the first message of the new one.
-            let runs = std::iter::repeat_with(|| {
-                played(&reads, |cluster, wait| (0..3).for_each(|_| pause(cluster, wait))).1
-            });
-            let found = runs.take(4).find(|replayed| replayed.finding.is_some());
-            let found = found.expect("one of four runs has a stale read");
+        test("a_limited_recording_replays_from_a_checkpoint", {
+            let right = right.clone();
+            move || {
+                let (dir, replayed) = played(&right, real::outgrow_the_recording);
+                assert!(!replay::is_complete(dir.path()).unwrap());
+                assert!(replayed.finding.is_none() && replayed.cut.is_empty(), "{replayed:?}");
+                assert!(replayed.events > 0, "{replayed:?}");
+            }
+        }),
+        test("a_stale_read_at_a_deposed_leader_is_found", move || {
+            let (_, found) = played(&reads, real::read_at_old_leader);
             assert_eq!(violated(&found), "the responses to the clients are right");
         }),
         test("a_disk_that_forgets_is_found", move || a_disk_that_forgets(&right)),

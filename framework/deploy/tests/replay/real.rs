@@ -10,7 +10,8 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use clientserver::{AmoResponse, KvCommand, KvParser, KvStore};
 use deploy::Cluster;
 use framework::testing::{
-    AnyNode, ClientWorker, ContextOf, Exchange, Lab, LabOptions, Outcome, Scenario, Summary, System, Workload,
+    AnyNode, ClientWorker, ContextOf, Exchange, Lab, LabOptions, Outcome, Scenario, Summary, System,
+    Workload, guard,
 };
 use framework::{Address, Application, Durable, Node};
 use raft::predicates::{Group, durable_state_is_current};
@@ -91,41 +92,79 @@ pub(crate) fn run<D: Design>(
         });
         let wait = |more: usize| {
             let (before, begun) = (responses.load(Ordering::Relaxed), Instant::now());
-            while responses.load(Ordering::Relaxed) < before + more && begun.elapsed() < STUCK {
+            while responses.load(Ordering::Relaxed) < before + more {
+                assert!(begun.elapsed() < STUCK, "fewer than {more} responses within {STUCK:?}");
                 thread::sleep(Duration::from_millis(2));
             }
         };
-        wait(30);
-        disturb(&mut cluster, &wait);
+        let disturbed = guard::catch(|| {
+            wait(30);
+            disturb(&mut cluster, &wait);
+        });
         done.store(true, Ordering::Relaxed);
+        cluster.stop();
+        disturbed.unwrap_or_else(|panic| panic!("{}", panic.text));
     });
-    cluster.stop();
+}
+
+fn leader(cluster: &mut Cluster) -> Address {
+    let begun = Instant::now();
+    let mut servers = server_addresses(3).into_iter().cycle().take_while(|_| begun.elapsed() < STUCK);
+    servers
+        .find(|node| {
+            thread::sleep(Duration::from_millis(2));
+            cluster.status(*node).is_ok_and(|status| status.ready == Some(true))
+        })
+        .expect("a server leads within a minute")
 }
 
 /// Kills the leader, and starts it again when there is another one.
 pub(crate) fn depose(cluster: &mut Cluster, wait: &dyn Fn(usize)) {
-    let nodes = server_addresses(3);
-    let leader =
-        nodes.iter().find(|node| cluster.status(**node).is_ok_and(|status| status.ready == Some(true)));
-    if let Some(leader) = leader {
-        cluster.kill(*leader);
-        wait(10);
-        cluster.start(*leader, true).unwrap();
-    }
+    let leader = leader(cluster);
+    cluster.kill(leader);
+    wait(10);
+    cluster.start(leader, true).unwrap();
     wait(10);
 }
 
 /// Stops the process of the leader until another one leads and clients work with it.
 pub(crate) fn pause(cluster: &mut Cluster, wait: &dyn Fn(usize)) {
-    let nodes = server_addresses(3);
-    let leader =
-        nodes.iter().find(|node| cluster.status(**node).is_ok_and(|status| status.ready == Some(true)));
-    if let Some(leader) = leader {
-        cluster.act(&Action::Pause(*leader)).unwrap();
-        wait(40);
-        cluster.act(&Action::Resume(*leader)).unwrap();
-    }
+    let leader = leader(cluster);
+    cluster.act(&Action::Pause(leader)).unwrap();
     wait(40);
+    cluster.act(&Action::Resume(leader)).unwrap();
+    wait(40);
+}
+
+/// Writes through a new leader, and then reads at the old one, which has not heard of it.
+pub(crate) fn read_at_old_leader(cluster: &mut Cluster, _: &dyn Fn(usize)) {
+    let old = crate::leaders::isolate(cluster);
+    let others: Vec<Address> = server_addresses(3).into_iter().filter(|server| *server != old).collect();
+    for (from, to) in [(others[0], others[1]), (others[1], others[0])] {
+        cluster.act(&Action::MendLink { from, to }).unwrap();
+    }
+    for (command, servers) in [("PUT:k:new", others), ("GET:k", vec![old])] {
+        let worker =
+            ClientWorker::new(Handout.client(&servers), Workload::parse(KvParser, [command]).unwrap());
+        let (mut clients, begun) = (cluster.clients(vec![Box::new(worker)]).unwrap(), Instant::now());
+        clients.run_until(|clients| clients.are_done() || begun.elapsed() > STUCK).unwrap();
+        assert!(clients.are_done(), "`{command}` has no response");
+    }
+}
+
+/// Limits the recording, and kills leaders until every server has deleted its beginning. One server is down at the end.
+pub(crate) fn outgrow_the_recording(cluster: &mut Cluster, wait: &dyn Fn(usize)) {
+    cluster.stop();
+    cluster.configure(|plan| plan.record_limit = Some(256 << 10)).unwrap();
+    server_addresses(3).into_iter().for_each(|node| cluster.start(node, true).unwrap());
+    let begun = Instant::now();
+    while deploy::logs(cluster.run()).unwrap().values().any(|logs| logs[0].ends_with("000001.log")) {
+        assert!(begun.elapsed() < STUCK, "nothing was deleted within {STUCK:?}");
+        depose(cluster, wait);
+        wait(400);
+    }
+    cluster.kill(Address::server(3));
+    wait(800);
 }
 
 /// The reference with a bad habit.
