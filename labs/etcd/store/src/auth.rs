@@ -37,6 +37,34 @@ impl Default for Auth {
 }
 
 impl Auth {
+    /// Creates users and roles as a backup has them.
+    pub fn restored(
+        is_enabled: bool,
+        revision: u64,
+        users: Vec<(String, User)>,
+        roles: Vec<(String, Vec<Permission>)>,
+    ) -> Self {
+        let sorted = |(name, mut permissions): (String, Vec<Permission>)| {
+            permissions.sort_by(|a, b| a.range.cmp(&b.range));
+            (name, im::Vector::from(permissions))
+        };
+        Self {
+            is_enabled,
+            revision,
+            users: users.into_iter().collect(),
+            roles: roles.into_iter().map(sorted).collect(),
+        }
+    }
+
+    /// Checks that the caller may read all keys of a range.
+    ///
+    /// # Errors
+    ///
+    /// When authentication is enabled and the caller lacks a permission.
+    pub fn allows_reading(&self, caller: &Caller, range: &KeyRange) -> Result<(), Refusal> {
+        self.caller(caller)?.map_or(Ok(()), |user| self.allows(user, range, Access::Read))
+    }
+
     /// Returns whether every command needs a user.
     pub fn is_enabled(&self) -> bool {
         self.is_enabled

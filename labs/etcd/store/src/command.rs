@@ -4,6 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::bytes::Bytes;
 
+/// The bytes of a command or an operation besides its keys and values, roughly.
+const OVERHEAD: usize = 32;
+
 /// A command of a client.
 ///
 /// A command does not depend on the time, on the server that executes it or on chance, so all stores that execute the same
@@ -30,6 +33,25 @@ impl KvCommand {
     /// Reads without a user, as all do who use a store without users.
     pub fn get(query: Query) -> Self {
         Self::Get { query, caller: Caller::Anyone }
+    }
+
+    /// Estimates its encoded size in bytes, without encoding it.
+    pub fn size(&self) -> usize {
+        OVERHEAD
+            + match self {
+                Self::Update { update: Update::Put(put), .. } => put.size(),
+                Self::Update { update: Update::Delete(Delete { range, .. }), .. }
+                | Self::Get { query: Query::Range(Range { range, .. }), .. } => range.size(),
+                Self::Update { update: Update::Txn(txn), .. } | Self::Get { query: Query::Txn(txn), .. } => {
+                    txn.size()
+                }
+                _ => 0,
+            }
+    }
+
+    /// Returns whether it may add data, which a full store refuses.
+    pub fn adds(&self) -> bool {
+        matches!(self, Self::Update { update, .. } if update.adds())
     }
 
     /// Changes the store without a user.
@@ -140,6 +162,16 @@ pub enum Update {
     Auth(AuthUpdate),
 }
 
+impl Update {
+    pub(crate) fn adds(&self) -> bool {
+        match self {
+            Self::Put(_) | Self::Grant { .. } => true,
+            Self::Txn(txn) => txn.puts(),
+            _ => false,
+        }
+    }
+}
+
 /// The keys from `key` on that come before `end`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KeyRange {
@@ -150,6 +182,10 @@ pub struct KeyRange {
 }
 
 impl KeyRange {
+    fn size(&self) -> usize {
+        self.key.len() + self.end.len()
+    }
+
     /// One key.
     pub fn one(key: impl Into<Bytes>) -> Self {
         Self { key: key.into(), end: Bytes::default() }
@@ -237,6 +273,12 @@ pub struct Put {
     pub prev_kv: bool,
 }
 
+impl Put {
+    fn size(&self) -> usize {
+        self.key.len() + self.value.as_ref().map_or(0, |value| value.len())
+    }
+}
+
 /// Keys to delete.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delete {
@@ -258,6 +300,19 @@ pub struct Txn {
 }
 
 impl Txn {
+    fn size(&self) -> usize {
+        let compared = self.compare.iter().map(|compare| match &compare.target {
+            Target::Value(value) => compare.range.size() + value.len(),
+            _ => compare.range.size(),
+        });
+        let operations = self.success.iter().chain(&self.failure).map(|operation| match operation {
+            Operation::Range(Range { range, .. }) | Operation::Delete(Delete { range, .. }) => range.size(),
+            Operation::Put(put) => put.size(),
+            Operation::Txn(txn) => txn.size(),
+        });
+        compared.chain(operations).map(|size| size + OVERHEAD).sum()
+    }
+
     /// Returns whether no operation of any branch changes the store.
     pub fn only_reads(&self) -> bool {
         self.success.iter().chain(&self.failure).all(|operation| match operation {

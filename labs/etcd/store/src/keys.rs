@@ -1,5 +1,6 @@
 //! The keys with all their versions since the last compaction.
 
+use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -52,12 +53,26 @@ impl Keys {
         self.versions.entry(kv.key.clone()).or_default().push_back(Arc::new(kv));
     }
 
+    /// Adds a version after all others.
+    pub(crate) fn append(&mut self, kv: KeyValue) {
+        let last = self
+            .changes
+            .get_max()
+            .map(|(last, _)| *last)
+            .filter(|(revision, _)| *revision == kv.mod_revision);
+        self.add(kv, last.map_or(0, |(_, place)| place + 1));
+    }
+
+    /// Returns all versions, key by key.
+    pub(crate) fn all(&self) -> impl Iterator<Item = &KeyValue> {
+        self.versions.values().flatten().map(|kv| &**kv)
+    }
+
     /// Returns the changes from a revision on, in their order.
     pub(crate) fn changes(&self, from: i64) -> impl Iterator<Item = Change<'_>> {
         self.changes.range((from, 0)..).filter_map(|((revision, place), key)| {
             let versions = self.versions.get(key)?;
-            let newer = versions.iter().rev().take_while(|kv| kv.mod_revision >= *revision).count();
-            let first = versions.len() - newer;
+            let first = count_until(versions, revision - 1);
             // Few revisions change a key twice.
             let is_again = versions.get(first + 1).is_some_and(|kv| kv.mod_revision == *revision);
             let earlier = if is_again {
@@ -100,6 +115,13 @@ impl Keys {
 
 /// Returns the version of a key at a revision.
 fn at(versions: &im::Vector<Arc<KeyValue>>, revision: i64) -> Option<&KeyValue> {
-    let version = versions.iter().rev().find(|kv| kv.mod_revision <= revision)?;
+    let newest = versions.last().filter(|kv| kv.mod_revision <= revision);
+    let version = newest.or_else(|| versions.get(count_until(versions, revision).checked_sub(1)?))?;
     Some(&**version).filter(|kv| !kv.is_deleted())
+}
+
+/// Returns the number of versions up to a revision.
+fn count_until(versions: &im::Vector<Arc<KeyValue>>, revision: i64) -> usize {
+    let side = |kv: &Arc<KeyValue>| kv.mod_revision.cmp(&revision).then(Ordering::Less);
+    versions.binary_search_by(side).unwrap_or_else(|count| count)
 }

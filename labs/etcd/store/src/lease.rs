@@ -30,7 +30,7 @@ pub struct Leases {
     /// The id of each lease by its renewal, so that new ones are found without looking at all.
     by_renewal: im::OrdMap<u64, i64>,
     /// The number of renewals so far.
-    renewals: u64,
+    pub(crate) renewals: u64,
 }
 
 impl Leases {

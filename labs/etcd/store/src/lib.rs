@@ -11,6 +11,7 @@
 //! ```
 
 mod auth;
+mod backup;
 mod bytes;
 mod check;
 mod command;
@@ -23,6 +24,7 @@ mod workload;
 mod write;
 
 pub use auth::{Auth, User};
+pub use backup::Backup;
 pub use bytes::Bytes;
 pub use clientserver::{AmoApplication, AmoCommand, AmoResponse, Said, responses_match};
 pub use command::*;

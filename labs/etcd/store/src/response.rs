@@ -102,6 +102,11 @@ pub struct KeyValue {
 }
 
 impl KeyValue {
+    /// Returns the bytes that it counts toward a quota: its key, its value and its four numbers.
+    pub fn size(&self) -> usize {
+        self.key.len() + self.value.len() + 4 * size_of::<i64>()
+    }
+
     /// Returns whether this is not a value but the end of one: then only `key` and `mod_revision` mean something.
     pub fn is_deleted(&self) -> bool {
         self.version == 0

@@ -7,7 +7,7 @@ use crate::auth::Auth;
 use crate::command::{Alarm, AlarmKind, Delete, KeyRange, KvCommand, Update};
 use crate::keys::{Change, Keys};
 use crate::lease::Leases;
-use crate::response::{Answer, KvResponse, Refusal};
+use crate::response::{Answer, KeyValue, KvResponse, Refusal};
 use crate::write::Writing;
 
 /// A key-value store that knows its past: every change has a revision, and one can read the store as it was at any revision since
@@ -57,6 +57,16 @@ impl KvStore {
     /// `from` should not be before [`compacted`](Self::compacted): some of the changes are forgotten.
     pub fn changes(&self, from: i64) -> impl Iterator<Item = Change<'_>> {
         self.keys.changes(from)
+    }
+
+    /// Returns every version that no compaction has discarded, key by key.
+    pub fn versions(&self) -> impl Iterator<Item = &KeyValue> {
+        self.keys.all()
+    }
+
+    /// Returns the alarms that are raised.
+    pub fn alarms(&self) -> impl Iterator<Item = Alarm> {
+        self.alarms.iter().copied()
     }
 
     /// Returns the leases.
@@ -126,13 +136,10 @@ impl KvStore {
 
     /// Checks that no alarm forbids a change.
     fn check_alarms(&self, update: &Update) -> Result<(), Refusal> {
-        let adds = match update {
-            Update::Put(_) | Update::Grant { .. } => true,
-            Update::Txn(txn) => txn.puts(),
-            Update::Alarm { .. } | Update::Auth(_) => return Ok(()),
-            _ => false,
-        };
-        if adds && self.alarms.iter().any(|alarm| alarm.kind == AlarmKind::NoSpace) {
+        if matches!(update, Update::Alarm { .. } | Update::Auth(_)) {
+            return Ok(());
+        }
+        if update.adds() && self.alarms.iter().any(|alarm| alarm.kind == AlarmKind::NoSpace) {
             return Err(Refusal::NoSpace);
         }
         self.check_damage()
@@ -172,6 +179,9 @@ impl Application for KvStore {
     type Response = KvResponse;
 
     fn execute(&mut self, command: &KvCommand) -> KvResponse {
+        if let Some(answer) = self.restore(command) {
+            return KvResponse { revision: self.revision, answer };
+        }
         match command {
             KvCommand::Get { query, caller } => self.query(query, caller),
             KvCommand::Update { update, caller } => {
