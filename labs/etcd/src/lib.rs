@@ -5,11 +5,12 @@
 mod client;
 mod lab;
 pub mod predicates;
+pub mod queue;
 mod responses;
 mod server;
 mod timer;
 
 pub use client::EtcdClient;
 pub use lab::{Etcd, store_linearizable, system};
-pub use server::{EtcdServer, Replica};
+pub use server::{EtcdServer, LIMIT_MESSAGES, Optional, Replica, TAKE_SNAPSHOT};
 pub use timer::Timer;

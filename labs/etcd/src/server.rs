@@ -10,7 +10,7 @@ use etcd_raft::{
 use etcd_store::{AmoCommand, Caller, KvCommand, KvStore, Update};
 use framework::testing::{ContextOf, Embedding};
 use framework::{Address, Durable, Node, TimerLength};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::timer::Timer;
 
@@ -20,15 +20,51 @@ const RETRY: Duration = Duration::from_secs(1);
 /// The shortest time between two heartbeats.
 const HEARTBEAT_MIN: Duration = Duration::from_millis(1);
 
+/// The size of commands at which a message takes no further entry. Encoding a whole backlog would delay heartbeats.
+const MESSAGE_MAX: usize = 1 << 20;
+
+/// The sender of a signal: after any message from it, a server limits the size of its messages until it restarts.
+///
+/// A signal is a recorded event, so runs that were recorded without the limit still replay.
+pub const LIMIT_MESSAGES: Address = Address::named("limit-messages");
+
+/// The sender of a signal: on any message from it, a server takes a snapshot. Only its process knows the size of its log in bytes.
+pub const TAKE_SNAPSHOT: Address = Address::named("take-snapshot");
+
 /// A server of the Raft lab that can be inside an [`EtcdServer`].
 pub trait Replica: Node + Inspect {
     /// Returns the message with which a client gives a command.
     fn request(command: AmoCommand<KvCommand>) -> Self::Message;
+
+    /// Drops the log entries of a message from the first command that does not fit. By default all stay.
+    fn limit(_message: &mut Self::Message, _fits: &mut dyn FnMut(&KvCommand) -> bool) {}
+
+    /// Replaces its applied entries by a snapshot now. By default it waits until `snapshot_every` says so.
+    fn shrink(&mut self, _ctx: &mut ContextOf<Self>) {}
 }
+
+/// Optional functions of a [`RaftServer`]. Public functions of its own with these names take their place.
+pub trait Optional: Node {
+    /// See [`Replica::limit`].
+    fn limit_message_size(_message: &mut Self::Message, _fits: &mut dyn FnMut(&KvCommand) -> bool) {}
+
+    /// See [`Replica::shrink`].
+    fn snapshot_on_demand(&mut self, _ctx: &mut ContextOf<Self>) {}
+}
+
+impl Optional for RaftServer {}
 
 impl Replica for RaftServer {
     fn request(command: AmoCommand<KvCommand>) -> Message {
         Message::Request(command)
+    }
+
+    fn limit(message: &mut Message, fits: &mut dyn FnMut(&KvCommand) -> bool) {
+        Self::limit_message_size(message, fits);
+    }
+
+    fn shrink(&mut self, ctx: &mut ContextOf<Self>) {
+        self.snapshot_on_demand(ctx);
     }
 }
 
@@ -47,6 +83,14 @@ pub struct EtcdServer<R: Replica = RaftServer> {
     election_timeout: RangeInclusive<Duration>,
     /// While it leads, the leases of which it counts the time.
     clock: Option<Clock>,
+    /// Whether it got [`LIMIT_MESSAGES`].
+    #[serde(deserialize_with = "false_if_missing")]
+    is_limited: bool,
+}
+
+/// Reads the last field of a server, which those in older traces lack.
+fn false_if_missing<'de, D: Deserializer<'de>>(field: D) -> Result<bool, D::Error> {
+    Ok(bool::deserialize(field).unwrap_or(false))
 }
 
 /// The time of leases as a leader counts it.
@@ -63,7 +107,7 @@ struct Clock {
 impl<R: Replica> EtcdServer<R> {
     /// Puts a new Raft server into a new server. It waits so long for its leader, whose heartbeats come three times as often.
     pub fn new(raft: R, election_timeout: RangeInclusive<Duration>) -> Self {
-        Self { raft, election_timeout, clock: None }
+        Self { raft, election_timeout, clock: None, is_limited: false }
     }
 
     /// Returns whether it leads, as far as it knows.
@@ -79,7 +123,18 @@ impl<R: Replica> EtcdServer<R> {
             length if length == heartbeat => (*election.start() / 3).max(HEARTBEAT_MIN).into(),
             length => length,
         };
-        let embedding = Embedding::new(|message| message, Timer::Raft).lengths(length);
+        let limited = |mut message| {
+            if self.is_limited {
+                let mut size = 0;
+                R::limit(&mut message, &mut |command| {
+                    let fits = size < MESSAGE_MAX;
+                    size += command.size();
+                    fits
+                });
+            }
+            message
+        };
+        let embedding = Embedding::new(limited, Timer::Raft).lengths(length);
         ctx.embed(embedding, |ctx| run(&mut self.raft, ctx));
         if !self.is_leader() {
             self.clock = None;
@@ -119,7 +174,13 @@ impl<R: Replica> Node for EtcdServer<R> {
     }
 
     fn on_message(&mut self, from: Address, message: R::Message, ctx: &mut ContextOf<Self>) {
-        self.embed(ctx, |raft, ctx| raft.on_message(from, message, ctx));
+        if from == LIMIT_MESSAGES {
+            self.is_limited = true;
+        } else if from == TAKE_SNAPSHOT {
+            self.embed(ctx, R::shrink);
+        } else {
+            self.embed(ctx, |raft, ctx| raft.on_message(from, message, ctx));
+        }
     }
 
     fn on_timer(&mut self, timer: Timer<R::Timer>, ctx: &mut ContextOf<Self>) {

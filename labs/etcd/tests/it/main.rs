@@ -9,6 +9,8 @@ extern crate etcd_store as clientserver;
 #[expect(unreachable_pub, reason = "the root of a library")]
 mod designs;
 mod flaws;
+mod limits;
+mod queue;
 mod responses;
 mod runs;
 mod searches;

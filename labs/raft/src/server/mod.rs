@@ -8,6 +8,7 @@
 mod check_quorum;
 mod commit;
 mod election;
+mod limits;
 mod log;
 mod membership;
 mod persistence;
