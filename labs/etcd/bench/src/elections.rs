@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use crate::experiments::{self, simulated};
 use crate::group::{Group, GroupError};
 use crate::leader;
-use crate::options::{Failure, runtime};
+use crate::setup::{Failure, runtime};
 use crate::table::{Column, Row, Table};
 
 /// The times that servers wait for their leader, in milliseconds.

@@ -16,9 +16,23 @@ use shell::{Console, ExitCode};
 use crate::elections;
 use crate::group::Group;
 use crate::load::{Load, measure};
-use crate::options::{self, Experiment, Failure, runtime};
 use crate::report::Report;
+use crate::setup::{self, Failure, Out, Place, runtime};
 use crate::table::{Column, Row, Table};
+
+/// The request of `experiment`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Experiment {
+    /// The question
+    pub(crate) question: Question,
+    /// Seconds of each measurement
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(2..=3600))]
+    pub(crate) seconds: u32,
+    #[command(flatten)]
+    pub(crate) place: Place,
+    #[command(flatten)]
+    pub(crate) out: Out,
+}
 
 /// The time that a message takes in virtual time: on one machine mostly the wait for a disk.
 const MESSAGE: Range<Duration> = Duration::from_micros(500)..Duration::from_micros(1500);
@@ -191,7 +205,7 @@ impl Question {
 }
 
 pub(crate) fn run(request: &Experiment, console: &mut Console<'_>) -> Result<ExitCode, Failure> {
-    let (program, disk) = (options::program()?, request.place.disk()?);
+    let (program, disk) = (setup::program()?, request.place.disk()?);
     let table = if request.question == Question::Elections {
         elections::table(&program, &disk, Duration::from_secs(request.seconds.into()), console)?
     } else {

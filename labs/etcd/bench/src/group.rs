@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::hash::{BuildHasher, RandomState};
-use std::io;
+use std::io::{self, Write};
 use std::net::TcpListener;
 use std::ops::Range;
 use std::os::unix::process::CommandExt;
@@ -329,4 +329,14 @@ fn processor_time(process: u32) -> Option<Duration> {
     let fields = stat.rsplit_once(')')?.1.split_whitespace().skip(11).take(2);
     let ticks: u64 = fields.map(str::parse::<u64>).sum::<Result<_, _>>().ok()?;
     Some(Duration::from_secs(ticks) / u32::try_from(rustix::param::clock_ticks_per_second()).ok()?)
+}
+
+/// Reports that a test cannot run without a tool, where the test harness does not hide it.
+///
+/// # Panics
+///
+/// Panics when the variable `CI` is set: there, every tool has to be installed.
+pub fn skip_test(why: impl std::fmt::Display) {
+    assert!(std::env::var_os("CI").is_none(), "{why}");
+    let _unread = writeln!(io::stderr(), "SKIPPED {}: {why}", thread::current().name().unwrap_or("a test"));
 }

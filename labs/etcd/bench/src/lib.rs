@@ -29,9 +29,10 @@ mod options;
 mod pairs;
 mod plot;
 mod report;
+mod setup;
 mod table;
 
-pub use group::{Group, GroupError, free_ports};
+pub use group::{Group, GroupError, free_ports, skip_test};
 pub use leader::with_members;
 pub use load::{Load, measure};
 pub use options::run;

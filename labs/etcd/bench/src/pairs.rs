@@ -4,8 +4,26 @@ use shell::{Console, ExitCode};
 
 use crate::group::Group;
 use crate::load::{Load, measure};
-use crate::options::{self, Failure, Pairs, runtime};
+use crate::setup::{self, Failure, Out, Place, runtime};
 use crate::table::{Column, Row, Table};
+
+/// The request of `pairs`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Pairs {
+    /// Number of measurements of both for each load
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=1000))]
+    pub(crate) pairs: u32,
+    /// Seconds of each measurement
+    #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=3600))]
+    pub(crate) seconds: u32,
+    /// Number of keys
+    #[arg(long, value_name = "N", default_value_t = 1000, value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) keys: u64,
+    #[command(flatten)]
+    pub(crate) place: Place,
+    #[command(flatten)]
+    pub(crate) out: Out,
+}
 
 /// The servers of each group.
 const SERVERS: u16 = 3;
@@ -20,7 +38,7 @@ struct Seen {
 }
 
 pub(crate) fn run(request: &Pairs, console: &mut Console<'_>) -> Result<ExitCode, Failure> {
-    let program = options::program()?;
+    let program = setup::program()?;
     let disk = &request.place.disk()?;
     let mut groups = [Group::of_lab(&program, disk, SERVERS, &[])?, Group::of_etcd(disk, SERVERS)?];
     let load = |clients, reads| Load {

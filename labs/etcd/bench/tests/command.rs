@@ -45,7 +45,7 @@ fn a_killed_leader_is_followed_and_every_format_is_written() {
     let mut group = match Group::of_etcd(&env::temp_dir(), 3) {
         Ok(group) => group,
         Err(error @ GroupError::NoEtcd) => {
-            println!("skipped: {error}");
+            etcd_bench::skip_test(error);
             return;
         }
         Err(error) => panic!("{error}"),
@@ -67,9 +67,10 @@ fn a_killed_leader_is_followed_and_every_format_is_written() {
     assert!(output.status.success() && shown.contains("new leaders: 1"), "{shown}");
     let [csv, json, svg] = files.map(|file| fs::read_to_string(file).unwrap());
     assert_eq!(csv.lines().count(), 7, "a title and six seconds:\n{csv}");
-    assert!(json.contains("\"leader_changes\": 1"), "{json}");
-    let latencies = json.split("\"all\"").nth(1).unwrap_or_default();
-    assert!(!latencies.contains("\"p50\": 0.0,\n    \"p99\": 0.0"), "requests take some time:\n{json}");
+    let json: serde_json::Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(json["leader_changes"], 1, "{json}");
+    let [p50, p99] = ["p50", "p99"].map(|quantile| json["all"][quantile].as_f64().unwrap());
+    assert!(0.0 < p50 && p50 <= p99, "{json}");
     assert!(svg.contains("Latency in ms") && svg.matches("<polyline").count() == 4, "{svg}");
 }
 
@@ -78,8 +79,8 @@ fn a_killed_leader_is_followed_and_every_format_is_written() {
 fn killed_benchmarks_leave_nothing_behind() {
     let is_installed = Command::new("etcd").arg("--version").output().is_ok();
     if !Path::new(PROGRAM).with_file_name("etcd-driver").is_file() || !is_installed {
-        println!(
-            "skipped: it needs `etcd`, and the program of the lab, which `cargo build -p etcd-driver` makes"
+        etcd_bench::skip_test(
+            "it needs `etcd`, and the program of the lab, which `cargo build -p etcd-driver` makes",
         );
         return;
     }
@@ -116,8 +117,8 @@ fn the_commands_of_the_page_work() {
     let driver = Path::new(PROGRAM).with_file_name("etcd-driver");
     let is_installed = Command::new("etcdctl").arg("version").output().is_ok();
     if !driver.is_file() || !is_installed {
-        println!(
-            "skipped: it needs `etcdctl`, and the program of the lab, which `cargo build -p etcd-driver` makes"
+        etcd_bench::skip_test(
+            "it needs `etcdctl`, and the program of the lab, which `cargo build -p etcd-driver` makes",
         );
         return;
     }
