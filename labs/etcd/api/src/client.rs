@@ -41,6 +41,7 @@ pub struct Client {
     preferred: Arc<AtomicUsize>,
     token: Option<AsciiMetadataValue>,
     timeout: Duration,
+    needs_leader: bool,
 }
 
 impl Client {
@@ -68,7 +69,13 @@ impl Client {
         if servers.is_empty() {
             return Err(wrong(""));
         }
-        Ok(Self { servers, preferred: Arc::default(), token: None, timeout: Duration::from_secs(10) })
+        Ok(Self {
+            servers,
+            preferred: Arc::default(),
+            token: None,
+            timeout: Duration::from_secs(10),
+            needs_leader: false,
+        })
     }
 
     /// Returns the client with another time to wait for each response, instead of ten seconds.
@@ -83,6 +90,13 @@ impl Client {
     pub fn with_token(mut self, token: &str) -> Option<Self> {
         self.token = Some(token.parse().ok()?);
         Some(self)
+    }
+
+    /// Returns the client with calls and streams that fail, instead of waiting, while a server has no leader.
+    #[must_use]
+    pub fn requiring_leader(mut self) -> Self {
+        self.needs_leader = true;
+        self
     }
 
     /// The endpoints, in the order in which they were given.
@@ -183,6 +197,9 @@ impl Client {
 
     fn request<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
+        if self.needs_leader {
+            request.metadata_mut().insert("hasleader", AsciiMetadataValue::from_static("true"));
+        }
         if let Some(token) = &self.token {
             request.metadata_mut().insert("token", token.clone());
         }

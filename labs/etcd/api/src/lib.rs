@@ -1,6 +1,7 @@
 //! The API of etcd, version 3: messages, procedures and errors, for servers and clients, and a small client.
 //!
-//! The messages are written by hand with the field numbers of etcd, so that nothing but Rust is needed to build them.
+//! The messages are written by hand with the field numbers of etcd, so that nothing but Rust is needed to build them. The same
+//! definitions give their [`Json`] form.
 //!
 //! ```no_run
 //! use etcd_api::{Client, PutRequest, rpc};
@@ -17,11 +18,14 @@
 mod client;
 mod error;
 mod gathered;
+#[macro_use]
+mod json;
 mod messages;
 pub mod rpc;
 
 pub use client::{Client, EndpointError};
 pub use error::ApiError;
 pub use gathered::Gathered;
+pub use json::Json;
 pub use messages::*;
 pub use rpc::Rpc;

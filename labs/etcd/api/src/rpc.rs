@@ -86,4 +86,7 @@ CAMPAIGN: CampaignRequest => CampaignResponse, "/v3electionpb.Election/Campaign"
 PROCLAIM: ProclaimRequest => ProclaimResponse, "/v3electionpb.Election/Proclaim";
 LEADER: LeaderRequest => LeaderResponse, "/v3electionpb.Election/Leader";
 OBSERVE: LeaderRequest => LeaderResponse, "/v3electionpb.Election/Observe";
-RESIGN: ResignRequest => ResignResponse, "/v3electionpb.Election/Resign";}
+RESIGN: ResignRequest => ResignResponse, "/v3electionpb.Election/Resign";
+    HEALTH_CHECK: HealthCheckRequest => HealthCheckResponse, "/grpc.health.v1.Health/Check";
+    HEALTH_WATCH: HealthCheckRequest => HealthCheckResponse, "/grpc.health.v1.Health/Watch";
+}

@@ -4,6 +4,7 @@
 mod auth;
 mod cluster;
 mod election;
+mod health;
 mod kv;
 mod lease;
 mod lock;
@@ -13,6 +14,7 @@ mod watch;
 pub use auth::*;
 pub use cluster::*;
 pub use election::*;
+pub use health::*;
 pub use kv::*;
 pub use lease::*;
 pub use lock::*;

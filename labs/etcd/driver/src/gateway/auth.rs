@@ -2,83 +2,37 @@
 //!
 //! Passwords are hashed before they enter the log: a salt that each server drew for itself would make their stores differ.
 
-use std::time::Duration;
-
-use etcd_api::{self as api, ApiError, PermissionKind, rpc};
-use etcd_store::{Answer, Auth, AuthUpdate, Caller, Permission, Query, Update, User};
-use sha2::{Digest, Sha256};
-use tokio::time::timeout;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use etcd_api::{self as api, ApiError, PermissionKind};
+use etcd_store::{Answer, Auth, AuthUpdate, Permission, Query, Update};
 use tonic::Status;
-use tonic::metadata::MetadataMap;
 
-use super::convert::{key_range, unexpected};
-use super::maintenance::check_administrator;
-use super::routes::Call;
-use super::server::Server;
+use super::admission::Call;
+use super::convert::{is_inverted, key_range, unexpected};
+use super::server::blocking;
 
 /// The work for one hash of a password, as etcd has it: some 50 ms.
 const COST: u32 = 10;
-
-/// The longest time until this server knows a change that the leader has made.
-const CATCH_UP: Duration = Duration::from_secs(1);
-
-/// Returns who calls, by the token among the metadata. A user who logs in again may have an old one.
-pub(crate) fn caller(server: &Server, path: &str, metadata: &MetadataMap) -> Result<Caller, Status> {
-    let token = metadata.get("token").or_else(|| metadata.get("authorization"));
-    let token = token.and_then(|token| token.to_str().ok()).filter(|_| path != rpc::AUTHENTICATE.path);
-    let Some(token) = token else { return Ok(Caller::Anyone) };
-    let store = server.view().store;
-    let auth = store.auth();
-    if !auth.is_enabled() {
-        return Ok(Caller::Anyone);
-    }
-    let name = token.split_once('.').and_then(|(name, _)| name_of(name));
-    let user = name.and_then(|name| Some((auth.user(&name)?, name)));
-    let (user, name) = user.ok_or(ApiError::INVALID_AUTH_TOKEN)?;
-    match token_of(server, &name, user) {
-        Some(known) if known == token => Ok(Caller::User { name, revision: auth.revision() }),
-        _ => Err(ApiError::INVALID_AUTH_TOKEN.into()),
-    }
-}
-
-/// Returns the token of a user; `None` for one without a password.
-///
-/// All servers know it without a table of tokens, also after a restart. It holds until the password changes, and can be made only by
-/// who knows its hash.
-fn token_of(server: &Server, name: &str, user: &User) -> Option<String> {
-    let mut hash = Sha256::new();
-    hash.update(server.plan.cluster.to_le_bytes());
-    hash.update(name.as_bytes());
-    hash.update(user.password.as_ref()?.as_bytes());
-    let hex = |bytes: &[u8]| bytes.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-    Some(format!("{}.{}", hex(name.as_bytes()), hex(&hash.finalize())))
-}
-
-fn name_of(hex: &str) -> Option<String> {
-    let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-    let bytes = (0..hex.len()).step_by(2).map(byte).collect::<Option<Vec<u8>>>()?;
-    String::from_utf8(bytes).ok()
-}
 
 pub(crate) async fn authenticate(
     call: Call,
     request: api::AuthenticateRequest,
 ) -> Result<api::AuthenticateResponse, Status> {
+    // A password that was changed at another server no longer counts.
+    call.server.presence.sync().await?;
     let store = call.server.view().store;
     if !store.auth().is_enabled() {
         return Err(ApiError::AUTH_NOT_ENABLED.into());
     }
-    let user = store.auth().user(&request.name).cloned().ok_or(ApiError::AUTH_FAILED)?;
-    let password = user.password.clone().ok_or(ApiError::AUTH_FAILED)?;
-    let is_right = blocking(move || bcrypt::verify(request.password, &password).unwrap_or(false)).await?;
-    let token = token_of(&call.server, &request.name, &user).filter(|_| is_right);
-    let token = token.ok_or(ApiError::AUTH_FAILED)?;
+    let hash = store
+        .auth()
+        .user(&request.name)
+        .and_then(|user| user.password.clone())
+        .ok_or(ApiError::AUTH_FAILED)?;
+    let verified = blocking(move || bcrypt::verify(request.password, &hash).unwrap_or(false).then_some(hash));
+    let token = call.server.tokens.issue(&request.name, &verified.await?.ok_or(ApiError::AUTH_FAILED)?);
     Ok(api::AuthenticateResponse { header: call.server.header(store.revision()), token })
-}
-
-/// Runs what takes long beside the requests of others.
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Status> {
-    tokio::task::spawn_blocking(work).await.map_err(|_| ApiError::STOPPED.into())
 }
 
 /// Returns the hash of a new password, which some clients send themselves; `None` for a user without one.
@@ -91,6 +45,10 @@ async fn hashed(
         return Ok(None);
     }
     if !hash.is_empty() {
+        // etcd's clients send it in base64, which a plain hash with its `$` never is.
+        let hash = STANDARD.decode(&hash).ok().and_then(|hash| String::from_utf8(hash).ok()).unwrap_or(hash);
+        hash.parse::<bcrypt::HashParts>()
+            .map_err(|_| Status::invalid_argument("the hashed password is not a bcrypt hash"))?;
         return Ok(Some(hash));
     }
     let hashed = blocking(move || bcrypt::hash(password, COST)).await?;
@@ -102,17 +60,15 @@ async fn hashed(
 impl Call {
     /// Changes users or roles, and waits until this server knows it, so that its next decision is right.
     async fn change(&self, update: AuthUpdate) -> Result<Option<api::ResponseHeader>, Status> {
-        let before = state(self.server.view().store.auth());
-        let response = self.server.update(Update::Auth(update), self.caller.clone()).await?;
-        let mut views = self.server.views();
-        let known = views.wait_for(|view| state(view.store.auth()) != before);
-        // Some changes change nothing.
-        let _is_slow = timeout(CATCH_UP, known).await.is_err();
+        let response = self.update(Update::Auth(update)).await?;
+        if !self.is_forwarded {
+            let _is_changed_anyway = self.server.presence.sync().await;
+        }
         Ok(self.server.header(response.revision))
     }
 
     async fn names(&self, query: Query) -> Result<(Option<api::ResponseHeader>, Answer), Status> {
-        let response = self.server.read(query, self.caller.clone()).await?;
+        let response = self.read(query).await?;
         Ok((self.server.header(response.revision), response.answer))
     }
 }
@@ -133,7 +89,6 @@ pub(crate) async fn disable(
 }
 
 pub(crate) async fn status(call: Call, _: api::AuthStatusRequest) -> Result<api::AuthStatusResponse, Status> {
-    check_administrator(&call)?;
     let store = call.server.view().store;
     let (enabled, auth_revision) = state(store.auth());
     Ok(api::AuthStatusResponse { header: call.server.header(store.revision()), enabled, auth_revision })
@@ -181,7 +136,11 @@ pub(crate) async fn user_change_password(
     call: Call,
     request: api::AuthUserChangePasswordRequest,
 ) -> Result<api::AuthUserChangePasswordResponse, Status> {
-    let password = hashed(request.password, request.hashed_password, None).await?;
+    let no_password = call
+        .server
+        .peek(|view| view.store.auth().user(&request.name).is_some_and(|user| user.password.is_none()));
+    let password =
+        hashed(request.password, request.hashed_password, Some(api::UserAddOptions { no_password })).await?;
     let header = call.change(AuthUpdate::ChangePassword { name: request.name, password }).await?;
     Ok(api::AuthUserChangePasswordResponse { header })
 }
@@ -221,6 +180,15 @@ pub(crate) async fn role_get(
     }
 }
 
+pub(crate) fn permission(given: api::Permission) -> Option<Permission> {
+    let kind = PermissionKind::try_from(given.kind).ok()?;
+    Some(Permission {
+        range: key_range(given.key, given.range_end),
+        read: kind != PermissionKind::Write,
+        write: kind != PermissionKind::Read,
+    })
+}
+
 pub(crate) fn permission_of(permission: &Permission) -> api::Permission {
     let kind = match (permission.read, permission.write) {
         (true, true) => PermissionKind::ReadWrite,
@@ -254,13 +222,10 @@ pub(crate) async fn role_grant_permission(
     call: Call,
     request: api::AuthRoleGrantPermissionRequest,
 ) -> Result<api::AuthRoleGrantPermissionResponse, Status> {
-    let permission = request.perm.ok_or(ApiError::PERMISSION_NOT_GIVEN)?;
-    let kind = PermissionKind::try_from(permission.kind).map_err(|_| ApiError::PERMISSION_NOT_GIVEN)?;
-    let permission = Permission {
-        range: key_range(permission.key, permission.range_end),
-        read: kind != PermissionKind::Write,
-        write: kind != PermissionKind::Read,
-    };
+    let permission = request.perm.and_then(permission).ok_or(ApiError::PERMISSION_NOT_GIVEN)?;
+    if is_inverted(&permission.range) {
+        return Err(ApiError::INVALID_AUTH_MGMT.into());
+    }
     let header = call.change(AuthUpdate::GrantPermission { role: request.name, permission }).await?;
     Ok(api::AuthRoleGrantPermissionResponse { header })
 }

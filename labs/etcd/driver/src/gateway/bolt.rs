@@ -2,14 +2,17 @@
 //!
 //! Source: go.etcd.io/bbolt, `page.go` and `meta.go`.
 
+/// The first word of a meta page.
+pub(crate) const MAGIC: u32 = 0xED0C_DAED;
+
 /// The size of a page.
 const PAGE: usize = 4096;
 
 /// The size of the head of a page, and of each of its elements.
-const HEAD: usize = 16;
+pub(crate) const HEAD: usize = 16;
 
-const BRANCH: u16 = 0x01;
-const LEAF: u16 = 0x02;
+pub(crate) const BRANCH: u16 = 0x01;
+pub(crate) const LEAF: u16 = 0x02;
 const META: u16 = 0x04;
 const FREELIST: u16 = 0x10;
 
@@ -98,7 +101,8 @@ impl File {
     ) -> Vec<(Vec<u8>, u64)> {
         let (mut pages, mut first, mut page, mut len) = (Vec::new(), Vec::new(), Vec::new(), HEAD);
         for (key, element) in elements {
-            if !page.is_empty() && len + element.len() > PAGE {
+            // With one long key on each page, a level would never be shorter than the one below.
+            if page.len() > 1 && len + element.len() > PAGE {
                 pages.push((std::mem::take(&mut first), self.page(flags, &page)));
                 page.clear();
                 len = HEAD;
@@ -152,7 +156,7 @@ impl File {
         let page_size = u32::try_from(PAGE).expect("it is 4096");
         let mut meta = Vec::new();
         // A magic number, the version of the format, the size of a page, and no flags.
-        [0xED0C_DAED, 2, page_size, 0].iter().for_each(|field: &u32| meta.extend(field.to_le_bytes()));
+        [MAGIC, 2, page_size, 0].iter().for_each(|field: &u32| meta.extend(field.to_le_bytes()));
         // The root with its sequence, the free pages, the number of pages, and that of the transaction.
         [root, 0, FREELIST_PAGE, pages, number].iter().for_each(|field| meta.extend(field.to_le_bytes()));
         meta.extend(fnv(&meta).to_le_bytes());
@@ -165,7 +169,7 @@ impl File {
 }
 
 /// The hash FNV-1a.
-fn fnv(bytes: &[u8]) -> u64 {
+pub(crate) fn fnv(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xCBF2_9CE4_8422_2325, |hash, byte| {
         (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01B3)
     })

@@ -13,6 +13,11 @@ pub(crate) fn key_range(key: Vec<u8>, end: Vec<u8>) -> KeyRange {
     KeyRange { key: key.into(), end: end.into() }
 }
 
+/// Returns whether a range ends before it has any key.
+pub(crate) fn is_inverted(range: &KeyRange) -> bool {
+    !range.contains(&range.key)
+}
+
 pub(crate) fn range(request: api::RangeRequest) -> Result<Range, Status> {
     if request.key.is_empty() {
         return Err(ApiError::EMPTY_KEY.into());
@@ -103,20 +108,19 @@ fn compare(compare: api::Compare) -> Result<Compare, Status> {
         CompareResult::Less => Relation::Less,
         CompareResult::NotEqual => Relation::NotEqual,
     };
-    let target = match compare.target_union {
-        Some(TargetUnion::Version(version)) => Target::Version(version),
-        Some(TargetUnion::CreateRevision(revision)) => Target::CreateRevision(revision),
-        Some(TargetUnion::ModRevision(revision)) => Target::ModRevision(revision),
-        Some(TargetUnion::Value(value)) => Target::Value(value.into()),
-        Some(TargetUnion::Lease(lease)) => Target::Lease(lease),
-        // Some clients do not send a zero.
-        None => match CompareTarget::try_from(compare.target).map_err(|_| unknown())? {
-            CompareTarget::Version => Target::Version(0),
-            CompareTarget::Create => Target::CreateRevision(0),
-            CompareTarget::Mod => Target::ModRevision(0),
-            CompareTarget::Value => Target::Value(Bytes::default()),
-            CompareTarget::Lease => Target::Lease(0),
-        },
+    // The target decides. A value of another field, or none, counts as zero.
+    let target = match (CompareTarget::try_from(compare.target).map_err(|_| unknown())?, compare.target_union)
+    {
+        (CompareTarget::Version, Some(TargetUnion::Version(value))) => Target::Version(value),
+        (CompareTarget::Version, _) => Target::Version(0),
+        (CompareTarget::Create, Some(TargetUnion::CreateRevision(value))) => Target::CreateRevision(value),
+        (CompareTarget::Create, _) => Target::CreateRevision(0),
+        (CompareTarget::Mod, Some(TargetUnion::ModRevision(value))) => Target::ModRevision(value),
+        (CompareTarget::Mod, _) => Target::ModRevision(0),
+        (CompareTarget::Value, Some(TargetUnion::Value(value))) => Target::Value(value.into()),
+        (CompareTarget::Value, _) => Target::Value(Bytes::default()),
+        (CompareTarget::Lease, Some(TargetUnion::Lease(value))) => Target::Lease(value),
+        (CompareTarget::Lease, _) => Target::Lease(0),
     };
     Ok(Compare { range: key_range(compare.key, compare.range_end), result, target })
 }

@@ -3,19 +3,19 @@
 //! A server executes each command of a client once, and expects one at a time from each. So there are many clients, and each request
 //! has one of them for itself. Their numbers grow across restarts of the server.
 
-use std::sync::atomic::{AtomicU16, Ordering};
+use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use std::{mem, slice};
 
-use deploy::{Callers, Entrance, Status as NodeStatus};
+use deploy::{Callers, Entrance};
 use etcd_api::ApiError;
 use etcd_raft::{AdminCommand, AdminReply, AdminRequest, AdminResponse, Message};
-use etcd_store::{AmoCommand, KvCommand, KvResponse};
+use etcd_store::{AmoCommand, Caller, KvCommand, KvResponse};
 use framework::Address;
 use framework::testing::Payload;
 use tokio::sync::{Semaphore, SemaphorePermit, oneshot, watch};
-use tokio::task::yield_now;
+use tokio::task::{JoinSet, yield_now};
 use tokio::time::timeout;
 use tonic::Status;
 
@@ -31,7 +31,7 @@ const RETRY: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_millis(200);
 
 /// The time after which a request fails if no server has answered, as etcd has it.
-const PATIENCE: Duration = Duration::from_secs(7);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(7);
 
 /// The largest command, as etcd has it.
 const REQUEST_MAX: usize = 3 << 19;
@@ -39,7 +39,7 @@ const REQUEST_MAX: usize = 3 << 19;
 /// The group of servers, as clients see it.
 pub(crate) struct Group {
     outbox: Arc<Outbox>,
-    servers: Vec<Address>,
+    pub(crate) servers: Vec<Address>,
     /// The clients that have no request, the last ones first, so that few are in use.
     free: Mutex<Vec<Client>>,
     is_free: Semaphore,
@@ -49,6 +49,7 @@ pub(crate) struct Group {
     views: watch::Receiver<View>,
     /// The number of the server that answered last, which is the leader unless there is a new one; 0 at first.
     leader: Arc<AtomicU16>,
+    failed: AtomicU64,
     admin: Address,
     /// Held during a request: one at a time.
     admin_sequence: tokio::sync::Mutex<u64>,
@@ -126,7 +127,7 @@ impl Group {
         let sequence = entrance.start << 40;
         let clients = names.iter().enumerate().map(|(place, name)| Client { place, name: *name, sequence });
         let free = clients.rev().collect();
-        let servers = entrance.plan.nodes.keys().copied().collect();
+        let servers = entrance.plan.active();
         let waiting = Arc::new(Waiting {
             commands: names.iter().map(|_| Mutex::default()).collect(),
             admin: Mutex::default(),
@@ -159,6 +160,7 @@ impl Group {
             own,
             views,
             leader,
+            failed: AtomicU64::new(0),
             admin,
             admin_sequence: tokio::sync::Mutex::new(sequence),
         }
@@ -197,9 +199,11 @@ impl Group {
         sequence: u64,
         patience: Duration,
     ) -> Result<R, Status> {
+        // A piece of a backup may be larger than any request of a client.
+        let is_own = matches!(&message, Message::Request(request) if matches!(request.command, KvCommand::Update { caller: Caller::Server, .. }));
         let message = Payload::new(message);
         let message = message.map_err(|error| Status::internal(error.to_string()))?;
-        if message.bytes().len() > REQUEST_MAX {
+        if message.bytes().len() > REQUEST_MAX && !is_own {
             return Err(ApiError::REQUEST_TOO_LARGE.into());
         }
         let (end, mut response) = oneshot::channel();
@@ -214,7 +218,18 @@ impl Group {
                 Err(_) => wait = RETRY_MAX.min(2 * wait),
             }
         }
+        self.failed.fetch_add(1, Ordering::Relaxed);
         Err(ApiError::TIMEOUT.into())
+    }
+
+    /// Returns the number of commands without a response yet.
+    pub(crate) fn pending(&self) -> usize {
+        usize::from(CLIENTS) - self.is_free.available_permits()
+    }
+
+    /// Returns the number of commands that timed out.
+    pub(crate) fn failed(&self) -> u64 {
+        self.failed.load(Ordering::Relaxed)
     }
 
     /// Returns the server that is asked first.
@@ -231,17 +246,21 @@ impl Group {
         Ok(Busy { client: Some(client), group: self, _permit: permit })
     }
 
-    /// Returns the states of all other servers that answer within a second.
-    pub(crate) async fn others(self: &Arc<Self>, own: Address) -> Vec<NodeStatus> {
-        let asked = self.servers.iter().filter(|server| **server != own).map(|server| {
-            let (group, server) = (Arc::clone(self), *server);
-            tokio::task::spawn_blocking(move || group.outbox.callers.status(server))
-        });
-        let mut states = Vec::new();
-        for state in asked.collect::<Vec<_>>() {
-            states.extend(state.await.ok().and_then(Result::ok));
+    /// Sends this gateway's own server a signal, which is known by its sender.
+    pub(crate) fn signal(&self, signal: Address) {
+        let any =
+            Message::AdminRequest(AdminRequest { sequence: 0, command: AdminCommand::GetConfiguration });
+        self.outbox.callers.send([(signal, self.own, Payload::late(any))]);
+    }
+
+    /// Asks the gateways of servers at the same time. Each answers within a few seconds, or not at all.
+    pub(crate) fn question(&self, servers: &[Address], question: &[u8]) -> JoinSet<Option<Vec<u8>>> {
+        let mut answers = JoinSet::new();
+        for &server in servers {
+            let (outbox, question) = (Arc::clone(&self.outbox), question.to_vec());
+            answers.spawn_blocking(move || outbox.callers.question(server, question).ok());
         }
-        states
+        answers
     }
 }
 

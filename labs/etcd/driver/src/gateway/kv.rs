@@ -1,12 +1,11 @@
 //! The service `KV`.
 
-use etcd_api::{self as api, ApiError, OpRequest, OpResponse};
+use etcd_api::{self as api, OpRequest, OpResponse};
 use etcd_store::{KvResponse, Query, Update};
 use tonic::Status;
 
+use super::admission::Call;
 use super::convert::{self, unexpected};
-use super::routes::Call;
-use super::server::Standing;
 
 impl Call {
     fn response(&self, response: KvResponse) -> Result<OpResponse, Status> {
@@ -18,13 +17,7 @@ impl Call {
 pub(crate) async fn range(call: Call, request: api::RangeRequest) -> Result<api::RangeResponse, Status> {
     let is_serializable = request.serializable;
     let query = Query::Range(convert::range(request)?);
-    let response = if is_serializable {
-        call.server.read_here(&query, &call.caller).await?
-    } else if call.server.standing() == Standing::Learner {
-        return Err(ApiError::NOT_SUPPORTED_FOR_LEARNER.into());
-    } else {
-        call.server.read(query, call.caller.clone()).await?
-    };
+    let response = if is_serializable { call.read_here(query).await? } else { call.read(query).await? };
     match call.response(response)? {
         OpResponse::Range(response) => Ok(response),
         _ => Err(unexpected()),
@@ -33,7 +26,7 @@ pub(crate) async fn range(call: Call, request: api::RangeRequest) -> Result<api:
 
 pub(crate) async fn put(call: Call, request: api::PutRequest) -> Result<api::PutResponse, Status> {
     let update = Update::Put(convert::put(request)?);
-    match call.response(call.server.update(update, call.caller.clone()).await?)? {
+    match call.response(call.update(update).await?)? {
         OpResponse::Put(response) => Ok(response),
         _ => Err(unexpected()),
     }
@@ -44,7 +37,7 @@ pub(crate) async fn delete_range(
     request: api::DeleteRangeRequest,
 ) -> Result<api::DeleteRangeResponse, Status> {
     let update = Update::Delete(convert::delete(request));
-    match call.response(call.server.update(update, call.caller.clone()).await?)? {
+    match call.response(call.update(update).await?)? {
         OpResponse::DeleteRange(response) => Ok(response),
         _ => Err(unexpected()),
     }
@@ -54,9 +47,9 @@ pub(crate) async fn txn(call: Call, request: api::TxnRequest) -> Result<api::Txn
     let is_serializable = is_serializable(&request);
     let txn = convert::txn(request)?;
     let response = match (txn.only_reads(), is_serializable) {
-        (true, true) => call.server.read_here(&Query::Txn(txn), &call.caller).await?,
-        (true, false) => call.server.read(Query::Txn(txn), call.caller.clone()).await?,
-        (false, _) => call.server.update(Update::Txn(txn), call.caller.clone()).await?,
+        (true, true) => call.read_here(Query::Txn(txn)).await?,
+        (true, false) => call.read(Query::Txn(txn)).await?,
+        (false, _) => call.update(Update::Txn(txn)).await?,
     };
     match call.response(response)? {
         OpResponse::Txn(response) => Ok(response),
@@ -78,6 +71,6 @@ pub(crate) async fn compact(
     request: api::CompactionRequest,
 ) -> Result<api::CompactionResponse, Status> {
     let update = Update::Compact { revision: request.revision };
-    let response = call.server.update(update, call.caller.clone()).await?;
+    let response = call.update(update).await?;
     Ok(api::CompactionResponse { header: call.server.header(response.revision) })
 }

@@ -1,36 +1,28 @@
 //! The service `Maintenance`: the state of this server, alarms, hashes and the change of leaders.
 
-use std::fs;
-
 use etcd_api::{self as api, AlarmAction, AlarmType, ApiError};
 use etcd_raft::{AdminCommand, AdminResponse};
 use etcd_store::{Alarm, AlarmKind, Answer, Caller, KeyRange, KeyValue, KvStore, Query, Range, Update};
 use tonic::Status;
 use xxhash_rust::xxh3::Xxh3;
 
-use super::convert::{refused, unexpected};
-use super::routes::Call;
-use super::server::{Standing, member};
-
-/// The version of etcd with which this is compared. Clients ask for it.
-const VERSION: &str = "3.4.23";
-
-/// The size at which etcd would raise an alarm. Nothing is limited here.
-const QUOTA: i64 = 2 << 30;
-
-/// Checks that the caller may do everything, which matters only while authentication is enabled.
-pub(crate) fn check_administrator(call: &Call) -> Result<(), Status> {
-    call.server.view().store.auth().allows_everything(&call.caller).map_err(refused)
-}
+use super::admission::Call;
+use super::convert::unexpected;
+use super::health::{alarm_name, unready};
+use super::server::{blocking, member};
+use super::settings::VERSION;
+use super::view::Standing;
 
 pub(crate) async fn status(call: Call, _: api::StatusRequest) -> Result<api::StatusResponse, Status> {
     let server = call.server;
-    let (view, leader) = (server.view(), server.leader().await);
-    let alarms = alarms(&view.store);
+    let unready = unready(&server).await.map(|reason| format!("etcdserver: {reason}"));
+    let (leader, view) = (server.presence.leader().await, server.view());
     let no_leader = leader.is_none().then(|| ApiError::NO_LEADER.text.to_owned());
-    let raised =
-        alarms.iter().map(|alarm| format!("memberID:{} alarm:{} ", alarm.member_id, alarm_name(alarm.alarm)));
-    let size = size(&server.disk);
+    let size = server.size().await?.cast_signed();
+    let raised = view
+        .store
+        .alarms()
+        .map(|alarm| format!("memberID:{} alarm:{} ", alarm.member, alarm_name(alarm.kind)));
     Ok(api::StatusResponse {
         header: server.header(view.store.revision()),
         version: VERSION.to_owned(),
@@ -39,30 +31,16 @@ pub(crate) async fn status(call: Call, _: api::StatusRequest) -> Result<api::Sta
         raft_index: view.commit_index,
         raft_term: view.term,
         raft_applied_index: view.last_applied,
-        errors: no_leader.into_iter().chain(raised).collect(),
+        errors: no_leader.into_iter().chain(unready).chain(raised).collect(),
         db_size_in_use: size,
-        is_learner: server.standing() == Standing::Learner,
+        is_learner: view.standing == Standing::Learner,
         storage_version: String::new(),
-        db_size_quota: QUOTA,
+        db_size_quota: server.settings.quota.try_into().unwrap_or(i64::MAX),
         downgrade_info: Some(api::DowngradeInfo::default()),
     })
 }
 
-/// Returns the size of the files in a folder.
-fn size(disk: &std::path::Path) -> i64 {
-    let files = fs::read_dir(disk).into_iter().flatten().flatten();
-    let sizes = files.filter_map(|file| file.metadata().ok()).map(|file| file.len());
-    i64::try_from(sizes.sum::<u64>()).unwrap_or(i64::MAX)
-}
-
-fn alarms(store: &KvStore) -> Vec<api::AlarmMember> {
-    match store.query(&Query::Alarms, &Caller::Server).answer {
-        Answer::Alarms(alarms) => alarms.into_iter().map(alarm_member).collect(),
-        _ => Vec::new(),
-    }
-}
-
-fn alarm_member(Alarm { member, kind }: Alarm) -> api::AlarmMember {
+pub(crate) fn alarm_member(Alarm { member, kind }: Alarm) -> api::AlarmMember {
     let alarm = match kind {
         AlarmKind::NoSpace => AlarmType::NoSpace,
         AlarmKind::Corrupt => AlarmType::Corrupt,
@@ -70,29 +48,23 @@ fn alarm_member(Alarm { member, kind }: Alarm) -> api::AlarmMember {
     api::AlarmMember { member_id: member, alarm: alarm.into() }
 }
 
-fn alarm_name(alarm: i32) -> &'static str {
+pub(crate) fn alarm_kind(alarm: i32) -> Option<AlarmKind> {
     match AlarmType::try_from(alarm) {
-        Ok(AlarmType::NoSpace) => "NOSPACE",
-        Ok(AlarmType::Corrupt) => "CORRUPT",
-        _ => "NONE",
+        Ok(AlarmType::NoSpace) => Some(AlarmKind::NoSpace),
+        Ok(AlarmType::Corrupt) => Some(AlarmKind::Corrupt),
+        _ => None,
     }
 }
 
 pub(crate) async fn alarm(call: Call, request: api::AlarmRequest) -> Result<api::AlarmResponse, Status> {
-    let kind = match AlarmType::try_from(request.alarm) {
-        Ok(AlarmType::NoSpace) => Some(AlarmKind::NoSpace),
-        Ok(AlarmType::Corrupt) => Some(AlarmKind::Corrupt),
-        _ => None,
-    };
+    let kind = alarm_kind(request.alarm);
     let response = match (AlarmAction::try_from(request.action), kind) {
         (Ok(action @ (AlarmAction::Activate | AlarmAction::Deactivate)), Some(kind)) => {
-            check_administrator(&call)?;
+            let call = call.as_root().await?;
             let alarm = Alarm { member: request.member_id, kind };
-            call.server
-                .update(Update::Alarm { alarm, active: action == AlarmAction::Activate }, call.caller)
-                .await?
+            call.update(Update::Alarm { alarm, active: action == AlarmAction::Activate }).await?
         }
-        _ => call.server.read(Query::Alarms, call.caller).await?,
+        _ => call.read(Query::Alarms).await?,
     };
     let Answer::Alarms(alarms) = response.answer else { return Err(unexpected()) };
     let asked = alarms.into_iter().filter(|alarm| kind.is_none_or(|kind| kind == alarm.kind));
@@ -100,24 +72,22 @@ pub(crate) async fn alarm(call: Call, request: api::AlarmRequest) -> Result<api:
     Ok(api::AlarmResponse { header: call.server.header(response.revision), alarms })
 }
 
-/// There is nothing to do: files of logs are replaced when they are long.
+/// Replaces the Raft log by a snapshot. The store itself has no free space to give back.
 pub(crate) async fn defragment(
     call: Call,
     _: api::DefragmentRequest,
 ) -> Result<api::DefragmentResponse, Status> {
-    check_administrator(&call)?;
+    call.server.presence.group.signal(etcd::TAKE_SNAPSHOT);
     Ok(api::DefragmentResponse { header: None })
 }
 
 pub(crate) async fn hash(call: Call, _: api::HashRequest) -> Result<api::HashResponse, Status> {
-    check_administrator(&call)?;
     let store = call.server.caught_up().await.store;
-    let hash = hash_of(&store, store.revision());
-    Ok(api::HashResponse { header: call.server.header(store.revision()), hash })
+    let header = call.server.header(store.revision());
+    Ok(api::HashResponse { header, hash: blocking(move || hash_of(&store, store.revision())).await? })
 }
 
 pub(crate) async fn hash_kv(call: Call, request: api::HashKVRequest) -> Result<api::HashKVResponse, Status> {
-    check_administrator(&call)?;
     let store = call.server.caught_up().await.store;
     let revision = if request.revision == 0 { store.revision() } else { request.revision };
     if revision > store.revision() {
@@ -126,8 +96,9 @@ pub(crate) async fn hash_kv(call: Call, request: api::HashKVRequest) -> Result<a
     if revision < store.compacted() {
         return Err(ApiError::COMPACTED.into());
     }
-    let (hash, compact_revision) = (hash_of(&store, revision), store.compacted());
+    let compact_revision = store.compacted();
     let header = call.server.header(store.revision());
+    let hash = blocking(move || hash_of(&store, revision)).await?;
     Ok(api::HashKVResponse { header, hash, compact_revision, hash_revision: revision })
 }
 
@@ -157,14 +128,14 @@ pub(crate) async fn move_leader(
     call: Call,
     request: api::MoveLeaderRequest,
 ) -> Result<api::MoveLeaderResponse, Status> {
-    check_administrator(&call)?;
     let server = call.server;
     if !server.view().leads {
         return Err(ApiError::NOT_LEADER.into());
     }
-    let target = server.configuration().voters.into_iter().find(|voter| member(*voter) == request.target_id);
+    let target =
+        server.view().configuration.voters.iter().copied().find(|voter| member(*voter) == request.target_id);
     let target = target.ok_or(ApiError::BAD_LEADER_TRANSFEREE)?;
-    match server.group.administrate(AdminCommand::TransferLeadership(target)).await? {
+    match server.presence.group.administrate(AdminCommand::TransferLeadership(target)).await? {
         AdminResponse::Refused => Err(ApiError::BAD_LEADER_TRANSFEREE.into()),
         _ => Ok(api::MoveLeaderResponse { header: None }),
     }

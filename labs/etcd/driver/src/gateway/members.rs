@@ -8,12 +8,13 @@ use std::time::Duration;
 use etcd_api::{self as api, ApiError, ResponseHeader};
 use etcd_raft::{AdminCommand, AdminResponse, Configuration};
 use framework::Address;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 use tonic::Status;
 
-use super::routes::Call;
+use super::admission::Call;
 use super::server::{Server, member};
-use super::{host, maintenance, tls};
+use super::settings::host;
+use crate::tls;
 
 /// The time that a request waits for a new member to catch up. It goes on without the request.
 const CATCH_UP: Duration = Duration::from_secs(5);
@@ -22,6 +23,17 @@ const CATCH_UP: Duration = Duration::from_secs(5);
 const PATIENCE: Duration = Duration::from_secs(1);
 
 impl Server {
+    /// The members, as this server knows them.
+    fn configuration(&self) -> Configuration {
+        self.peek(|view| Configuration::clone(&view.configuration))
+    }
+
+    /// Returns the servers of the plan that could become members.
+    fn spare(&self) -> Vec<Address> {
+        let members = self.configuration().members();
+        self.plan.active().into_iter().filter(|server| !members.contains(server)).collect()
+    }
+
     fn members(&self, configuration: &Configuration) -> Vec<api::Member> {
         configuration.members().into_iter().map(|server| self.member(server, configuration)).collect()
     }
@@ -47,7 +59,7 @@ impl Server {
 
     /// Returns the members that the leader knows.
     async fn latest_configuration(&self) -> Result<Configuration, Status> {
-        match self.group.administrate(AdminCommand::GetConfiguration).await? {
+        match self.presence.group.administrate(AdminCommand::GetConfiguration).await? {
             AdminResponse::Configuration(configuration) if configuration != Configuration::default() => {
                 Ok(configuration)
             }
@@ -63,7 +75,14 @@ impl Server {
     }
 
     async fn change(&self, command: AdminCommand, refused: ApiError) -> Result<(), Status> {
-        match self.group.administrate(command).await? {
+        // A joint configuration needs a majority of the new voters, and cannot be taken back without one.
+        if let AdminCommand::ChangeMembership { voters, .. } = &command
+            && !voters.is_empty()
+            && !self.presence.has_quorum(voters).await
+        {
+            return Err(ApiError::UNHEALTHY.into());
+        }
+        match self.presence.group.administrate(command).await? {
             AdminResponse::Refused => Err(refused.into()),
             AdminResponse::Ok | AdminResponse::Configuration(_) => Ok(()),
         }
@@ -80,7 +99,7 @@ pub(crate) async fn list(
 ) -> Result<api::MemberListResponse, Status> {
     let server = call.server;
     let latest = server.latest_configuration();
-    let configuration = if request.linearizable {
+    let configuration = if request.linearizable || call.is_forwarded {
         latest.await?
     } else {
         timeout(PATIENCE, latest).await.ok().and_then(Result::ok).unwrap_or_else(|| server.configuration())
@@ -92,7 +111,6 @@ pub(crate) async fn add(
     call: Call,
     request: api::MemberAddRequest,
 ) -> Result<api::MemberAddResponse, Status> {
-    maintenance::check_administrator(&call)?;
     let server = call.server;
     let configuration = server.latest_configuration().await?;
     let new = new_server(&server, &request.peer_urls)?;
@@ -102,7 +120,11 @@ pub(crate) async fn add(
     server.change(AdminCommand::AddLearner(new), ApiError::MEMBER_EXIST).await?;
     if !request.is_learner {
         let server = std::sync::Arc::clone(&server);
-        let promoted = tokio::spawn(async move { while promote_now(&server, new).await.is_err() {} });
+        let promoted = tokio::spawn(async move {
+            while promote_now(&server, new).await.is_err() {
+                sleep(PATIENCE / 4).await;
+            }
+        });
         let _goes_on = timeout(CATCH_UP, promoted).await;
     }
     let configuration = server.latest_configuration().await?;
@@ -114,7 +136,11 @@ pub(crate) async fn add(
 
 /// Returns the server of the plan with these URLs.
 fn new_server(server: &Server, urls: &[String]) -> Result<Address, Status> {
-    let host = |url: &String| url.strip_prefix("http://").map(|host| host.trim_end_matches('/').to_owned());
+    let host = |url: &String| {
+        url.strip_prefix("http://")
+            .or(url.strip_prefix("https://"))
+            .map(|host| host.trim_end_matches('/').to_owned())
+    };
     let hosts: Vec<String> = urls.iter().map(host).collect::<Option<_>>().ok_or(ApiError::MEMBER_BAD_URLS)?;
     let found = server.plan.nodes.iter().find(|(_, host)| hosts.contains(host)).map(|(server, _)| *server);
     found.ok_or_else(|| {
@@ -130,9 +156,15 @@ fn new_server(server: &Server, urls: &[String]) -> Result<Address, Status> {
 
 /// Makes a learner a voter, once it has caught up.
 async fn promote_now(server: &Server, learner: Address) -> Result<(), Status> {
+    // The leader would wait for it, and hold up other changes meanwhile.
+    let is_ready = server.presence.has_quorum(&[learner].into()).await;
+    let _alone = server.changing.lock().await;
     let configuration = server.latest_configuration().await?;
     if !configuration.learners.contains(&learner) {
         return Ok(());
+    }
+    if !is_ready {
+        return Err(ApiError::LEARNER_NOT_READY.into());
     }
     let mut voters = configuration.voters;
     voters.insert(learner);
@@ -143,7 +175,6 @@ pub(crate) async fn promote(
     call: Call,
     request: api::MemberPromoteRequest,
 ) -> Result<api::MemberPromoteResponse, Status> {
-    maintenance::check_administrator(&call)?;
     let (learner, configuration) = call.server.find(request.id).await?;
     if !configuration.learners.contains(&learner) {
         return Err(ApiError::MEMBER_NOT_LEARNER.into());
@@ -158,7 +189,7 @@ pub(crate) async fn remove(
     call: Call,
     request: api::MemberRemoveRequest,
 ) -> Result<api::MemberRemoveResponse, Status> {
-    maintenance::check_administrator(&call)?;
+    let _alone = call.server.changing.lock().await;
     let (leaver, Configuration { mut voters, .. }) = call.server.find(request.id).await?;
     let command = if voters.remove(&leaver) {
         AdminCommand::ChangeMembership { voters, retain: false }
@@ -175,7 +206,6 @@ pub(crate) async fn update(
     call: Call,
     request: api::MemberUpdateRequest,
 ) -> Result<api::MemberUpdateResponse, Status> {
-    maintenance::check_administrator(&call)?;
     let (server, configuration) = call.server.find(request.id).await?;
     let members = call.server.members(&configuration);
     if members.iter().any(|known| known.id == member(server) && known.peer_urls != request.peer_urls) {

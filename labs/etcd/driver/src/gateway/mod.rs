@@ -1,40 +1,52 @@
 //! The gateway: in the process of each server, it translates the API of etcd into messages of the lab.
 //!
-//! It decides nothing. Requests become commands of the replicated store, so the student's Raft executes them. Only what may be old,
+//! A request goes from `http` through `grpc` or `json` to `routes`, passes `admission`, and reaches the file of its service.
+//! It becomes a command of the replicated store, so the student's Raft executes it. Only what may be old,
 //! such as serializable reads and watches, comes from the [`View`](view::View) that the server publishes after each batch of events.
 
+mod admission;
 mod auth;
+mod authority;
 mod bolt;
+mod bolt_reader;
 mod convert;
 mod group;
+mod grpc;
+mod health;
+mod http;
+mod json;
 mod kv;
 mod lease;
 mod locks;
 mod maintenance;
 mod members;
+mod metrics;
+mod presence;
+mod restore;
 mod routes;
 mod server;
+mod settings;
 mod snapshot;
-mod tls;
+mod streams;
+mod tokens;
+mod upkeep;
+mod usage;
 mod view;
 mod watch;
 
+use std::collections::BTreeMap;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::sync::Arc;
 use std::thread;
 
 use deploy::{Entrance, Gateway, Observer, Plan};
-use etcd_api::Gathered;
-use framework::Address;
-use framework::testing::LabOptions;
+use framework::testing::LabOption;
 use tokio::runtime::Builder;
-use tokio_stream::StreamExt;
-use tonic::transport::server::TcpIncoming;
 
-use group::Group;
+use crate::tls;
 use routes::Routes;
 use server::Server;
-use view::Publisher;
+use settings::{Settings, host};
 
 /// The gateway of etcd's API.
 pub(crate) struct EtcdGateway;
@@ -48,27 +60,19 @@ impl Gateway for EtcdGateway {
                 "{own} cannot listen for clients on {host}: {error}; give another port with `--client-port`"
             )
         })?;
-        let mut listening = tonic::transport::Server::builder();
-        if let Some(tls) = tls::config(&entrance.plan.options)? {
-            let made = listening.tls_config(tls);
-            listening =
-                made.map_err(|error| format!("the certificate or its key is not right: {}", causes(&error)))?;
-        }
-        let (publisher, views, clock) = Publisher::new();
-        let (plan, disk) = (entrance.plan.clone(), entrance.disk.clone());
+        let tls = tls::for_clients(&entrance.plan.options).map_err(|error| error.to_string())?;
         // With one thread, all clients would wait while a response with a million keys is made.
         let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.map_err(|error| format!("{own} cannot start its gateway: {error}"))?;
-        let group = Group::connect(entrance, views.clone());
-        let server = Arc::new(Server::new(plan, own, disk, views, clock, group));
+        let (server, publisher) = Server::connect(entrance)?;
+        let routes = Arc::new(Routes::new(Arc::clone(&server)));
         thread::spawn(move || {
             let ended = runtime.block_on(async {
-                let listener = tokio::net::TcpListener::from_std(listener)?;
-                let incoming = TcpIncoming::from(listener).with_nodelay(Some(true));
-                let incoming = incoming.map(|stream| stream.map(Gathered::new));
-                let routes = Routes::new(server);
-                let served = listening.serve_with_incoming(routes, incoming).await;
-                served.map_err(std::io::Error::other)
+                tokio::select! {
+                    ended = http::serve(listener, tls, routes) => ended,
+                    ended = upkeep::run(&server) => ended,
+                    () = server.presence.monitor() => Ok(()),
+                }
             });
             // Without its gateway the server would look alive to others, and be useless to clients.
             if let Err(error) = ended {
@@ -82,34 +86,24 @@ impl Gateway for EtcdGateway {
         Ok(Box::new(publisher))
     }
 
+    fn settings(&self) -> Vec<LabOption> {
+        settings::OPTIONS.into()
+    }
+
+    fn check_settings(&self, given: &BTreeMap<String, String>) -> Result<(), String> {
+        Settings::of(given).map(drop)
+    }
+
+    fn check_backup(&self, backup: &[u8]) -> Result<(), String> {
+        restore::read(backup).map(drop)
+    }
+
     fn usage(&self, plan: &Plan) -> (&'static str, String) {
-        let hosts: Vec<String> = plan.nodes.keys().filter_map(|node| host(plan, *node).ok()).collect();
+        let hosts: Vec<String> = plan.active().iter().filter_map(|node| host(plan, *node).ok()).collect();
         let endpoints = hosts.join(",");
         let how = if tls::is_on(&plan.options) { " --cacert=FILE" } else { "" };
         ("etcd", format!("etcdctl --endpoints={endpoints}{how} put a b"))
     }
-}
-
-/// Returns the host and port on which a server listens for clients: the host of its node, and a port of its own.
-fn host(plan: &Plan, node: Address) -> Result<String, String> {
-    let host =
-        plan.nodes.get(&node).and_then(|host| host.rsplit_once(':')).map_or("127.0.0.1", |(host, _)| host);
-    let port = port(&plan.options, node)?;
-    Ok(format!("{host}:{port}"))
-}
-
-fn port(options: &LabOptions, node: Address) -> Result<u16, String> {
-    let first: u16 = options.own("client-port")?;
-    let port = node.number().and_then(|number| first.checked_add(number.saturating_sub(1)));
-    port.ok_or_else(|| {
-        format!("there is no port for {node} after {first}; give a lower one with `--client-port`")
-    })
-}
-
-/// Returns an error with those that caused it.
-fn causes(error: &dyn std::error::Error) -> String {
-    let causes = std::iter::successors(error.source(), |cause| cause.source());
-    causes.fold(error.to_string(), |text, cause| format!("{text}: {cause}"))
 }
 
 fn listen(host: &str) -> std::io::Result<TcpListener> {

@@ -1,243 +1,235 @@
-//! The procedures by their paths: HTTP requests become calls of functions.
+//! The table of procedures: the paths of each in gRPC and JSON, its rule of admission, and its handler.
 
-use std::collections::BTreeMap;
-use std::convert::Infallible;
+use std::marker::PhantomData;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
-use std::time::Duration;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use etcd_api::{ApiError, Rpc, rpc};
-use etcd_store::{Caller, KeyRange, Query, Range};
+use etcd_api::{Json, Rpc, rpc};
+use hyper::body::Bytes;
 use prost::Message;
+use serde_json::Value;
 use tokio::sync::mpsc;
-use tokio::time::{sleep, timeout};
-use tonic::body::Body;
-use tonic::codegen::{BoxStream, Service, http};
-use tonic::metadata::MetadataMap;
-use tonic::server::Grpc;
-use tonic::{Request, Response, Status, Streaming};
-use tonic_prost::ProstCodec;
-use tower::service_fn;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::{Code, Status};
 
-use super::server::{Server, Standing};
-use super::{auth, kv, lease, locks, maintenance, members, snapshot, watch};
+use super::admission::Access::{self, PerRequest, Public, Root, User};
+use super::admission::Source::{self, Group, Local, Process};
+use super::admission::{Call, Credentials, Rule, admit};
+use super::server::Server;
+use super::streams::{Input, Output, Requests, Responses, decode};
+use super::{auth, health, kv, lease, locks, maintenance, members, snapshot, watch};
 
-/// The largest request that is read, as etcd has it: more than the largest one that is executed.
-const REQUEST_MAX: usize = 1 << 21;
+/// The number of responses that wait for a slow reader. Then the handler waits.
+const QUEUE: usize = 16;
 
-/// The time without an answer after which there counts as no leader.
-const NO_LEADER: Duration = Duration::from_secs(2);
+/// The procedures that a learner answers from its store.
+const AT_LEARNERS: [&str; 2] = [rpc::RANGE.path, rpc::SNAPSHOT.path];
 
-/// The procedures that a learner answers, since they need no other server.
-const OF_LEARNERS: [&str; 3] = [rpc::RANGE.path, rpc::STATUS.path, rpc::SNAPSHOT.path];
-
-/// A call of a procedure: the server, and who calls.
-#[derive(Clone)]
-pub(crate) struct Call {
-    pub(crate) server: Arc<Server>,
-    pub(crate) caller: Caller,
-    /// Whether the caller wants streams to end while there is no leader.
-    needs_leader: bool,
+fn table() -> Vec<Route> {
+    vec![
+        unary(rpc::RANGE, "kv/range", Group, User, kv::range),
+        unary(rpc::PUT, "kv/put", Group, User, kv::put),
+        unary(rpc::DELETE_RANGE, "kv/deleterange", Group, User, kv::delete_range),
+        unary(rpc::TXN, "kv/txn", Group, User, kv::txn),
+        unary(rpc::COMPACT, "kv/compaction", Group, User, kv::compact),
+        stream(rpc::WATCH, "watch", Local, PerRequest, watch::watch),
+        unary(rpc::LEASE_GRANT, "lease/grant", Group, User, lease::grant),
+        unary(rpc::LEASE_REVOKE, "lease/revoke", Group, User, lease::revoke),
+        stream(rpc::LEASE_KEEP_ALIVE, "lease/keepalive", Group, User, lease::keep_alive),
+        unary(rpc::LEASE_TIME_TO_LIVE, "lease/timetolive", Group, User, lease::time_to_live),
+        unary(rpc::LEASE_LEASES, "lease/leases", Group, User, lease::leases),
+        unary(rpc::STATUS, "maintenance/status", Process, Public, maintenance::status),
+        unary(rpc::ALARM, "maintenance/alarm", Group, User, maintenance::alarm),
+        unary(rpc::DEFRAGMENT, "maintenance/defragment", Local, Root, maintenance::defragment),
+        unary(rpc::HASH, "maintenance/hash", Local, Root, maintenance::hash),
+        unary(rpc::HASH_KV, "maintenance/hashkv", Local, Root, maintenance::hash_kv),
+        stream(rpc::SNAPSHOT, "maintenance/snapshot", Local, Root, snapshot::snapshot),
+        unary(rpc::MOVE_LEADER, "maintenance/transfer-leadership", Local, Root, maintenance::move_leader),
+        unary(rpc::MEMBER_LIST, "cluster/member/list", Group, Public, members::list),
+        unary(rpc::MEMBER_ADD, "cluster/member/add", Group, Root, members::add),
+        unary(rpc::MEMBER_REMOVE, "cluster/member/remove", Group, Root, members::remove),
+        unary(rpc::MEMBER_UPDATE, "cluster/member/update", Group, Root, members::update),
+        unary(rpc::MEMBER_PROMOTE, "cluster/member/promote", Group, Root, members::promote),
+        unary(rpc::LOCK, "lock/lock", Local, User, locks::lock),
+        unary(rpc::UNLOCK, "lock/unlock", Group, User, locks::unlock),
+        unary(rpc::CAMPAIGN, "election/campaign", Local, User, locks::campaign),
+        unary(rpc::PROCLAIM, "election/proclaim", Group, User, locks::proclaim),
+        unary(rpc::LEADER, "election/leader", Group, User, locks::leader),
+        stream(rpc::OBSERVE, "election/observe", Local, User, locks::observe),
+        unary(rpc::RESIGN, "election/resign", Group, User, locks::resign),
+        unary(rpc::AUTH_ENABLE, "auth/enable", Group, Root, auth::enable),
+        unary(rpc::AUTH_DISABLE, "auth/disable", Group, Root, auth::disable),
+        unary(rpc::AUTH_STATUS, "auth/status", Local, Root, auth::status),
+        unary(rpc::AUTHENTICATE, "auth/authenticate", Local, Public, auth::authenticate),
+        unary(rpc::USER_ADD, "auth/user/add", Group, Root, auth::user_add),
+        unary(rpc::USER_GET, "auth/user/get", Group, User, auth::user_get),
+        unary(rpc::USER_LIST, "auth/user/list", Group, Root, auth::user_list),
+        unary(rpc::USER_DELETE, "auth/user/delete", Group, Root, auth::user_delete),
+        unary(rpc::USER_CHANGE_PASSWORD, "auth/user/changepw", Local, Root, auth::user_change_password),
+        unary(rpc::USER_GRANT_ROLE, "auth/user/grant", Group, Root, auth::user_grant_role),
+        unary(rpc::USER_REVOKE_ROLE, "auth/user/revoke", Group, Root, auth::user_revoke_role),
+        unary(rpc::ROLE_ADD, "auth/role/add", Group, Root, auth::role_add),
+        unary(rpc::ROLE_GET, "auth/role/get", Group, User, auth::role_get),
+        unary(rpc::ROLE_LIST, "auth/role/list", Group, Root, auth::role_list),
+        unary(rpc::ROLE_DELETE, "auth/role/delete", Group, Root, auth::role_delete),
+        unary(rpc::ROLE_GRANT_PERMISSION, "auth/role/grant", Group, Root, auth::role_grant_permission),
+        unary(rpc::ROLE_REVOKE_PERMISSION, "auth/role/revoke", Group, Root, auth::role_revoke_permission),
+        unary(rpc::HEALTH_CHECK, "health/check", Process, Public, health::check),
+        stream(rpc::HEALTH_WATCH, "health/watch", Process, Public, health::watch),
+    ]
 }
 
-impl Call {
-    fn new(server: &Arc<Server>, path: &str, metadata: &MetadataMap) -> Result<Self, Status> {
-        match server.standing() {
-            Standing::Learner if !OF_LEARNERS.contains(&path) => {
-                return Err(ApiError::NOT_SUPPORTED_FOR_LEARNER.into());
-            }
-            // It would never hear of a change. Clients look for another server then.
-            Standing::Outsider if path == rpc::WATCH.path => return Err(ApiError::STOPPED.into()),
-            _ => {}
-        }
-        let caller = auth::caller(server, path, metadata)?;
-        let needs_leader = metadata.get("hasleader").is_some_and(|value| value == "true");
-        Ok(Self { server: Arc::clone(server), caller, needs_leader })
+type Pending<T> = Pin<Box<dyn Future<Output = Result<T, Status>> + Send>>;
+
+enum Handler {
+    Unary(Box<dyn Fn(Call, Bytes) -> Pending<Vec<u8>> + Send + Sync>),
+    Stream(Box<dyn Fn(Call, Input, Output) -> Pending<()> + Send + Sync>),
+}
+
+/// A procedure.
+pub(crate) struct Route {
+    pub(crate) path: &'static str,
+    /// Its path below `/v3/`.
+    pub(crate) json_path: &'static str,
+    pub(crate) from_json: fn(&Value) -> Result<Vec<u8>, String>,
+    pub(crate) to_json: fn(Bytes) -> Result<Value, Status>,
+    /// The number of calls, and of those that ended with each code.
+    pub(crate) started: AtomicU64,
+    pub(crate) handled: [AtomicU64; 17],
+    rule: Rule,
+    handler: Handler,
+}
+
+trait Body: Message + Json + Default + 'static {}
+
+impl<T: Message + Json + Default + 'static> Body for T {}
+
+fn unary<Q: Body, R: Body, F>(
+    rpc: Rpc<Q, R>,
+    json_path: &'static str,
+    source: Source,
+    access: Access,
+    handler: fn(Call, Q) -> F,
+) -> Route
+where
+    F: Future<Output = Result<R, Status>> + Send + 'static,
+{
+    let handler = Handler::Unary(Box::new(move |call, request| {
+        Box::pin(async move { Ok(handler(call, decode(request)?).await?.encode_to_vec()) })
+    }));
+    route(rpc, json_path, source, access, handler)
+}
+
+fn stream<Q: Body, R: Body, F>(
+    rpc: Rpc<Q, R>,
+    json_path: &'static str,
+    source: Source,
+    access: Access,
+    handler: fn(Call, Requests<Q>, Responses<R>) -> F,
+) -> Route
+where
+    F: Future<Output = Result<(), Status>> + Send + 'static,
+{
+    let handler = Handler::Stream(Box::new(move |call, input, output| {
+        Box::pin(handler(call, Requests(input, PhantomData), Responses(output, PhantomData)))
+    }));
+    route(rpc, json_path, source, access, handler)
+}
+
+fn route<Q: Body, R: Body>(
+    rpc: Rpc<Q, R>,
+    json_path: &'static str,
+    source: Source,
+    access: Access,
+    handler: Handler,
+) -> Route {
+    Route {
+        path: rpc.path,
+        json_path,
+        from_json: |json| Q::from_json(json).map(|request| request.encode_to_vec()),
+        to_json: |bytes| decode::<R>(bytes).map(|response| response.to_json()),
+        started: AtomicU64::new(0),
+        handled: Default::default(),
+        rule: Rule { source, access, at_learners: AT_LEARNERS.contains(&rpc.path) },
+        handler,
+    }
+}
+
+/// Counts a call when it ends. One that is dropped before was canceled.
+struct Counted(Arc<Route>, Code);
+
+impl Counted {
+    fn end<T>(mut self, result: Result<T, Status>) -> Result<T, Status> {
+        self.1 = result.as_ref().map_or_else(Status::code, |_| Code::Ok);
+        result
+    }
+}
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        self.0.handled[self.1 as usize].fetch_add(1, Ordering::Relaxed);
+    }
+}
+
+impl Route {
+    pub(crate) fn is_stream(&self) -> bool {
+        matches!(self.handler, Handler::Stream(_))
     }
 
-    /// Ends a stream when there has been no leader for a while, if the caller wants that.
-    pub(crate) fn end_without_leader<R: Send + 'static>(&self, out: &mpsc::Sender<Result<R, Status>>) {
-        if !self.needs_leader {
-            return;
-        }
-        // The stream may end before: this alone does not keep it open.
-        let (server, out) = (Arc::clone(&self.server), out.downgrade());
+    fn count(self: &Arc<Self>) -> Counted {
+        self.started.fetch_add(1, Ordering::Relaxed);
+        Counted(Arc::clone(self), Code::Cancelled)
+    }
+
+    /// Calls a unary procedure.
+    pub(crate) async fn call(
+        self: &Arc<Self>,
+        server: &Arc<Server>,
+        credentials: Credentials,
+        request: Bytes,
+    ) -> Result<Vec<u8>, Status> {
+        let Handler::Unary(handler) = &self.handler else { unreachable!("callers ask `is_stream`") };
+        self.count().end(async { handler(admit(server, self.rule, credentials).await?, request).await }.await)
+    }
+
+    /// Opens a stream. It lasts until its handler returns, its client leaves, or its admission is revoked.
+    pub(crate) async fn open(
+        self: &Arc<Self>,
+        server: &Arc<Server>,
+        credentials: Credentials,
+        input: Input,
+    ) -> Result<ReceiverStream<Result<Vec<u8>, Status>>, Status> {
+        let Handler::Stream(handler) = &self.handler else { unreachable!("callers ask `is_stream`") };
+        let counted = self.count();
+        let call = match admit(server, self.rule, credentials).await {
+            Ok(call) => call,
+            Err(status) => return counted.end(Err(status)),
+        };
+        let (output, responses) = mpsc::channel(QUEUE);
+        let handled = handler(call.clone(), input, output.clone());
         tokio::spawn(async move {
-            loop {
-                sleep(NO_LEADER).await;
-                if out.upgrade().is_none_or(|out| out.is_closed()) {
-                    return;
-                }
-                let one_key = Range { range: KeyRange::one("\0"), count_only: true, ..Range::default() };
-                let read = server.read(Query::Range(one_key), Caller::Server);
-                if !matches!(timeout(NO_LEADER, read).await, Ok(Ok(_))) {
-                    if let Some(out) = out.upgrade() {
-                        let _reader_is_gone = out.send(Err(ApiError::NO_LEADER.into())).await;
-                    }
-                    return;
-                }
+            let ended = tokio::select! {
+                ended = handled => ended,
+                status = call.revoked() => Err(status),
+                () = output.closed() => return,
+            };
+            if let Err(status) = counted.end(ended) {
+                let _client_has_left = output.send(Err(status)).await;
             }
         });
+        Ok(ReceiverStream::new(responses))
     }
 }
 
-type Answer = Pin<Box<dyn Future<Output = http::Response<Body>> + Send>>;
-type Route = Box<dyn Fn(Arc<Server>, http::Request<Body>) -> Answer + Send + Sync>;
-
-/// All procedures of a server.
-#[derive(Clone)]
+/// All procedures of a server, the most frequent first.
 pub(crate) struct Routes {
-    server: Arc<Server>,
-    routes: Arc<BTreeMap<&'static str, Route>>,
+    pub(crate) server: Arc<Server>,
+    pub(crate) all: Vec<Arc<Route>>,
 }
 
 impl Routes {
     pub(crate) fn new(server: Arc<Server>) -> Self {
-        let mut table = Table::default();
-        table.unary(rpc::RANGE, kv::range);
-        table.unary(rpc::PUT, kv::put);
-        table.unary(rpc::DELETE_RANGE, kv::delete_range);
-        table.unary(rpc::TXN, kv::txn);
-        table.unary(rpc::COMPACT, kv::compact);
-        table.stream(rpc::WATCH, watch::watch);
-        table.unary(rpc::LEASE_GRANT, lease::grant);
-        table.unary(rpc::LEASE_REVOKE, lease::revoke);
-        table.stream(rpc::LEASE_KEEP_ALIVE, lease::keep_alive);
-        table.unary(rpc::LEASE_TIME_TO_LIVE, lease::time_to_live);
-        table.unary(rpc::LEASE_LEASES, lease::leases);
-        table.unary(rpc::STATUS, maintenance::status);
-        table.unary(rpc::ALARM, maintenance::alarm);
-        table.unary(rpc::DEFRAGMENT, maintenance::defragment);
-        table.unary(rpc::HASH, maintenance::hash);
-        table.unary(rpc::HASH_KV, maintenance::hash_kv);
-        table.responses(rpc::SNAPSHOT, snapshot::snapshot);
-        table.unary(rpc::MOVE_LEADER, maintenance::move_leader);
-        table.unary(rpc::MEMBER_LIST, members::list);
-        table.unary(rpc::MEMBER_ADD, members::add);
-        table.unary(rpc::MEMBER_REMOVE, members::remove);
-        table.unary(rpc::MEMBER_UPDATE, members::update);
-        table.unary(rpc::MEMBER_PROMOTE, members::promote);
-        table.unary(rpc::LOCK, locks::lock);
-        table.unary(rpc::UNLOCK, locks::unlock);
-        table.unary(rpc::CAMPAIGN, locks::campaign);
-        table.unary(rpc::PROCLAIM, locks::proclaim);
-        table.unary(rpc::LEADER, locks::leader);
-        table.responses(rpc::OBSERVE, locks::observe);
-        table.unary(rpc::RESIGN, locks::resign);
-        table.unary(rpc::AUTH_ENABLE, auth::enable);
-        table.unary(rpc::AUTH_DISABLE, auth::disable);
-        table.unary(rpc::AUTH_STATUS, auth::status);
-        table.unary(rpc::AUTHENTICATE, auth::authenticate);
-        table.unary(rpc::USER_ADD, auth::user_add);
-        table.unary(rpc::USER_GET, auth::user_get);
-        table.unary(rpc::USER_LIST, auth::user_list);
-        table.unary(rpc::USER_DELETE, auth::user_delete);
-        table.unary(rpc::USER_CHANGE_PASSWORD, auth::user_change_password);
-        table.unary(rpc::USER_GRANT_ROLE, auth::user_grant_role);
-        table.unary(rpc::USER_REVOKE_ROLE, auth::user_revoke_role);
-        table.unary(rpc::ROLE_ADD, auth::role_add);
-        table.unary(rpc::ROLE_GET, auth::role_get);
-        table.unary(rpc::ROLE_LIST, auth::role_list);
-        table.unary(rpc::ROLE_DELETE, auth::role_delete);
-        table.unary(rpc::ROLE_GRANT_PERMISSION, auth::role_grant_permission);
-        table.unary(rpc::ROLE_REVOKE_PERMISSION, auth::role_revoke_permission);
-        Self { server, routes: Arc::new(table.0) }
-    }
-}
-
-#[derive(Default)]
-struct Table(BTreeMap<&'static str, Route>);
-
-impl Table {
-    /// Adds a procedure with one request and one response.
-    fn unary<Q, R, F>(
-        &mut self,
-        rpc: Rpc<Q, R>,
-        handler: impl Fn(Call, Q) -> F + Copy + Send + Sync + 'static,
-    ) where
-        Q: Message + Default + 'static,
-        R: Message + Default + 'static,
-        F: Future<Output = Result<R, Status>> + Send + 'static,
-    {
-        let route = move |server: Arc<Server>, request| -> Answer {
-            Box::pin(async move {
-                let service = service_fn(|request: Request<Q>| {
-                    let call = Call::new(&server, rpc.path, request.metadata());
-                    async move { handler(call?, request.into_inner()).await.map(Response::new) }
-                });
-                grpc::<Q, R>().unary(service, request).await
-            })
-        };
-        self.0.insert(rpc.path, Box::new(route));
-    }
-
-    /// Adds a procedure with one request and a stream of responses.
-    fn responses<Q, R, F>(
-        &mut self,
-        rpc: Rpc<Q, R>,
-        handler: impl Fn(Call, Q) -> F + Copy + Send + Sync + 'static,
-    ) where
-        Q: Message + Default + 'static,
-        R: Message + Default + 'static,
-        F: Future<Output = Result<BoxStream<R>, Status>> + Send + 'static,
-    {
-        let route = move |server: Arc<Server>, request| -> Answer {
-            Box::pin(async move {
-                let service = service_fn(|request: Request<Q>| {
-                    let call = Call::new(&server, rpc.path, request.metadata());
-                    async move { handler(call?, request.into_inner()).await.map(Response::new) }
-                });
-                grpc::<Q, R>().server_streaming(service, request).await
-            })
-        };
-        self.0.insert(rpc.path, Box::new(route));
-    }
-
-    /// Adds a procedure with a stream of requests and a stream of responses.
-    fn stream<Q, R, F>(
-        &mut self,
-        rpc: Rpc<Q, R>,
-        handler: impl Fn(Call, Streaming<Q>) -> F + Copy + Send + Sync + 'static,
-    ) where
-        Q: Message + Default + 'static,
-        R: Message + Default + 'static,
-        F: Future<Output = Result<BoxStream<R>, Status>> + Send + 'static,
-    {
-        let route = move |server: Arc<Server>, request| -> Answer {
-            Box::pin(async move {
-                let service = service_fn(|request: Request<Streaming<Q>>| {
-                    let call = Call::new(&server, rpc.path, request.metadata());
-                    async move { handler(call?, request.into_inner()).await.map(Response::new) }
-                });
-                grpc::<Q, R>().streaming(service, request).await
-            })
-        };
-        self.0.insert(rpc.path, Box::new(route));
-    }
-}
-
-fn grpc<Q: Message + Default + 'static, R: Message + 'static>() -> Grpc<ProstCodec<R, Q>> {
-    Grpc::new(ProstCodec::default()).max_decoding_message_size(REQUEST_MAX)
-}
-
-impl Service<http::Request<Body>> for Routes {
-    type Response = http::Response<Body>;
-    type Error = Infallible;
-    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, Infallible>> + Send>>;
-
-    fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
-        Poll::Ready(Ok(()))
-    }
-
-    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        let answer =
-            self.routes.get(request.uri().path()).map(|route| route(Arc::clone(&self.server), request));
-        Box::pin(async move {
-            Ok(match answer {
-                Some(answer) => answer.await,
-                None => Status::unimplemented("this server does not have the procedure").into_http(),
-            })
-        })
+        Self { server, all: table().into_iter().map(Arc::new).collect() }
     }
 }

@@ -1,68 +1,71 @@
-//! The server as its gateway knows it: what every response needs, and the two ways to read.
+//! The server as its gateway knows it: the state that all calls share.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use deploy::Plan;
+use deploy::{Entrance, Plan};
 use etcd_api::{ApiError, ResponseHeader};
-use etcd_raft::Configuration;
-use etcd_store::{Answer, Caller, KvCommand, KvResponse, Query, Update};
+use etcd_store::{Alarm, AlarmKind, Caller, KvCommand, KvResponse, Update};
 use framework::Address;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 use tokio::time::timeout;
 use tonic::Status;
 
-use super::convert::refused;
-use super::group::Group;
-use super::view::{LeaseClock, View};
-
-/// The largest number of operations in a transaction, as etcd has it.
-const OPERATIONS: usize = 128;
+use super::presence::Presence;
+use super::settings::Settings;
+use super::tokens::Tokens;
+use super::usage::Usage;
+use super::view::{Publisher, View};
 
 /// The longest time that a serializable read waits for what its client may have seen.
 const CATCH_UP: Duration = Duration::from_secs(1);
-
-/// The part of a server in its group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
-    /// It decides.
-    Voter,
-    /// It gets the log, and answers only for itself.
-    Learner,
-    /// It waits to be added, or has left. It knows nothing new, but passes requests on to the group, so that clients with its
-    /// address can go on.
-    Outsider,
-}
 
 /// A server with its gateway.
 pub(crate) struct Server {
     pub(crate) plan: Plan,
     pub(crate) own: Address,
-    /// The folder with its files.
-    pub(crate) disk: PathBuf,
-    pub(crate) clock: Arc<Mutex<LeaseClock>>,
-    pub(crate) group: Arc<Group>,
+    pub(crate) settings: Settings,
+    pub(crate) presence: Presence,
+    pub(crate) tokens: Tokens,
+    pub(crate) usage: Usage,
+    /// The place of a backup while it is being restored.
+    pub(crate) backup: PathBuf,
+    /// Held from reading the voters until they are changed.
+    pub(crate) changing: Mutex<()>,
+    /// Each watch holds a copy, so that they can be counted.
+    pub(crate) watches: Arc<()>,
     views: watch::Receiver<View>,
     /// The latest revision in a response of this gateway.
     answered: AtomicI64,
-    /// A leader with its term, in which there can be no other.
-    leader: Mutex<(u64, Option<Address>)>,
 }
 
 impl Server {
-    pub(crate) fn new(
-        plan: Plan,
-        own: Address,
-        disk: PathBuf,
-        views: watch::Receiver<View>,
-        clock: Arc<Mutex<LeaseClock>>,
-        group: Group,
-    ) -> Self {
-        let (answered, leader) = (AtomicI64::new(0), Mutex::default());
-        Self { plan, own, disk, clock, group: Arc::new(group), views, answered, leader }
+    pub(crate) fn connect(entrance: Entrance) -> Result<(Arc<Self>, Publisher), String> {
+        let (plan, own) = (entrance.plan.clone(), entrance.node);
+        let settings = Settings::of(&plan.settings)?;
+        let (publisher, views, clock) = Publisher::new(&plan, own);
+        let server = Self {
+            backup: Plan::backup(&entrance.disk.with_file_name("")),
+            presence: Presence::connect(entrance, views.clone(), clock),
+            tokens: Tokens::new(&plan.key("tokens"), settings.token_ttl),
+            usage: Usage::default(),
+            changing: Mutex::default(),
+            watches: Arc::default(),
+            answered: AtomicI64::new(0),
+            plan,
+            own,
+            settings,
+            views,
+        };
+        server.presence.group.signal(etcd::LIMIT_MESSAGES);
+        Ok((Arc::new(server), publisher))
+    }
+
+    /// Looks at the newest view without a copy. The server's thread may wait meanwhile.
+    pub(crate) fn peek<T>(&self, look: impl FnOnce(&View) -> T) -> T {
+        look(&self.views.borrow())
     }
 
     /// The server as it is now, or a little before.
@@ -86,29 +89,32 @@ impl Server {
         })
     }
 
-    /// Reads what all members agree on.
-    pub(crate) async fn read(&self, query: Query, caller: Caller) -> Result<KvResponse, Status> {
-        self.execute(KvCommand::Get { query, caller }).await
-    }
-
-    /// Changes the store of all members.
-    pub(crate) async fn update(&self, update: Update, caller: Caller) -> Result<KvResponse, Status> {
-        self.execute(KvCommand::Update { update, caller }).await
-    }
-
-    async fn execute(&self, command: KvCommand) -> Result<KvResponse, Status> {
-        command.check(OPERATIONS).map_err(refused)?;
-        let response = accepted(self.group.execute(command).await?)?;
+    /// Has the group execute a command. Those of clients come through [`Call`](super::admission::Call).
+    pub(crate) async fn execute(&self, command: KvCommand) -> Result<KvResponse, Status> {
+        let response = self.presence.group.execute(command).await?;
         self.answered.fetch_max(response.revision, Ordering::Relaxed);
         Ok(response)
     }
 
-    /// Reads what this server knows, which may be old.
-    pub(crate) async fn read_here(&self, query: &Query, caller: &Caller) -> Result<KvResponse, Status> {
-        if self.standing() == Standing::Outsider {
-            return Err(ApiError::STOPPED.into());
+    /// Changes the store on the server's own account.
+    pub(crate) async fn update(&self, update: Update) -> Result<KvResponse, Status> {
+        self.execute(KvCommand::Update { update, caller: Caller::Server }).await
+    }
+
+    /// Returns the size of the store in bytes.
+    pub(crate) async fn size(self: &Arc<Self>) -> Result<u64, Status> {
+        let server = Arc::clone(self);
+        blocking(move || server.usage.measure(|| server.view().store)).await
+    }
+
+    /// Raises the alarm `NOSPACE`, unless it is raised.
+    pub(crate) async fn run_out_of_space(&self) -> Result<(), Status> {
+        let kind = AlarmKind::NoSpace;
+        if !self.peek(|view| view.store.alarms().any(|alarm| alarm.kind == kind)) {
+            self.update(Update::Alarm { alarm: Alarm { member: member(self.own), kind }, active: true })
+                .await?;
         }
-        accepted(self.caught_up().await.store.query(query, caller))
+        Ok(())
     }
 
     /// Returns the server once it knows all that its gateway has answered: the leader knows it first.
@@ -120,56 +126,6 @@ impl Server {
         let _is_cut_off = timeout(CATCH_UP, caught_up).await.is_err();
         self.view()
     }
-
-    /// The members of the group, as this server knows them.
-    pub(crate) fn configuration(&self) -> Configuration {
-        let configuration = self.views.borrow().configuration.clone();
-        configuration.unwrap_or_else(|| {
-            let spare = self.plan.options.own::<usize>("spare").unwrap_or(0);
-            let first = self.plan.nodes.len().saturating_sub(spare);
-            Configuration::of(self.plan.nodes.keys().copied().take(first))
-        })
-    }
-
-    /// Returns what this server is to the group, as far as it knows.
-    pub(crate) fn standing(&self) -> Standing {
-        let Configuration { voters, outgoing, learners, .. } = self.configuration();
-        if voters.contains(&self.own) || outgoing.contains(&self.own) {
-            Standing::Voter
-        } else if learners.contains(&self.own) {
-            Standing::Learner
-        } else {
-            Standing::Outsider
-        }
-    }
-
-    /// Returns the leader of this server's term, if there is one and it can be reached.
-    pub(crate) async fn leader(&self) -> Option<Address> {
-        let (term, leads) = {
-            let view = self.views.borrow();
-            (view.term, view.leads)
-        };
-        if leads {
-            return Some(self.own);
-        }
-        let (known_term, known) = *self.leader.lock().unwrap_or_else(PoisonError::into_inner);
-        if known.is_some() && known_term == term {
-            return known;
-        }
-        // Of a group with a leader, only the leader is ready.
-        let others = self.group.others(self.own).await;
-        let found = others.iter().find(|state| state.ready == Some(true)).map(|state| state.node);
-        if self.views.borrow().term == term {
-            *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = (term, found);
-        }
-        found
-    }
-
-    /// Returns the servers of the plan that are not members.
-    pub(crate) fn spare(&self) -> BTreeSet<Address> {
-        let members = self.configuration().members();
-        self.plan.nodes.keys().filter(|server| !members.contains(server)).copied().collect()
-    }
 }
 
 /// The id of a member: the number of its server.
@@ -177,9 +133,9 @@ pub(crate) fn member(server: Address) -> u64 {
     server.number().unwrap_or_default().into()
 }
 
-fn accepted(response: KvResponse) -> Result<KvResponse, Status> {
-    match response.answer {
-        Answer::Refused(refusal) => Err(refused(refusal)),
-        _ => Ok(response),
-    }
+/// Runs what takes long beside the requests of others.
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Status> {
+    tokio::task::spawn_blocking(work).await.map_err(|_| ApiError::STOPPED.into())
 }

@@ -5,87 +5,79 @@
 use std::collections::BTreeMap;
 
 use etcd_api::{self as api, UserAddOptions};
-use etcd_store::{Answer, Caller, KeyRange, KeyValue, KvStore, Query, Range};
+use etcd_store::{Backup, KeyValue};
 use prost::Message;
 use sha2::{Digest, Sha256};
-use tokio::sync::mpsc;
-use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
-use tonic::codegen::BoxStream;
 
+use super::admission::Call;
 use super::auth::permission_of;
 use super::bolt::{self, Bucket};
 use super::convert::key_value;
-use super::maintenance::check_administrator;
-use super::routes::Call;
+use super::maintenance::alarm_member;
+use super::server::blocking;
+use super::streams::{Requests, Responses};
 
 /// The size of a part.
 const PART: usize = 32 << 10;
 
 /// A lease on the disk of etcd.
 #[derive(Clone, PartialEq, Message)]
-struct LeaseRecord {
+pub(crate) struct LeaseRecord {
     #[prost(int64, tag = "1")]
-    id: i64,
+    pub(crate) id: i64,
     #[prost(int64, tag = "2")]
-    ttl: i64,
+    pub(crate) ttl: i64,
 }
 
 /// A user on the disk of etcd.
 #[derive(Clone, PartialEq, Message)]
-struct UserRecord {
+pub(crate) struct UserRecord {
     #[prost(bytes = "vec", tag = "1")]
-    name: Vec<u8>,
+    pub(crate) name: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
-    password: Vec<u8>,
+    pub(crate) password: Vec<u8>,
     #[prost(string, repeated, tag = "3")]
-    roles: Vec<String>,
+    pub(crate) roles: Vec<String>,
     #[prost(message, optional, tag = "4")]
-    options: Option<UserAddOptions>,
+    pub(crate) options: Option<UserAddOptions>,
 }
 
 /// A role on the disk of etcd.
 #[derive(Clone, PartialEq, Message)]
-struct RoleRecord {
+pub(crate) struct RoleRecord {
     #[prost(bytes = "vec", tag = "1")]
-    name: Vec<u8>,
+    pub(crate) name: Vec<u8>,
     #[prost(message, repeated, tag = "2")]
-    permissions: Vec<api::Permission>,
+    pub(crate) permissions: Vec<api::Permission>,
 }
 
 pub(crate) async fn snapshot(
     call: Call,
-    _: api::SnapshotRequest,
-) -> Result<BoxStream<api::SnapshotResponse>, Status> {
-    check_administrator(&call)?;
+    requests: Requests<api::SnapshotRequest>,
+    out: Responses<api::SnapshotResponse>,
+) -> Result<(), Status> {
+    requests.only().await?;
     let view = call.server.caught_up().await;
-    let (header, index) = (call.server.header(view.store.revision()), view.last_applied);
-    let (out, responses) = mpsc::channel(4);
-    tokio::task::spawn_blocking(move || {
-        let file = bolt::file(&buckets(&view.store, index));
+    let header = call.server.header(view.store.revision());
+    let (file, hash) = blocking(move || {
+        let file = bolt::file(&buckets(&view.store.backup(), view.last_applied));
         let hash = Sha256::digest(&file).to_vec();
-        let mut left = file.len();
-        let parts = file.chunks(PART).chain([&hash[..]]);
-        for part in parts {
-            left = left.saturating_sub(part.len());
-            let (remaining_bytes, blob) = (left as u64, part.to_vec());
-            let response = api::SnapshotResponse {
-                header: header.clone(),
-                remaining_bytes,
-                blob,
-                version: String::new(),
-            };
-            if out.blocking_send(Ok(response)).is_err() {
-                return;
-            }
-        }
-    });
-    Ok(Box::pin(ReceiverStream::new(responses)))
+        (file, hash)
+    })
+    .await?;
+    let mut left = file.len();
+    for part in file.chunks(PART).chain([&hash[..]]) {
+        left = left.saturating_sub(part.len());
+        let (header, remaining_bytes, blob) = (header.clone(), left as u64, part.to_vec());
+        out.send(api::SnapshotResponse { header, remaining_bytes, blob, version: String::new() }).await?;
+    }
+    Ok(())
 }
 
 /// Returns what etcd would have on its disk. Members are left out: a restored group has others.
-fn buckets(store: &KvStore, index: u64) -> Vec<Bucket> {
-    let auth = store.auth();
+fn buckets(backup: &Backup, index: u64) -> Vec<Bucket> {
+    let auth = &backup.auth;
     let users = auth.users().filter_map(|name| Some((name, auth.user(name)?)));
     let users = users.map(|(name, user)| {
         let options = Some(UserAddOptions { no_password: user.password.is_none() });
@@ -100,18 +92,20 @@ fn buckets(store: &KvStore, index: u64) -> Vec<Bucket> {
     });
     let is_enabled = vec![u8::from(auth.is_enabled())];
     // Etcd sorts them as numbers without a sign.
-    let leases: BTreeMap<Vec<u8>, Vec<u8>> = store
-        .leases()
+    let leases: BTreeMap<Vec<u8>, Vec<u8>> = backup
+        .leases
         .iter()
-        .map(|(id, lease)| (id.to_be_bytes().to_vec(), LeaseRecord { id, ttl: lease.ttl }.encode_to_vec()))
+        .map(|&(id, ttl)| (id.to_be_bytes().to_vec(), LeaseRecord { id, ttl }.encode_to_vec()))
         .collect();
-    let compacted = store.compacted();
+    let alarms: BTreeMap<_, _> =
+        backup.alarms.iter().map(|alarm| (alarm_member(*alarm).encode_to_vec(), Vec::new())).collect();
+    let compacted = backup.compacted;
     let compaction = (compacted > 0).then(|| revision(compacted, 0));
     let compactions = [b"finishedCompactRev".to_vec(), b"scheduledCompactRev".to_vec()];
     let compactions = compactions.into_iter().filter_map(|name| Some((name, compaction.clone()?)));
     let index = (b"consistent_index".to_vec(), index.to_be_bytes().to_vec());
     vec![
-        ("alarm", Vec::new()),
+        ("alarm", alarms.into_iter().collect()),
         (
             "auth",
             vec![
@@ -122,7 +116,7 @@ fn buckets(store: &KvStore, index: u64) -> Vec<Bucket> {
         ("authRoles", roles.collect()),
         ("authUsers", users.collect()),
         ("cluster", Vec::new()),
-        ("key", keys(store)),
+        ("key", keys(&backup.versions)),
         ("lease", leases.into_iter().collect()),
         ("members", Vec::new()),
         ("members_removed", Vec::new()),
@@ -131,18 +125,9 @@ fn buckets(store: &KvStore, index: u64) -> Vec<Bucket> {
 }
 
 /// Returns all versions of all keys, by their revision and their place within it.
-fn keys(store: &KvStore) -> Vec<(Vec<u8>, Vec<u8>)> {
-    let first = store.compacted().max(1);
-    let all = KeyRange { key: Default::default(), end: [0].as_slice().into() };
-    let query = Query::Range(Range { range: all, revision: first, ..Range::default() });
-    let mut versions = match store.query(&query, &Caller::Server).answer {
-        Answer::Range { kvs, .. } => kvs,
-        _ => Vec::new(),
-    };
-    versions.sort_by_key(|kv| kv.mod_revision);
-    let later = store.changes(first + 1).map(|change| change.kv);
+fn keys(versions: &[KeyValue]) -> Vec<(Vec<u8>, Vec<u8>)> {
     let (mut last, mut place) = (0, 0);
-    let mut entry = |kv: &KeyValue| {
+    let entry = |kv: &KeyValue| {
         place = if kv.mod_revision == last { place + 1 } else { 0 };
         last = kv.mod_revision;
         let key = revision(last, place);
@@ -153,9 +138,7 @@ fn keys(store: &KvStore) -> Vec<(Vec<u8>, Vec<u8>)> {
             (key, key_value(kv).encode_to_vec())
         }
     };
-    let mut entries: Vec<_> = versions.iter().map(&mut entry).collect();
-    entries.extend(later.map(entry));
-    entries
+    versions.iter().map(entry).collect()
 }
 
 fn revision(revision: i64, place: i64) -> Vec<u8> {

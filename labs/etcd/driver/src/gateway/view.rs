@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use deploy::Observer;
+use deploy::{Observer, Plan};
 use etcd::EtcdServer;
 use etcd_raft::{Configuration, Inspect};
 use etcd_store::KvStore;
+use framework::Address;
 use framework::testing::AnyNode;
 use tokio::sync::watch;
 
@@ -19,45 +20,87 @@ pub(crate) struct View {
     pub(crate) leads: bool,
     pub(crate) commit_index: u64,
     pub(crate) last_applied: u64,
-    /// The members, if they have ever changed.
-    pub(crate) configuration: Option<Configuration>,
+    pub(crate) configuration: Arc<Configuration>,
+    pub(crate) standing: Standing,
+    /// The size of its Raft log and snapshot.
+    pub(crate) persisted: u64,
+}
+
+/// The part of a server in its group, as far as it knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Standing {
+    #[default]
+    Voter,
+    Learner,
+    /// A spare, or a server that was removed.
+    Outsider,
 }
 
 /// The side of the server's own thread.
 pub(crate) struct Publisher {
+    own: Address,
+    /// The members until they first change, and the present ones.
+    first: Configuration,
+    configuration: Arc<Configuration>,
+    persisted: u64,
     views: watch::Sender<View>,
     clock: Arc<Mutex<LeaseClock>>,
 }
 
 impl Publisher {
-    pub(crate) fn new() -> (Self, watch::Receiver<View>, Arc<Mutex<LeaseClock>>) {
+    pub(crate) fn new(plan: &Plan, own: Address) -> (Self, watch::Receiver<View>, Arc<Mutex<LeaseClock>>) {
         let (views, receiver) = watch::channel(View::default());
         let clock = Arc::new(Mutex::new(LeaseClock::new()));
-        (Self { views, clock: Arc::clone(&clock) }, receiver, clock)
+        let members = plan.nodes.len().saturating_sub(plan.options.own("spare").unwrap_or(0));
+        let first = Configuration::of(plan.nodes.keys().copied().take(members));
+        (
+            Self {
+                own,
+                first,
+                configuration: Arc::default(),
+                persisted: 0,
+                views,
+                clock: Arc::clone(&clock),
+            },
+            receiver,
+            clock,
+        )
     }
 }
 
 impl Observer for Publisher {
+    fn persisted(&mut self, bytes: u64) {
+        self.persisted = bytes;
+    }
+
     fn observe(&mut self, node: &dyn AnyNode) {
         let Some(server) = node.as_any().downcast_ref::<EtcdServer>() else { return };
+        let members = server.configuration().unwrap_or(&self.first);
+        if *members != *self.configuration {
+            self.configuration = Arc::new(members.clone());
+        }
+        let standing = if members.voters.contains(&self.own) || members.outgoing.contains(&self.own) {
+            Standing::Voter
+        } else if members.learners.contains(&self.own) {
+            Standing::Learner
+        } else {
+            Standing::Outsider
+        };
         let view = View {
             store: server.store().clone(),
             term: server.current_term(),
             leads: server.is_leader(),
             commit_index: server.commit_index(),
             last_applied: server.last_applied(),
-            configuration: server.configuration().cloned(),
+            configuration: Arc::clone(&self.configuration),
+            standing,
+            persisted: self.persisted,
         };
         self.clock.lock().unwrap_or_else(PoisonError::into_inner).observe(&view);
         // Tasks that wait for a view wait for one of these changes.
         self.views.send_if_modified(|before| {
-            let is_news = before.store.revision() != view.store.revision()
-                || before.store.compacted() != view.store.compacted()
-                || before.term != view.term
-                || before.leads != view.leads
-                || before.configuration != view.configuration
-                || before.store.auth().revision() != view.store.auth().revision()
-                || before.store.auth().is_enabled() != view.store.auth().is_enabled();
+            let is_news = (before.last_applied, before.term, before.leads, before.standing)
+                != (view.last_applied, view.term, view.leads, view.standing);
             *before = view;
             is_news
         });

@@ -5,25 +5,23 @@
 //! true.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::sync::Arc;
 
 use etcd_api::{
     ApiError, Event, EventKind, FilterType, WatchCreateRequest, WatchRequest, WatchResponse, WatchUnion,
 };
-use etcd_store::{Answer, Change, KeyRange, KvStore, Query, Range};
+use etcd_store::{Change, KeyRange, KvStore};
 use prost::Message;
-use tokio::sync::mpsc;
-use tokio::time::{Instant, interval_at};
-use tokio_stream::wrappers::ReceiverStream;
-use tonic::codegen::BoxStream;
-use tonic::{Status, Streaming};
+use tokio::task::yield_now;
+use tokio::time::{Instant, MissedTickBehavior, interval_at};
+use tonic::Status;
 
-use super::convert::{key_range, key_value, refused};
-use super::routes::Call;
-use super::server::Standing;
+use super::admission::Call;
+use super::convert::{is_inverted, key_range, key_value};
+use super::streams::{Requests, Responses};
 
-/// The number of responses that wait for a slow reader. Then its task waits.
-const QUEUE: usize = 16;
+/// The number of changes after which a stream lets other clients have the thread.
+const TURN: usize = 1000;
 
 /// The id that stands for no watch, or for all of a stream.
 const NO_WATCH: i64 = -1;
@@ -34,39 +32,32 @@ const RESPONSE: usize = 1 << 20;
 /// The size of a response that is cut for clients that want it, as etcd has it.
 const FRAGMENT: usize = 2 << 20;
 
-/// The time after which a watch that asked for it hears that nothing happened, as etcd has it.
-const PROGRESS: Duration = Duration::from_secs(600);
-
 pub(crate) async fn watch(
     call: Call,
-    requests: Streaming<WatchRequest>,
-) -> Result<BoxStream<WatchResponse>, Status> {
-    let (out, responses) = mpsc::channel(QUEUE);
-    call.end_without_leader(&out);
-    let stream = Watches { call, out, watches: BTreeMap::new(), next_id: 0, revision: 0 };
-    tokio::spawn(async move {
-        let _reader_is_gone = stream.run(requests).await;
-    });
-    Ok(Box::pin(ReceiverStream::new(responses)))
+    requests: Requests<WatchRequest>,
+    out: Responses<WatchResponse>,
+) -> Result<(), Status> {
+    Watches { call, out, watches: BTreeMap::new(), next_id: 0, revision: 0, auth: None }.run(requests).await
 }
-
-/// The end of a stream: its reader is gone, or this server.
-struct Ended;
 
 /// The watches of one stream.
 struct Watches {
     call: Call,
-    out: mpsc::Sender<Result<WatchResponse, Status>>,
+    out: Responses<WatchResponse>,
     watches: BTreeMap<i64, Watch>,
     next_id: i64,
     /// The revision up to which all watches have all changes.
     revision: i64,
+    /// The revision of users and roles by which all watches are allowed; `None` while authentication is off.
+    auth: Option<u64>,
 }
 
 struct Watch {
     range: KeyRange,
     /// The first revision of which it has no changes yet.
     next: i64,
+    /// The revision that it asked for, if any. Progress before it would make a client resume too early.
+    start: i64,
     prev_kv: bool,
     /// The kinds of changes that it leaves out.
     filters: Vec<i32>,
@@ -74,41 +65,38 @@ struct Watch {
     progress_notify: bool,
     /// Whether it had no response since the last tick.
     is_quiet: bool,
+    _counted: Arc<()>,
 }
 
 impl Watches {
-    async fn run(mut self, mut requests: Streaming<WatchRequest>) -> Result<(), Ended> {
+    async fn run(mut self, mut requests: Requests<WatchRequest>) -> Result<(), Status> {
         let mut views = self.call.server.views();
-        let mut ticks = interval_at(Instant::now() + PROGRESS, PROGRESS);
+        let progress = self.call.server.settings.progress;
+        let mut ticks = interval_at(Instant::now() + progress, progress);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut has_requests = true;
         loop {
             let store = views.borrow_and_update().store.clone();
             self.send_changes(&store).await?;
-            if self.call.server.standing() == Standing::Outsider {
-                // It has left the group. Clients go on at another server.
-                return self.out.send(Err(ApiError::STOPPED.into())).await.map_err(|_| Ended);
-            }
             tokio::select! {
-                changed = views.changed() => changed.map_err(|_| Ended)?,
-                request = requests.message(), if has_requests => match request {
-                    Ok(Some(WatchRequest { request_union: Some(request) })) => self.handle(request).await?,
-                    Ok(Some(_)) => {}
+                changed = views.changed() => changed.map_err(|_| ApiError::STOPPED)?,
+                request = requests.next(), if has_requests => match request? {
+                    Some(WatchRequest { request_union: Some(request) }) => self.handle(request).await?,
+                    Some(_) => {}
                     // It still listens.
-                    Ok(None) => has_requests = false,
-                    Err(_) => return Err(Ended),
+                    None => has_requests = false,
                 },
                 _ = ticks.tick() => self.tick().await?,
-                () = self.out.closed() => return Err(Ended),
             }
         }
     }
 
-    async fn send(&self, revision: i64, response: WatchResponse) -> Result<(), Ended> {
+    async fn send(&self, revision: i64, response: WatchResponse) -> Result<(), Status> {
         let response = WatchResponse { header: self.call.server.header(revision), ..response };
-        self.out.send(Ok(response)).await.map_err(|_| Ended)
+        self.out.send(response).await
     }
 
-    async fn handle(&mut self, request: WatchUnion) -> Result<(), Ended> {
+    async fn handle(&mut self, request: WatchUnion) -> Result<(), Status> {
         match request {
             WatchUnion::Create(request) => self.create(request).await,
             WatchUnion::Cancel(request) => {
@@ -120,12 +108,17 @@ impl Watches {
                     .await
             }
             WatchUnion::Progress(_) => {
+                let store = self.call.server.caught_up().await.store;
+                self.send_changes(&store).await?;
+                if self.watches.values().any(|watch| watch.start > self.revision) {
+                    return Ok(());
+                }
                 self.send(self.revision, WatchResponse { watch_id: NO_WATCH, ..Default::default() }).await
             }
         }
     }
 
-    async fn create(&mut self, request: WatchCreateRequest) -> Result<(), Ended> {
+    async fn create(&mut self, request: WatchCreateRequest) -> Result<(), Status> {
         // A client that has seen a change does not expect it from a watch that it begins afterwards.
         let store = self.call.server.caught_up().await.store;
         let response = match self.refusal(&request, &store) {
@@ -146,11 +139,13 @@ impl Watches {
                 let watch = Watch {
                     range: watched(request.key, request.range_end),
                     next,
+                    start: request.start_revision,
                     prev_kv: request.prev_kv,
                     filters: request.filters,
                     fragment: request.fragment,
                     progress_notify: request.progress_notify,
                     is_quiet: true,
+                    _counted: Arc::clone(&self.call.server.watches),
                 };
                 self.watches.insert(watch_id, watch);
                 WatchResponse { watch_id, created: true, ..Default::default() }
@@ -173,22 +168,46 @@ impl Watches {
             return Some(ApiError::COMPACTED.text.to_owned());
         }
         let range = watched(request.key.clone(), request.range_end.clone());
-        if !range.end.is_empty() && !range.is_open() && range.key >= range.end {
+        if is_inverted(&range) {
             return Some("mvcc: watcher range is empty".to_owned());
         }
         if request.watch_id != 0 && self.watches.contains_key(&request.watch_id) {
             return Some("mvcc: duplicate watch ID provided on the WatchStream".to_owned());
         }
-        let reads = Query::Range(Range { range, count_only: true, ..Range::default() });
-        let is_open_to_all = !store.auth().is_enabled();
-        match (!is_open_to_all).then(|| store.query(&reads, &self.call.caller).answer) {
-            Some(Answer::Refused(refusal)) => Some(refused(refusal).message().to_owned()),
-            _ => None,
+        self.forbidden(store, &range)
+    }
+
+    /// Returns why the caller may not watch a range, in the words by which etcd's clients recognize it.
+    fn forbidden(&self, store: &KvStore, range: &KeyRange) -> Option<String> {
+        let status = self.call.may_read(store, range).err()?;
+        Some(format!("rpc error: code = {:?} desc = {}", status.code(), status.message()))
+    }
+
+    /// Cancels the watches that a change of users or roles forbids.
+    async fn cancel_forbidden(&mut self, store: &KvStore) -> Result<(), Status> {
+        let auth = store.auth().is_enabled().then(|| store.auth().revision());
+        if std::mem::replace(&mut self.auth, auth) == auth {
+            return Ok(());
         }
+        let forbidden: Vec<_> = self
+            .watches
+            .iter()
+            .filter_map(|(id, watch)| Some((*id, self.forbidden(store, &watch.range)?)))
+            .collect();
+        for (watch_id, cancel_reason) in forbidden {
+            self.watches.remove(&watch_id);
+            self.send(
+                self.revision,
+                WatchResponse { watch_id, canceled: true, cancel_reason, ..Default::default() },
+            )
+            .await?;
+        }
+        Ok(())
     }
 
     /// Sends all changes up to the revision of a store.
-    async fn send_changes(&mut self, store: &KvStore) -> Result<(), Ended> {
+    async fn send_changes(&mut self, store: &KvStore) -> Result<(), Status> {
+        self.cancel_forbidden(store).await?;
         let forgotten = |watch: &Watch| watch.next < store.compacted();
         let lost: Vec<i64> =
             self.watches.iter().filter(|(_, watch)| forgotten(watch)).map(|(id, _)| *id).collect();
@@ -215,6 +234,9 @@ impl Watches {
                 }
             }
             self.watches.values_mut().for_each(|watch| watch.next = watch.next.max(last + 1));
+            if last < store.revision() {
+                yield_now().await;
+            }
         }
         self.revision = store.revision();
         Ok(())
@@ -224,9 +246,9 @@ impl Watches {
     fn events(&self, store: &KvStore, first: i64) -> (i64, BTreeMap<i64, Vec<Event>>) {
         let (mut last, mut size) = (first, 0);
         let mut events: BTreeMap<i64, Vec<Event>> = BTreeMap::new();
-        for change in store.changes(first) {
+        for (count, change) in store.changes(first).enumerate() {
             let revision = change.kv.mod_revision;
-            if revision > last && size > RESPONSE {
+            if revision > last && (size > RESPONSE || count >= TURN) {
                 return (last, events);
             }
             last = revision;
@@ -241,10 +263,13 @@ impl Watches {
         (store.revision(), events)
     }
 
-    async fn tick(&mut self) -> Result<(), Ended> {
+    async fn tick(&mut self) -> Result<(), Status> {
         let mut quiet = Vec::new();
         for (id, watch) in &mut self.watches {
-            if std::mem::replace(&mut watch.is_quiet, true) && watch.progress_notify {
+            if std::mem::replace(&mut watch.is_quiet, true)
+                && watch.progress_notify
+                && watch.start <= self.revision
+            {
                 quiet.push(*id);
             }
         }

@@ -22,7 +22,7 @@ fn get_the_same(program: &str, args: &[PathBuf], endpoints: fn(&Group) -> &[Stri
     let target = Path::new(env!("CARGO_BIN_EXE_etcd-driver")).ancestors().nth(2).unwrap();
     let program = target.join("clients").join(program);
     if !program.exists() {
-        println!("skipped: `labs/etcd/driver/tests/comparison/clients/build` makes the programs");
+        etcd_bench::skip_test("`labs/etcd/driver/tests/comparison/clients/build` makes the programs");
         return;
     }
     let Some(etcd) = super::etcd() else { return };

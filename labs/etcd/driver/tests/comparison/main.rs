@@ -9,11 +9,10 @@
 //! in memory (`TMPDIR=/dev/shm`).
 //!
 //! The tests need `etcd` and `etcdctl`, which Debian has in its packages `etcd-server` and `etcd-client`, and are skipped where these
-//! are missing.
+//! are missing. If the variable `CI` is set, they fail instead.
 
 #![expect(
     clippy::unwrap_used,
-    clippy::print_stdout,
     reason = "clippy knows a test by its attribute, and helpers of tests have none"
 )]
 
@@ -55,7 +54,7 @@ fn etcd() -> Option<Group> {
     match Group::of_etcd(&env::temp_dir(), 3) {
         Ok(group) => Some(group),
         Err(error @ GroupError::NoEtcd) => {
-            println!("skipped: {error}");
+            etcd_bench::skip_test(error);
             None
         }
         Err(error) => panic!("{error}"),

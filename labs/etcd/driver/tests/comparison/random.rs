@@ -387,13 +387,17 @@ impl<'a> Side<'a> {
     }
 }
 
-/// A problem of the moment, such as a change of the leader on a busy machine, ends the case; any other error is an answer.
+fn refusal(status: Status) -> (Code, String) {
+    (status.code(), status.message().to_owned())
+}
+
+/// Discards a case in which etcd is unavailable, as on a busy machine. Every error of this lab counts as its answer.
 fn answer(result: Result<String, Status>) -> Result<Answer, TestCaseError> {
     match result {
         Err(status) if matches!(status.code(), Code::Unavailable | Code::DeadlineExceeded) => {
             Err(TestCaseError::reject(status.message().to_owned()))
         }
-        result => Ok(result.map_err(|status| (status.code(), status.message().to_owned()))),
+        result => Ok(result.map_err(refusal)),
     }
 }
 
@@ -404,14 +408,19 @@ async fn case(number: i64, groups: [&Group; 2], steps: Vec<Step>) -> Result<(), 
         // Only at the leader are reads without a quorum never behind.
         super::leader(client).await;
     }
-    let begun = tokio::try_join!(Side::begin(&sides[0], number), Side::begin(&sides[1], number));
-    let (etcd, lab) = begun.map_err(|status| TestCaseError::reject(status.message().to_owned()))?;
+    let (etcd, lab) = tokio::join!(Side::begin(&sides[0], number), Side::begin(&sides[1], number));
+    let (lab, etcd) = (lab?, etcd.map_err(|status| TestCaseError::reject(status.message().to_owned()))?);
     for step in steps {
         let (expected, found) = tokio::join!(etcd.take(step.clone()), lab.take(step.clone()));
-        prop_assert_eq!(answer(expected)?, answer(found)?, "etcd's answer is on the left, to {:?}", step);
+        prop_assert_eq!(
+            answer(expected)?,
+            found.map_err(refusal),
+            "etcd's answer is on the left, to {:?}",
+            step
+        );
     }
     let (expected, found) = tokio::join!(etcd.history(), lab.history());
-    prop_assert_eq!(answer(expected)?, answer(found)?, "etcd's history is on the left");
+    prop_assert_eq!(answer(expected)?, found.map_err(refusal), "etcd's history is on the left");
     for lease in 1..4 {
         // Most of them do not exist.
         let _maybe_lost = tokio::join!(etcd.take(Step::Revoke(lease)), lab.take(Step::Revoke(lease)));
@@ -421,7 +430,13 @@ async fn case(number: i64, groups: [&Group; 2], steps: Vec<Step>) -> Result<(), 
 
 fn compare(etcd: &Group, lab: &Group, cases: u32) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let config = Config { cases, max_shrink_iters: 400, failure_persistence: None, ..Config::default() };
+    let config = Config {
+        cases,
+        max_global_rejects: 2 + cases / 100,
+        max_shrink_iters: 400,
+        failure_persistence: None,
+        ..Config::default()
+    };
     let number = std::cell::Cell::new(0);
     let tried = TestRunner::new(config).run(&vec(step(), 1..LENGTH), |steps| {
         number.set(number.get() + 1);

@@ -66,22 +66,18 @@ fn is_the_same(session: &str) {
     compare(session, || Some((super::etcd()?, super::lab())));
 }
 
-/// Runs a session on two new groups, which are `None` if they cannot be made here. A session that differs runs once more: on a busy
-/// machine a command may be too late to see what another one does.
+/// Runs a session on two new groups, which are `None` if they cannot be made here.
 fn compare(session: &str, groups: impl Fn() -> Option<(Group, Group)>) {
-    let difference = || groups().and_then(|(expected, found)| difference(session, &expected, &found));
-    if let Some(first) = difference() {
-        println!("`{session}` differs, and runs again:\n{first}");
-        if let Some(again) = difference() {
-            panic!("`{session}` differs:\n{again}");
-        }
+    if let Some(diff) = groups().and_then(|(expected, found)| difference(session, &expected, &found)) {
+        panic!("`{session}` differs:\n{diff}");
     }
 }
 
 fn difference(session: &str, expected: &Group, found: &Group) -> Option<String> {
     let (expected, found) = thread::scope(|scope| {
         let expected = scope.spawn(|| run(session, expected));
-        (expected.join(), run(session, found))
+        let found = run(session, found);
+        (expected.join(), found)
     });
     let expected = expected.unwrap_or_else(|_| panic!("`{session}` does not run on etcd"));
     assert!(expected.lines().count() > 10, "`{session}` says next to nothing:\n{expected}");

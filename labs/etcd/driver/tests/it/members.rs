@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use etcd_api::{Client, PutRequest, RangeRequest, rpc};
+use etcd_api::{ApiError, Client, MemberAddRequest, MemberRemoveRequest, PutRequest, RangeRequest, rpc};
 
-use crate::Group;
+use crate::{Group, put, until};
 
 #[tokio::test]
 async fn no_acknowledged_write_is_lost_when_all_members_are_replaced() {
@@ -41,4 +41,23 @@ async fn no_acknowledged_write_is_lost_when_all_members_are_replaced() {
     let all = RangeRequest { key: vec![0], range_end: vec![0], count_only: true, ..RangeRequest::default() };
     let count = Client::new(&endpoints[3..]).unwrap().call(rpc::RANGE, all).await.unwrap().count;
     assert_eq!(count, i64::from(written));
+}
+
+#[tokio::test]
+async fn a_change_that_would_lose_the_quorum_is_refused() {
+    let group = Group::up("--spare 1");
+    let [leader, alive, dead] = group.roles().await;
+    group.kill(dead);
+    let client = group.client(leader);
+    let remove = |server: u16| client.call(rpc::MEMBER_REMOVE, MemberRemoveRequest { id: server.into() });
+    assert_eq!(ApiError::UNHEALTHY, remove(alive).await.unwrap_err());
+    group.fails(&["member", "change", &format!("{leader},{dead}")], "no quorum");
+    put(&client, "k", "v").await.unwrap();
+    assert_eq!(remove(dead).await.unwrap().members.len(), 2);
+    let spare = format!("http://{}", group.cluster().plan().nodes.values().last().unwrap());
+    client
+        .call(rpc::MEMBER_ADD, MemberAddRequest { peer_urls: vec![spare], is_learner: false })
+        .await
+        .unwrap();
+    until("the spare votes", async || group.run(&["member", "list"]).contains("server4}, outgoing")).await;
 }

@@ -2,12 +2,12 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 
 use rcgen::{BasicConstraints, CertificateParams, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 
-use crate::Group;
+use crate::{Group, PROGRAM, until};
 
 /// Makes `NAME.pem` and `NAME.key` for an authority, a server and a client.
 fn certificates(folder: &Path) {
@@ -22,7 +22,10 @@ fn certificates(folder: &Path) {
     let issuer = Issuer::new(authority, key);
     for name in ["server", "client"] {
         let key = KeyPair::generate().unwrap();
-        let params = CertificateParams::new(vec!["127.0.0.1".to_owned()]).unwrap();
+        let mut params = CertificateParams::new(vec!["127.0.0.1".to_owned()]).unwrap();
+        params
+            .distinguished_name
+            .push(rcgen::DnType::CommonName, if name == "client" { "root" } else { name });
         save(name, &params.signed_by(&key, &issuer).unwrap(), &key);
     }
 }
@@ -36,7 +39,7 @@ fn shell(folder: &Path, command: &str) -> Output {
 #[test]
 fn etcdctl_uses_encrypted_connections() {
     if Command::new("etcdctl").arg("version").output().is_err() {
-        println!("skipped: there is no `etcdctl`; Debian has it in its package `etcd-client`");
+        etcd_bench::skip_test("there is no `etcdctl`; Debian has it in its package `etcd-client`");
         return;
     }
     let folder = TempDir::new().unwrap();
@@ -52,11 +55,74 @@ fn etcdctl_uses_encrypted_connections() {
         // As the output of `lab up` has it.
         let put = group.started.lines().find_map(|line| line.strip_prefix("etcd: ")).unwrap();
         let put = put.replace("FILE", "authority.pem");
-        let anonymous = shell(folder.path(), &put);
+        let patience = if needs_client { 1 } else { 10 };
+        let anonymous = shell(folder.path(), &format!("{put} --command-timeout={patience}s"));
         assert_eq!(anonymous.status.success(), !needs_client, "{put}: {anonymous:?}");
         let known = shell(folder.path(), &format!("{put} --cert=client.pem --key=client.key"));
         assert_eq!(String::from_utf8_lossy(&known.stdout), "OK\n", "{put}: {known:?}");
-        let plain = shell(folder.path(), &format!("etcdctl --endpoints=http://127.0.0.1:{port} get a"));
+        if needs_client {
+            let run = |name: &str, command: &str| {
+                shell(
+                    folder.path(),
+                    &put.replace("put a b", &format!("--cert={name}.pem --key={name}.key {command}")),
+                )
+            };
+            for command in
+                ["user add root --no-password", "user grant-role root root", "auth enable", "put a c"]
+            {
+                let output = run("client", command);
+                assert!(output.status.success(), "{command}: {output:?}");
+            }
+            assert!(String::from_utf8_lossy(&run("server", "get a").stderr).contains("permission denied"));
+        }
+        let plain = shell(
+            folder.path(),
+            &format!("etcdctl --endpoints=http://127.0.0.1:{port} --command-timeout=1s get a"),
+        );
         assert!(!plain.status.success(), "{plain:?}");
+    }
+}
+
+/// Two folders stand for two machines, which share nothing but their authority.
+#[tokio::test]
+async fn peers_and_administrators_need_a_certificate() {
+    let [trusted, foreign] = [(); 2].map(|()| TempDir::new().unwrap());
+    certificates(trusted.path());
+    certificates(foreign.path());
+    let port = etcd_bench::free_ports(4).start;
+    let machines = [1, 2].map(|number| {
+        let machine = Group::empty(port);
+        let hosts = format!("server1={},server2={}", machine.host(3), machine.host(4));
+        let mut serve = Command::new(PROGRAM);
+        serve.args(
+            format!("serve --servers 2 --client-port {port} --node server{number} --hosts {hosts}")
+                .split(' '),
+        );
+        serve.args([
+            "--peer-cert-file=server.pem",
+            "--peer-key-file=server.key",
+            "--peer-trusted-ca-file=authority.pem",
+        ]);
+        let process =
+            serve.arg("--dir").arg(machine.folder.path()).current_dir(&trusted).stdout(Stdio::null()).spawn();
+        (machine, process.unwrap())
+    });
+    let first = &machines[0].0;
+    until("both run", async || first.output(&["status"]).status.success()).await;
+    crate::put(&first.client(2), "k", vec![7; 1 << 20]).await.unwrap();
+
+    let (stranger, mut plan) = (Group::empty(0), first.cluster().plan().clone());
+    let (certificate, key) = (foreign.path().join("server.pem"), foreign.path().join("server.key"));
+    for files in [
+        None,
+        Some(deploy::PeerCertificates { certificate, key, authority: trusted.path().join("authority.pem") }),
+    ] {
+        plan.peer_certificates = files;
+        plan.save(stranger.folder.path()).unwrap();
+        stranger.fails(&["status"], "server1  it does not answer");
+    }
+    first.run(&["down"]);
+    for (_, mut process) in machines {
+        until("it has stopped", async || process.try_wait().unwrap().is_some()).await;
     }
 }

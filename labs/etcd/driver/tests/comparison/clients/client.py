@@ -43,6 +43,6 @@ with client.lock("lock", ttl=60) as lock:
 print("unlocked:", not lock.is_acquired())
 
 status = client.status()
-print(status.version, status.leader is not None, sorted(member.name for member in client.members))
+print(status.version[:3], status.leader is not None, sorted(member.name for member in client.members))
 client.compact(client.get("a1")[1].mod_revision)
 print(client.get("a1")[0].decode(), len(list(client.get_all())))

@@ -48,8 +48,8 @@ etcdctl lease grant -- -1
 etcdctl lease grant notanumber
 
 # One that ends by itself, after its whole time.
-short=$(new_lease 2)
+short=$(new_lease 4)
 etcdctl put short v --lease="$short"
-etcdctl_until DELETE watch short --prev-kv
+etcdctl_until DELETE watch short --prev-kv --rev=2
 etcdctl get short -w json
 etcdctl lease timetolive "$short"

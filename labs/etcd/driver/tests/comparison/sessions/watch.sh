@@ -25,12 +25,14 @@ AT=$FOLLOWER etcdctl get k5
 AT=$FOLLOWER etcdctl_until bGFzdA== watch k5 --rev=1 -w json
 
 # What happens while somebody watches.
-(sleep 1; for i in 1 2 3; do quietly put live "$i" > /dev/null; done; quietly del live > /dev/null) &
+until_watches 0
+(until_watches 1; for i in 1 2 3; do quietly put live "$i" > /dev/null; done; quietly del live > /dev/null) &
 etcdctl_until DELETE watch live --prev-kv
 wait
 # A follower that is behind would show the deletion.
 AT=$FOLLOWER quietly get live > /dev/null
-(sleep 1; quietly put live again > /dev/null) &
+AT=$FOLLOWER until_watches 0
+(AT=$FOLLOWER until_watches 1; quietly put live again > /dev/null) &
 AT=$FOLLOWER etcdctl_until YWdhaW4= watch live -w json
 wait
 
@@ -40,6 +42,7 @@ etcdctl watch k --prefix --rev=5
 etcdctl watch k --prefix --rev=5 -w json
 etcdctl_until last watch '' --prefix --rev=6
 etcdctl_until last watch k --prefix --rev=7
-(sleep 1; quietly put future 1 > /dev/null; quietly put future 2 > /dev/null) &
-etcdctl_until Mg== watch future --rev=14 -w json
+until_watches 0
+(until_watches 1; quietly put future 1 > /dev/null; quietly put future 2 > /dev/null) &
+etcdctl_until Mg== watch future --rev=15 -w json
 wait

@@ -126,7 +126,7 @@ async fn servers(client: &mut Client) -> Done {
     let mut names: Vec<&str> = members.members().iter().map(|member| member.name()).collect();
     names.sort_unstable();
     let status = client.status().await?;
-    println!("{names:?}, leader known: {}, version {}", status.leader() != 0, status.version());
+    println!("{names:?}, leader known: {}, version {}", status.leader() != 0, &status.version()[..3]);
     println!("alarms: {}", client.alarm(AlarmAction::Get, AlarmType::None, None).await?.alarms().len());
     println!("hash: {}", client.hash_kv(0).await?.hash() != 0);
     let (mut snapshot, mut size) = (client.snapshot().await?, 0);

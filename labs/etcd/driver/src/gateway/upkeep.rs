@@ -1,0 +1,100 @@
+//! The periodic work of a server: automatic compaction, the quota, snapshots of a log that is large in bytes, and expired tokens.
+
+use std::collections::VecDeque;
+use std::io;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use etcd_store::Update;
+use tokio::time::sleep;
+
+use super::restore;
+use super::server::Server;
+use super::settings::Retention;
+use super::view::View;
+
+const TICK: Duration = Duration::from_millis(200);
+
+/// The bytes by which log and snapshot may exceed three times the store before a new snapshot replaces them.
+const SLACK: u64 = 8 << 20;
+
+/// The longest time between two compactions by revision.
+const COMPACTION: Duration = Duration::from_secs(5);
+
+/// Works as long as the process lives. A command that fails is given again when it is next due.
+pub(crate) async fn run(server: &Arc<Server>) -> io::Result<()> {
+    if server.plan.restored {
+        restore::run(server).await?;
+    }
+    let mut compactor = Compactor { samples: VecDeque::new(), last: Instant::now() };
+    let (mut size_before, mut snapshot) = (u64::MAX, Snapshots::default());
+    loop {
+        sleep(TICK).await;
+        server.tokens.forget_expired();
+        if !server.presence.is_current() {
+            continue;
+        }
+        let view = server.view();
+        let size = server.size().await.map_err(io::Error::other)?;
+        if snapshot.is_due(&view, size) {
+            server.presence.group.signal(etcd::TAKE_SNAPSHOT);
+        }
+        if let Some(revision) = compactor.due(server.settings.retention, &view).filter(|_| view.leads) {
+            let _may_fail = server.update(Update::Compact { revision }).await;
+        }
+        // Forwarded requests pass no check of the quota, and those at different servers may pass together.
+        if view.leads && size > server.settings.quota && size > size_before {
+            let _may_fail = server.run_out_of_space().await;
+        }
+        size_before = size;
+    }
+}
+
+/// The sizes around the last snapshot that was asked for.
+#[derive(Default)]
+struct Snapshots {
+    /// The size of the store then, and the least size of the durable state since.
+    size: u64,
+    floor: u64,
+}
+
+impl Snapshots {
+    /// A snapshot takes time, and also holds the last responses to clients. So the next one needs a longer log or a smaller store.
+    fn is_due(&mut self, view: &View, size: u64) -> bool {
+        self.floor = self.floor.min(view.persisted);
+        let is_news = view.persisted > self.floor + SLACK.max(size) || 2 * size < self.size;
+        let is_due = is_news && view.persisted > SLACK + 3 * size;
+        if is_due {
+            *self = Self { size, floor: view.persisted };
+        }
+        is_due
+    }
+}
+
+/// The revisions that a store had at earlier times. Followers note them too, so a new leader compacts on time.
+struct Compactor {
+    samples: VecDeque<(Instant, i64)>,
+    last: Instant,
+}
+
+impl Compactor {
+    fn due(&mut self, retention: Retention, view: &View) -> Option<i64> {
+        let (revision, compacted) = (view.store.revision(), view.store.compacted().max(1));
+        let target = match retention {
+            Retention::All => return None,
+            Retention::Revisions(kept) => {
+                let target = revision - i64::from(kept);
+                (target - compacted >= i64::from(kept) || self.last.elapsed() > COMPACTION)
+                    .then_some(target)?
+            }
+            Retention::Time(kept) => {
+                if self.samples.back().is_none_or(|(time, _)| time.elapsed() >= kept / 10) {
+                    self.samples.push_back((Instant::now(), revision));
+                }
+                self.samples.pop_front_if(|(time, _)| time.elapsed() >= kept)?.1
+            }
+        };
+        self.last = Instant::now();
+        (target > compacted).then_some(target)
+    }
+}

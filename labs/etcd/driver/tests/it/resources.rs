@@ -1,0 +1,143 @@
+//! Limits on the history, the store, the recording and messages.
+
+use std::time::{Duration, Instant};
+use std::{env, fs};
+
+use etcd_api::{self as api, ApiError, rpc};
+use tokio::task::JoinSet;
+
+use crate::{Group, Open, get, http, post, put, until, watch_of};
+
+fn disk(group: &Group, server: u16) -> u64 {
+    let files = fs::read_dir(group.path(&format!("server{server}"))).unwrap();
+    files.filter_map(|file| file.ok()?.metadata().ok()).map(|file| file.len()).sum()
+}
+
+#[tokio::test]
+async fn a_full_store_raises_its_alarm_and_recovers() {
+    let group = Group::up("--servers 1 --quota-backend-bytes 35000");
+    let (client, host) = (group.client(1), group.host(1));
+    for _ in 0..3 {
+        put(&client, "k", [0; 10_000]).await.unwrap();
+    }
+    assert_eq!(ApiError::NO_SPACE, put(&client, "k", [0; 10_000]).await.unwrap_err());
+    assert_eq!(ApiError::NO_SPACE, put(&client, "k", "").await.unwrap_err());
+    assert_eq!(
+        ["GET /health", "GET /health?exclude=NOSPACE"].map(|page| http(&host, page, "", "").0),
+        [503, 200]
+    );
+    assert_eq!(group.status(1).await.db_size, 3 * 10_033);
+
+    let periodic = ["up", "--detach", "--auto-compaction-retention", "200ms"];
+    group.fails(&periodic, "first run `cargo lab down");
+    group.run(&["down"]);
+    group.run(&periodic);
+    until("it has compacted", async || group.status(1).await.db_size == 10_033).await;
+    post(&host, "", "maintenance/alarm", r#"{"action":"DEACTIVATE","memberID":1,"alarm":"NOSPACE"}"#);
+    put(&group.client(1), "k", [0; 10_000]).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_few_large_values_do_not_fill_the_disk() {
+    let group = Group::up(
+        "--servers 1 --record-limit 8M --auto-compaction-mode revision --auto-compaction-retention 1",
+    );
+    let client = group.client(1);
+    for _ in 0..12 {
+        let mut last = 0;
+        for _ in 0..8 {
+            last = put(&client, "k", vec![7; 1 << 20]).await.unwrap();
+        }
+        until("it has compacted", async || get(&client, "none", last - 2).await.is_err()).await;
+        get(&client, "none", last - 1).await.unwrap();
+    }
+    assert!(group.replay().contains("oldest checkpoint"));
+    assert!(disk(&group, 1) < 96 << 20, "{} bytes of the 192 MiB that were logged", disk(&group, 1));
+    group.run(&["up", "--detach"]);
+    assert_eq!(get(&group.client(1), "k", 0).await.unwrap()[0].version, 96);
+}
+
+#[tokio::test]
+async fn a_follower_catches_up_and_asks_the_leader_about_leases() {
+    let group = Group::up("--election-timeout 1000-2000");
+    let [leader, follower, _] = group.roles().await;
+    post(&group.host(leader), "", "lease/grant", r#"{"ID":7,"TTL":600}"#);
+    let (granted, term) = (Instant::now(), group.status(leader).await.raft_term);
+    group.kill(follower);
+    for _ in 0..6 {
+        put(&group.client(leader), "k", vec![7; 1 << 20]).await.unwrap();
+    }
+    tokio::time::sleep_until((granted + Duration::from_secs(2)).into()).await;
+    group.start(follower).await;
+    let client = group.client(follower);
+    let mut watch = Open::new(&client, rpc::WATCH).await;
+    assert_eq!(
+        watch.ask(watch_of("k", 0)).await.header.unwrap().revision,
+        7,
+        "a watch from now has no old events"
+    );
+    let passed = granted.elapsed().as_secs().cast_signed();
+    let left = client
+        .call(rpc::LEASE_TIME_TO_LIVE, api::LeaseTimeToLiveRequest { id: 7, keys: false })
+        .await
+        .unwrap()
+        .ttl;
+    assert!(left < 600 - passed, "{left}");
+    assert_eq!(group.status(leader).await.raft_term, term);
+    group.replay();
+}
+
+/// Overwrites 1,000 keys. Returns the largest disk and peak memory of a server in bytes, and the milliseconds of a restart.
+async fn overwrite(count: u32, together: u32) -> [u64; 3] {
+    let group = Group::up(&format!(
+        "--auto-compaction-mode revision --auto-compaction-retention {}",
+        10_000 / together
+    ));
+    let (client, mut writers) = (group.client(group.roles().await[0]), JoinSet::new());
+    let clients = (64 / together).max(2);
+    for first in 0..clients {
+        let client = client.clone();
+        writers.spawn(async move {
+            for request in (first..count / together).step_by(clients as usize) {
+                let keys = (0..together).map(|i| format!("k{}", (request * together + i) % 1000));
+                let puts = keys.map(|key| api::PutRequest {
+                    key: key.into(),
+                    value: vec![7; 256],
+                    ..Default::default()
+                });
+                let success =
+                    puts.map(|put| api::RequestOp { request: Some(api::OpRequest::Put(put)) }).collect();
+                client.call(rpc::TXN, api::TxnRequest { success, ..Default::default() }).await.unwrap();
+            }
+        });
+    }
+    writers.join_all().await;
+    let memory = |server| {
+        let process = fs::read_to_string(group.path(&format!("server{server}/running"))).unwrap();
+        let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap();
+        status.split_once("VmHWM:").unwrap().1.split_whitespace().next().unwrap().parse::<u64>().unwrap()
+            << 10
+    };
+    let memory = (1..=3).map(memory).max().unwrap();
+    group.run(&["down"]);
+    let (disk, begun) = ((1..=3).map(|server| disk(&group, server)).max().unwrap(), Instant::now());
+    group.run(&["up", "--detach"]);
+    assert_eq!(
+        get(&group.client(1), "k", 0).await.unwrap().iter().map(|kv| kv.version).sum::<i64>(),
+        i64::from(count)
+    );
+    let restart = begun.elapsed().as_millis().try_into().unwrap();
+    group.replay();
+    [disk, memory, restart]
+}
+
+#[tokio::test]
+#[ignore = "takes minutes, and wants `--release`; `PUTS_PER_REQUEST=100` is faster"]
+async fn ten_times_the_overwrites_take_the_same_resources() {
+    let together = env::var("PUTS_PER_REQUEST").map_or(1, |text| text.parse().unwrap());
+    let (few, many) = (overwrite(200_000, together).await, overwrite(2_000_000, together).await);
+    println!(
+        "bytes of disk, bytes of memory, ms of a restart: {few:?} after 200,000 puts, {many:?} after 2,000,000"
+    );
+    assert!(2 * many[0] <= 3 * few[0] && 2 * many[1] <= 3 * few[1]);
+}
