@@ -172,7 +172,7 @@ fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<
     Some(search::shorten(verdict, trace, &settings))
 }
 
-/// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and go on for a while.
+/// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and continue for a while.
 fn first_violation(trace: &Trace, verdict: &Verdict, settings: &Settings) -> Option<usize> {
     let Verdict::Violated { invariant, .. } = verdict else { return None };
     let invariant = settings.invariants.iter().find(|known| known.name() == invariant)?;

@@ -26,7 +26,7 @@ pub(crate) struct Replay {
 }
 
 impl Replay {
-    /// Answers for an initial state and the settings of a stage, or with the reason why there are none. Exits.
+    /// Answers for an initial state and the settings of a stage, or with the reason why they are missing. Exits.
     pub(crate) fn answer(&self, context: &Context, system: Result<(State, &Settings), String>) -> ! {
         let ground = system.map(|(start, settings)| Ground {
             asked: Asked::of(settings, &[]),

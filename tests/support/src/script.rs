@@ -90,7 +90,7 @@ impl Script {
         &self.state
     }
 
-    /// Delivers the oldest matching message that this script has not delivered yet; if there is no such message, the newest again.
+    /// Delivers the oldest matching message that this script has not delivered yet; after all of them, the newest again.
     ///
     /// # Errors
     ///

@@ -58,6 +58,15 @@ pub fn locate(trace: &mut TraceFile, mut effects: Vec<Vec<Site>>, root: &Path) {
         }
         all.push(sites_of(handling));
     }
+    // An invariant about durability runs `recover` itself, so no event shows that code.
+    if let (Some(step), Some(last)) = (trace.steps.last(), all.last_mut())
+        && trace.verdict.reason.contains("restart")
+        && !matches!(step.event, Happening::Restart { .. })
+    {
+        let restart =
+            Handling { handlers: &["recover"], kind: "a later restart", ..Handling::of(trace, &step.event) };
+        *last = last.iter().chain(index.sites(&restart).iter()).cloned().collect();
+    }
     trace.set_sites(&all);
 }
 

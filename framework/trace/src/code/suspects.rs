@@ -2,6 +2,7 @@
 
 use crate::file::{Happening, Site, SiteKind};
 use crate::model::Model;
+use crate::values::Entry;
 
 /// The largest number of locations.
 const SUSPECTS_MAX: usize = 5;
@@ -24,7 +25,11 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
         Some(step) => &step.event,
         None => &model.history()[number - 1],
     };
-    let is_client = |number: &usize| model.file().node_of(event(*number)).starts_with("client");
+    let is_client = |number: &usize| {
+        let node = model.file().node(model.file().node_of(event(*number))).unwrap_or_default();
+        let fields = model.pool().entry(model.state(node, 0).fields);
+        matches!(fields, Some(Entry::Record(name, _)) if name == "ClientWorker" || name == "InteractiveClient")
+    };
     let earlier = || (1..last).rev().take(EVENTS_MAX);
     let involved = why.meetings.iter().take(1).map(|meeting| meeting.second);
     let involved = involved.chain(why.blamed.iter().map(|blamed| blamed.since));
@@ -63,6 +68,18 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
             [main(number), ranked(number).first().copied(), of_kind(number, SiteKind::Handler)]
                 .map(|site| (number, site)),
         );
+    }
+    let recover = model.sites(last).iter().find(|site| site.function == "recover");
+    wanted.push((last, recover));
+    // An invariant of one node was most likely broken by this very event: one write for each blamed field.
+    let is_local =
+        why.blamed.iter().all(|b| b.field.as_ref().map(|field| field.node) == model.acting(why.step));
+    if is_local && !model.file().verdict.blame.is_empty() && crash.is_none() && !is_client(&last) {
+        let is_blamed = |site: &&Site| site.kind == SiteKind::Write && blamed.contains(&root(&site.subject));
+        let mut writes: Vec<&Site> = model.sites(last).iter().filter(is_blamed).collect();
+        writes.dedup_by_key(|site| &site.subject);
+        writes.sort_by_key(|site| site.subject.contains('.'));
+        wanted.extend(writes.into_iter().map(|site| (last, Some(site))));
     }
     wanted.extend(events.iter().map(|number| (*number, main(*number))));
     wanted.extend(

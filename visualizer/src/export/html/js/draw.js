@@ -207,9 +207,12 @@
         if (element.localName === 'a') element.ariaCurrent = step === see.step ? 'step' : null;
       }
     }
+    // A long label must not push the diagram out of sight.
+    const left = $('trace').scrollLeft;
     for (const link of elements[see.step].filter((element) => element.localName === 'a')) {
       link.scrollIntoView({ block: 'nearest', inline: 'nearest' });
     }
+    $('trace').scrollLeft = left;
     drawn = { ...see };
   }
 
