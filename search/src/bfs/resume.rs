@@ -58,7 +58,7 @@ impl Bfs<'_> {
         Ok(files.save(engine, &saved)?)
     }
 
-    /// Returns the position of the last checkpoint, or the beginning if there is none.
+    /// Returns the position of the last checkpoint; without one, the beginning.
     pub(crate) fn resume(&mut self, starts: &[State]) -> Fallible<Position> {
         let Self { engine, storage, .. } = self;
         let Some(files) = &mut storage.files else { return Ok(Position::new(starts)) };
