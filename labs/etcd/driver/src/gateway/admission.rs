@@ -252,10 +252,8 @@ impl Call {
         }
         command.check(OPERATIONS).map_err(refused)?;
         let size = command.size() as u64;
-        if command.adds()
-            && !self.is_forwarded
-            && self.server.usage.reserve(size) > self.server.settings.quota
-        {
+        let room = (command.adds() && !self.is_forwarded).then(|| self.server.usage.reserve(size));
+        if room.as_ref().is_some_and(|room| room.estimate > self.server.settings.quota) {
             Box::pin(self.check_quota(size)).await?;
         }
         if self.is_forwarded || self.credentials.token.is_none() && self.credentials.certified.is_none() {
@@ -281,7 +279,6 @@ impl Call {
         // A compaction may have made room.
         self.server.presence.sync().await?;
         if self.server.size().await? + size <= self.server.settings.quota {
-            self.server.usage.reserve(size);
             return Ok(());
         }
         self.server.run_out_of_space().await?;

@@ -103,8 +103,11 @@ impl Server {
 
     /// Returns the size of the store in bytes.
     pub(crate) async fn size(self: &Arc<Self>) -> Result<u64, Status> {
-        let server = Arc::clone(self);
-        blocking(move || server.usage.measure(|| server.view().store)).await
+        let (server, settled) = (Arc::clone(self), self.usage.settled());
+        if self.presence.is_current() {
+            self.caught_up().await;
+        }
+        blocking(move || server.usage.measure(settled, || server.view().store)).await
     }
 
     /// Raises the alarm `NOSPACE`, unless it is raised.

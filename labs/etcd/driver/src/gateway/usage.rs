@@ -10,8 +10,11 @@ const LEASE: usize = 32;
 
 #[derive(Default)]
 pub(crate) struct Usage {
-    /// The last measurement, and the requests that were let in since.
-    estimate: AtomicU64,
+    /// The bytes of all requests that were let in, and of those that have ended.
+    reserved: AtomicU64,
+    settled: AtomicU64,
+    /// The last measurement minus the requests that had ended before it, wrapping.
+    offset: AtomicU64,
     counted: Mutex<Counted>,
 }
 
@@ -22,14 +25,33 @@ struct Counted {
     bytes: usize,
 }
 
+/// The room for a request in flight.
+pub(crate) struct Reservation<'a> {
+    usage: &'a Usage,
+    bytes: u64,
+    /// The last measurement plus all requests that it may have missed, including this one.
+    pub(crate) estimate: u64,
+}
+
+impl Drop for Reservation<'_> {
+    fn drop(&mut self) {
+        self.usage.settled.fetch_add(self.bytes, Ordering::SeqCst);
+    }
+}
+
 impl Usage {
-    /// Adds a request to the estimate, and returns that.
-    pub(crate) fn reserve(&self, bytes: u64) -> u64 {
-        self.estimate.fetch_add(bytes, Ordering::Relaxed) + bytes
+    pub(crate) fn reserve(&self, bytes: u64) -> Reservation<'_> {
+        let offset = self.offset.load(Ordering::SeqCst);
+        let reserved = self.reserved.fetch_add(bytes, Ordering::SeqCst) + bytes;
+        Reservation { usage: self, bytes, estimate: offset.wrapping_add(reserved) }
     }
 
-    /// Measures the newest store: all of it after a compaction, otherwise its new versions.
-    pub(crate) fn measure(&self, newest: impl FnOnce() -> KvStore) -> u64 {
+    pub(crate) fn settled(&self) -> u64 {
+        self.settled.load(Ordering::SeqCst)
+    }
+
+    /// Measures the newest store, which has the `settled` requests: all of it after a compaction, otherwise its new versions.
+    pub(crate) fn measure(&self, settled: u64, newest: impl FnOnce() -> KvStore) -> u64 {
         let mut counted = self.counted.lock().unwrap_or_else(PoisonError::into_inner);
         let store = newest();
         let bytes = if counted.compacted == store.compacted() && counted.revision > 1 {
@@ -39,7 +61,23 @@ impl Usage {
         };
         *counted = Counted { revision: store.revision(), compacted: store.compacted(), bytes };
         let total = (bytes + LEASE * store.leases().iter().count()) as u64;
-        self.estimate.store(total, Ordering::Relaxed);
+        self.offset.store(total.wrapping_sub(settled), Ordering::SeqCst);
         total
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_counts_until_a_measurement_after_its_end() {
+        let usage = Usage::default();
+        let in_flight = usage.reserve(100);
+        usage.measure(usage.settled(), KvStore::default);
+        drop(in_flight);
+        assert_eq!(usage.reserve(1).estimate, 101);
+        usage.measure(usage.settled(), KvStore::default);
+        assert_eq!(usage.reserve(1).estimate, 1);
     }
 }
