@@ -62,7 +62,7 @@
 //!
 //! # Where to read next
 //!
-//! - [`bfs`](fn@bfs), [`bfs_from`] and [`random_dfs`](fn@random_dfs): the strategies. A search can start from the goal states of another.
+//! - [`bfs`](fn@bfs), [`bfs_from`], [`guided`] and [`random_dfs`](fn@random_dfs): the strategies. A search can start from the goal states of another.
 //!   [`bfs_on_disk`] is for searches that outgrow memory or take hours. [`BreadthFirst::reduce`] drops dominated states.
 //! - [`Settings`] and [`Delivery`]: the properties to check, the possible events, and the limits.
 //! - [`Results`], [`Verdict`], [`Coverage`]: the output. [`replay`](fn@replay), [`shorten`](fn@shorten) and
@@ -71,6 +71,7 @@
 //!   their own.
 //! - How it works: `ARCHITECTURE.md`, then the modules `space` and `visited`.
 
+mod agenda;
 mod bfs;
 mod breadth_first;
 mod checkpoint;
@@ -131,6 +132,8 @@ pub use near_miss::{GoalPart, Held, Missed, NearMiss, Obstacles};
 pub use observe::Follower;
 pub use peers::{Lost, PROCESSES_MAX, Peers, Share};
 pub use profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
+pub use random_dfs::guided::{GUIDED_STEPS, Guided, Reach, guided};
+pub use random_dfs::random::Random;
 pub use random_dfs::{RandomDfs, random_dfs};
 pub use replay::{ReplayError, replay};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};

@@ -5,6 +5,7 @@ use std::cell::{Cell, OnceCell};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use ahash::AHashMap;
 use crossbeam::channel;
@@ -140,7 +141,7 @@ impl<'a> Target<'a> {
     /// Applies `events` in order until the target shows, and skips those that are not possible. Returns the events that
     /// happened, or `None` if the target never shows.
     fn reach<'e>(&self, start: &State, events: impl Iterator<Item = &'e Event>) -> Option<Vec<Event>> {
-        self.way(start, events, Replay::Exact).map(|way| way.events)
+        self.way(start, events, Replay::default()).map(|way| way.events)
     }
 
     /// Like [`reach`](Self::reach), with the states between.
@@ -148,7 +149,7 @@ impl<'a> Target<'a> {
         &self,
         start: &State,
         events: impl Iterator<Item = &'e Event>,
-        replay: Replay,
+        replay: Replay<'_>,
     ) -> Option<Way<'a>> {
         let place = Place { state: start.clone(), watch: self.watch(start), added: Vec::new() };
         let seen = place.watch.as_ref().is_some_and(|watch| !watch.outcome.is_ok());
@@ -165,7 +166,7 @@ impl<'a> Target<'a> {
         (before, places_before): (&[Event], &[Place<'a>]),
         place: Place<'a>,
         events: impl Iterator<Item = &'e Event>,
-        replay: Replay,
+        replay: Replay<'_>,
     ) -> Option<Way<'a>> {
         let Place { mut state, mut watch, .. } = place;
         let mut way = Way { events: before.to_vec(), places: Vec::new() };
@@ -180,7 +181,7 @@ impl<'a> Target<'a> {
             }
             let mut event = Cow::Borrowed(event);
             let mut step = state.step(&event, self.delivery());
-            if replay == Replay::WithStandIns
+            if replay.stand_ins
                 && let Err(reason) = &step
             {
                 let added = places_before.iter().chain(&way.places).rev().map(|place| &place.added[..]);
@@ -194,8 +195,7 @@ impl<'a> Target<'a> {
             match step {
                 Ok(next) => {
                     way.events.push(event.clone());
-                    let added =
-                        if replay == Replay::WithStandIns { added(&state, event, &next) } else { Vec::new() };
+                    let added = if replay.stand_ins { added(&state, event, &next) } else { Vec::new() };
                     way.places.push(Place { state: state.clone(), watch: watch.clone(), added });
                     let seen = watch.as_mut().is_some_and(|watch| {
                         watch.see_states(&state, event, &next).is_ok() && !watch.outcome.is_ok()
@@ -213,7 +213,7 @@ impl<'a> Target<'a> {
                 Err(_) => {}
             }
         }
-        None
+        replay.at_end.is_some_and(|shows| shows(&state)).then_some(way)
     }
 
     /// Returns whether exactly these events lead to the target, and no fewer.
@@ -238,13 +238,13 @@ struct Place<'a> {
     added: Vec<(Address, Payload)>,
 }
 
-/// The fate of events that cannot happen without those that were left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Replay {
-    /// They are left out as well.
-    Exact,
-    /// Similar ones happen in their place, if there are any.
-    WithStandIns,
+/// The way in which a candidate trace is replayed.
+#[derive(Clone, Copy, Default)]
+struct Replay<'r> {
+    /// Whether similar events replace those that have become impossible. Otherwise these are left out as well.
+    stand_ins: bool,
+    /// A finding that is looked for in the last state only.
+    at_end: Option<&'r dyn Fn(&State) -> bool>,
 }
 
 /// Shortens a trace, if the settings say so, and puts it in reading order.
@@ -255,53 +255,79 @@ pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Settings) -> T
     if matches!(Target::new(verdict, settings).aim, Aim::Nothing) {
         return trace;
     }
-    let alive = Arc::new(Alive { steps: AtomicU64::new(0), best: Mutex::new(trace.events.clone()) });
-    let (done, result) = channel::bounded(1);
-    let worker = {
-        let (trace, verdict, settings, alive) =
-            (trace.clone(), verdict.clone(), settings.clone(), Arc::clone(&alive));
-        move || {
-            let target = Target { alive: Some(&alive), ..Target::new(&verdict, &settings) };
-            // The receiver is gone if this took too long.
-            let shorten = settings.minimize && !settings.supervision.keep_traces;
-            let _ = done.send(explain_now(trace, &target, shorten));
+    let work = {
+        let (trace, verdict, settings) = (trace.clone(), verdict.clone(), settings.clone());
+        move |alive: &Alive| {
+            explain_now(
+                trace,
+                &Target { alive: Some(alive), ..Target::new(&verdict, &settings) },
+                Replay::default(),
+            )
         }
     };
-    std::thread::spawn(worker);
-    let mut before = 0;
+    watched(trace.events.clone(), settings.handler_time, work)
+        .unwrap_or_else(|events| Trace { events, ..trace })
+}
+
+/// Like [`explain`], for a finding that is too expensive to look for anywhere but in the last state. The caller is [`watched`].
+pub(crate) fn ending_in(
+    trace: Trace,
+    shows: &dyn Fn(&State) -> bool,
+    settings: &Settings,
+    alive: &Alive,
+) -> Trace {
+    let target = Target::new(&Verdict::Exhausted, settings);
+    explain_now(
+        trace,
+        &Target { alive: Some(alive), ..target },
+        Replay { stand_ins: false, at_end: Some(shows) },
+    )
+}
+
+/// Runs a minimization of `events` on a separate thread. If it hangs, returns the shortest events found until then.
+pub(crate) fn watched<R: Send + 'static>(
+    events: Vec<Event>,
+    handler_time: Duration,
+    work: impl FnOnce(&Alive) -> R + Send + 'static,
+) -> Result<R, Vec<Event>> {
+    let alive = Arc::new(Alive { best: Mutex::new(events), ..Alive::default() });
+    let (done, result) = channel::bounded(1);
+    let own = Arc::clone(&alive);
+    // The receiver is gone if this took too long.
+    std::thread::spawn(move || done.send(work(&own)).is_ok());
+    let mut before = (0, 0);
     loop {
-        match result.recv_timeout(settings.handler_time) {
-            Ok(explained) => return explained,
-            Err(_) => {
-                let steps = alive.steps.load(Ordering::Relaxed);
-                if steps == before {
-                    let events = alive.best.lock().unwrap_or_else(PoisonError::into_inner).clone();
-                    return Trace { events, ..trace };
-                }
-                before = steps;
-            }
+        if let Ok(explained) = result.recv_timeout(handler_time) {
+            return Ok(explained);
+        }
+        let now = (alive.steps.load(Ordering::Relaxed), alive.running.load(Ordering::Relaxed));
+        if std::mem::replace(&mut before, now) == now {
+            return Err(alive.best.lock().unwrap_or_else(PoisonError::into_inner).clone());
         }
     }
 }
 
 /// The progress of a minimization on another thread.
-#[derive(Debug)]
-struct Alive {
+#[derive(Debug, Default)]
+pub(crate) struct Alive {
     /// The number of handler calls so far.
     steps: AtomicU64,
+    /// The handler call that the check of a last state is in.
+    pub(crate) running: AtomicU64,
     best: Mutex<Vec<Event>>,
 }
 
-fn explain_now(trace: Trace, target: &Target<'_>, shorten: bool) -> Trace {
+fn explain_now(trace: Trace, target: &Target<'_>, exact: Replay<'_>) -> Trace {
+    let shorten = target.settings.minimize && !target.settings.supervision.keep_traces;
     let mut events = trace.events;
     loop {
         let mut len = usize::MAX;
         while shorten && events.len() < len {
             len = events.len();
-            events = minimize_with(&trace.start, events, target, Replay::WithStandIns);
-            events = minimize(&trace.start, events, target);
+            events = minimize_with(&trace.start, events, target, Replay { stand_ins: true, ..exact });
+            events = minimize_with(&trace.start, events, target, exact);
         }
-        let ordered = reading_order(&trace.start, &events, target);
+        let ordered = reading_order(&trace.start, &events, target, exact);
         match ordered {
             // In this order the target shows earlier, so some events can be left out after all.
             Some(shorter) if shorten && shorter.len() < events.len() => events = shorter,
@@ -320,10 +346,10 @@ fn explain_now(trace: Trace, target: &Target<'_>, shorten: bool) -> Trace {
 ///
 /// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (ddmin); DSLabs `TraceMinimizer`.
 pub fn minimize(start: &State, events: Vec<Event>, target: &Target<'_>) -> Vec<Event> {
-    minimize_with(start, events, target, Replay::Exact)
+    minimize_with(start, events, target, Replay::default())
 }
 
-fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay: Replay) -> Vec<Event> {
+fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay: Replay<'_>) -> Vec<Event> {
     let Some(mut way) = target.way(start, events.iter(), replay) else { return events };
     let direct = without_detours(&way);
     if direct.len() < way.events.len()
@@ -368,7 +394,7 @@ fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay:
 
 /// Leaves out all events of one kind at one node, for each kind with which the target still shows: the requests that a client repeats,
 /// the heartbeats of a server. There are hundreds of them in a long run, and few kinds.
-fn leave_out_kinds<'a>(start: &State, way: &mut Way<'a>, target: &Target<'a>, replay: Replay) {
+fn leave_out_kinds<'a>(start: &State, way: &mut Way<'a>, target: &Target<'a>, replay: Replay<'_>) {
     let kind = |event: &Event| (event.node(), event.handler());
     let kinds: BTreeSet<(Address, String)> = way.events.iter().map(kind).collect();
     for unwanted in kinds {
@@ -414,7 +440,12 @@ const READABLE_MAX: usize = 2_000;
 /// Returns the events up to the target, or `None` if it does not show in this order.
 ///
 /// Source: DSLabs `SearchState.humanReadableTrace`.
-fn reading_order(start: &State, events: &[Event], target: &Target<'_>) -> Option<Vec<Event>> {
+fn reading_order(
+    start: &State,
+    events: &[Event],
+    target: &Target<'_>,
+    exact: Replay<'_>,
+) -> Option<Vec<Event>> {
     if events.len() > READABLE_MAX {
         return None;
     }
@@ -436,7 +467,7 @@ fn reading_order(start: &State, events: &[Event], target: &Target<'_>) -> Option
         order.push(next);
     }
     let ordered: Vec<Event> = order.into_iter().map(|i| events[i].clone()).collect();
-    let happened = target.reach(start, ordered.iter())?;
+    let happened = target.way(start, ordered.iter(), exact)?.events;
     debug_assert!(
         happened.len() < events.len() || ends_the_same(start, events, &ordered, target.settings),
         "the reading order of a trace ends in the same state"

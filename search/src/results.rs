@@ -40,7 +40,7 @@ pub enum Verdict {
         goal: String,
         /// The reason why the goal does not hold where the events begin to repeat, and the fields to blame.
         outcome: Outcome,
-        /// The number of events at the end of the trace that repeat.
+        /// The number of events at the end of the trace that repeat; 0 if a healing run missed its deadline without an exact cycle.
         round: usize,
     },
     /// A handler panicked.
@@ -143,6 +143,9 @@ impl fmt::Display for Verdict {
             Self::Stuck { outcome } => {
                 f.write_str("stuck: no event can change the state any more")?;
                 if outcome.reason().is_empty() { Ok(()) } else { write!(f, "; {}", outcome.reason()) }
+            }
+            Self::Livelock { goal, outcome, round: 0 } => {
+                write!(f, "no progress: {goal}: {}", outcome.reason())
             }
             Self::Livelock { goal, outcome, round } => {
                 write!(f, "livelock: {goal}: not reached while the last {round} events repeat forever")?;

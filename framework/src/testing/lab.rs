@@ -8,6 +8,7 @@ use crate::address::Address;
 use crate::linearizability::Monitor;
 use crate::payload::Payload;
 use crate::testing::any_node::AnyNode;
+use crate::testing::guidance::Guidance;
 use crate::testing::predicate::{Outcome, Predicate, StepPredicate};
 use crate::testing::system::System;
 use crate::value::Value;
@@ -183,6 +184,12 @@ pub trait Lab: Send + Sync {
     fn judge_clients(&self, exchanges: &[Exchange]) -> Option<Outcome> {
         let _ = exchanges;
         None
+    }
+
+    /// The hints for a guided search of the system that [`scenario`](Self::scenario) has built from these options.
+    fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
+        let _ = (options, system);
+        Guidance::default()
     }
 
     /// Builds a system.

@@ -3,7 +3,6 @@
 //!
 //! The runs take their events together, so that their handlers run under the watchdog and on all threads.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ use framework::Address;
 use framework::testing::{Envelope, Event, Local, Payload, Predicate, View};
 
 use super::Probe;
+use crate::agenda::Agenda;
 use crate::guard;
 use crate::handler::{Effect, Subject};
 use crate::pool::{Pool, Trial};
@@ -30,10 +30,7 @@ struct Upcoming {
 struct Run {
     state: State,
     bytes: Vec<Arc<[u8]>>,
-    /// The future events, by time and then by age.
-    agenda: BTreeMap<(Duration, u64), Upcoming>,
-    added: u64,
-    now: Duration,
+    agenda: Agenda<Upcoming>,
     over: Option<Over>,
 }
 
@@ -54,11 +51,8 @@ pub(super) fn probe(states: &[State], settings: &Settings, goal: &Predicate, eve
     for _ in 0..events_max {
         let mut next: Vec<(usize, Upcoming)> = Vec::new();
         for (number, run) in runs.iter_mut().enumerate().filter(|(_, run)| run.over.is_none()) {
-            match run.agenda.pop_first() {
-                Some(((time, _), upcoming)) => {
-                    run.now = time;
-                    next.push((number, upcoming));
-                }
+            match run.agenda.pop() {
+                Some(upcoming) => next.push((number, upcoming)),
                 None => run.over = Some(Over::AtRest),
             }
         }
@@ -93,14 +87,7 @@ impl Run {
     fn new(state: &State, goal: &Predicate) -> Self {
         let bytes: Result<Vec<Arc<[u8]>>, _> =
             state.locals.iter().map(|local| local.encode().map(Arc::from)).collect();
-        let mut run = Self {
-            state: state.clone(),
-            bytes: Vec::new(),
-            agenda: BTreeMap::new(),
-            added: 0,
-            now: Duration::ZERO,
-            over: None,
-        };
+        let mut run = Self { state: state.clone(), bytes: Vec::new(), agenda: Agenda::new(), over: None };
         match bytes {
             Ok(bytes) => run.bytes = bytes,
             Err(_) => run.over = Some(Over::Failed),
@@ -120,8 +107,7 @@ impl Run {
     }
 
     fn add(&mut self, after: Duration, node: usize, event: Event) {
-        self.agenda.insert((self.now + after, self.added), Upcoming { node, event });
-        self.added += 1;
+        self.agenda.add(after, Upcoming { node, event });
     }
 
     fn send(&mut self, from: Address, to: Address, message: Payload) {

@@ -107,6 +107,12 @@ impl Answers {
         self.of_nodes.clone_from(&start.of_nodes);
     }
 
+    /// Continues at another state that has no finding.
+    pub(super) fn forget(&mut self) {
+        self.read.fill(None);
+        self.of_nodes.iter_mut().for_each(|known| known.fill(None));
+    }
+
     /// Returns what each invariant about whole states has read, and begins again.
     pub(super) fn take_read(&mut self) -> Vec<ReadSet> {
         let nothing = vec![ReadSet::default(); self.ever_read.len()];

@@ -52,6 +52,11 @@ impl Counts {
         )
     }
 
+    /// Returns a hash of a kind. Unlike its number, it is the same on every thread.
+    pub(super) fn hash_of(&self, kind: Kind) -> u64 {
+        xxhash_rust::xxh3::xxh3_64(self.kinds[kind].as_bytes())
+    }
+
     /// Counts a new message.
     pub(super) fn message_sent(&mut self, sent: &Sent) {
         count(&mut self.messages[sent.from * (self.nodes + 1) + sent.receiver], sent.kind);
@@ -65,9 +70,9 @@ impl Counts {
     /// ones count once.
     pub(super) fn timers_set(&mut self, i: usize, node: &Known, first: usize, fire: bool) {
         let timers: &[PendingTimer] = node.subject.local.timers.as_slice();
-        for (place, kind) in node.pending.iter().enumerate().skip(first) {
+        for (place, timer) in node.pending.iter().enumerate().skip(first) {
             if fire || !timers[..place].contains(&timers[place]) {
-                count(&mut self.timers[i], *kind);
+                count(&mut self.timers[i], timer.kind);
             }
         }
     }

@@ -6,9 +6,11 @@
 mod answers;
 mod choices;
 mod counts;
+pub(crate) mod guided;
 mod probe;
-mod random;
+pub(crate) mod random;
 mod rules;
+mod survey;
 mod tables;
 mod walked;
 mod world;
@@ -22,7 +24,7 @@ use supervisor::Progress;
 
 use self::answers::{Answers, Questions};
 use self::counts::Counts;
-use self::probe::{Plan, Walker, Way, begin, verdict};
+use self::probe::{Plan, Walker, Way, begin, subjects, verdict};
 use self::rules::Rules;
 use self::tables::Tables;
 use self::walked::{End, Found, Sum, Walked};
@@ -34,7 +36,7 @@ use crate::pool::{Pool, Running, not_returned};
 use crate::properties::{Role, is_vacuous};
 use crate::results::{Budget, Coverage, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
-use crate::space::{FaultKind, SpaceError, growth};
+use crate::space::{FaultKind, growth};
 use crate::state::State;
 
 /// The most probes of a block.
@@ -77,11 +79,7 @@ pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Resu
 
 /// Makes the plan, and checks the state from which all probes start.
 fn prepare(start: &State, settings: &Settings, seed: u64) -> Result<(Arc<Plan>, Walked), Box<Results>> {
-    let nodes = start.addresses.iter().zip(&start.locals).map(|(address, local)| {
-        let bytes = local.encode().map_err(|error| failed(start, &SpaceError::Encode(*address, error)))?;
-        Ok(Subject { address: *address, local: Arc::clone(local), bytes: bytes.into() })
-    });
-    let nodes: Vec<Subject> = nodes.collect::<Result<_, Box<Results>>>()?;
+    let nodes = subjects(start).map_err(|error| failed(start, &error))?;
     let followers = settings.monitors.iter().map(|monitor| {
         Follower::at(monitor, start).map_err(|panic| {
             let predicate = monitor.name().to_owned();
@@ -128,6 +126,7 @@ fn prepare(start: &State, settings: &Settings, seed: u64) -> Result<(Arc<Plan>, 
         answers,
         observed,
         blocks: AtomicU64::new(u64::MAX),
+        steps: AtomicU64::new(0),
     };
     Ok((Arc::new(plan), all))
 }
@@ -214,7 +213,7 @@ impl Search {
         let mut interrupted = None;
         let done = self.pool.watch(tasks.collect(), handler_time, |moved| {
             if moved {
-                report(&plan.settings, plan.max_memory, &lock(sum).all, begun);
+                report(plan, &lock(sum).all, plan.steps.load(Ordering::Relaxed), begun);
             }
             interrupted = interrupted.take().or_else(|| interruption(&plan.settings, begun));
             if interrupted.is_some() {
@@ -258,9 +257,10 @@ fn interruption(settings: &Settings, begun: Instant) -> Option<Verdict> {
     }
 }
 
-/// Reports the progress to the caller.
-fn report(settings: &Settings, max_bytes: u64, all: &Walked, begun: Instant) {
-    let Walked { states, depth, probes, bytes, .. } = *all;
+/// Reports the progress to the caller. `steps` includes those whose results are not added yet.
+fn report(plan: &Plan, all: &Walked, steps: u64, begun: Instant) {
+    let Walked { depth, probes, bytes, .. } = *all;
+    let (settings, max_bytes, states) = (&plan.settings, plan.max_memory, all.states.max(steps));
     let elapsed = begun.elapsed();
     let progress = Progress { states, depth, probes, bytes, max_bytes, elapsed, ..Progress::default() };
     settings.supervision.progress(&progress);
@@ -272,7 +272,7 @@ fn report(settings: &Settings, max_bytes: u64, all: &Walked, begun: Instant) {
 /// Reports how the search ended.
 fn finish(plan: &Plan, mut all: Walked, begun: Instant) -> Results {
     let (settings, start) = (&plan.settings, &plan.start);
-    report(settings, plan.max_memory, &all, begun);
+    report(plan, &all, 0, begun);
     let coverage = reported(settings, || coverage(plan, &all));
     let (verdict, trace, state) = match all.end.take() {
         None => (Verdict::BudgetSpent(Budget::Probes), None, None),

@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use framework::testing::{Event, Outcome, Step, View};
 
@@ -23,7 +23,7 @@ use crate::pool::Running;
 use crate::properties::{Finding, Role, guarded};
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
-use crate::space::{FaultKind, GROWTH_BYTES};
+use crate::space::{FaultKind, GROWTH_BYTES, SpaceError};
 use crate::state::State;
 use crate::stuck;
 
@@ -52,6 +52,8 @@ pub(super) struct Plan {
     pub(super) observed: Vec<bool>,
     /// Blocks of probes with this number or a greater one do not matter any more.
     pub(super) blocks: AtomicU64,
+    /// The steps that the campaigns of a guided search have taken, for its progress.
+    pub(super) steps: AtomicU64,
 }
 
 /// The events of the present probe of a thread up to the one that is running, if one is running. The thread that waits for
@@ -66,28 +68,42 @@ pub(super) struct Walker<'p> {
     tables: Tables,
     counts: Counts,
     /// The state from which every probe starts.
-    start: World,
-    world: World,
+    pub(super) start: World,
+    pub(super) world: World,
     answers: Answers,
     /// The events of the present probe, with their nodes.
-    path: Vec<(usize, Cause)>,
+    pub(super) path: Vec<(usize, Cause)>,
     /// The number of them that are written to the way.
     noted: usize,
     /// For each node the memory that its handlers share, and the number of the node for which it was used.
     lent: Vec<(u64, Lent)>,
-    random: Random,
+    pub(super) random: Random,
     /// The hash of the present state.
-    hash: u64,
+    pub(super) hash: u64,
     /// The number of handler calls of this thread.
     calls: u64,
-    walked: Walked,
+    pub(super) walked: Walked,
 }
 
 impl Plan {
+    /// Returns the depth at which walks end.
+    pub(super) fn deepest(&self) -> u32 {
+        self.settings.max_depth.unwrap_or(self.start.depth().saturating_add(EVENTS_MAX))
+    }
+
     /// Returns the state from which every probe starts, and counts what is in it.
     pub(super) fn begin(&self, tables: &mut Tables, counts: &mut Counts) -> World {
         begin(&self.start, &self.nodes, &self.residuals, &self.rules, (tables, counts))
     }
+}
+
+/// Returns the nodes of a state with their bytes.
+pub(super) fn subjects(state: &State) -> Result<Vec<Subject>, SpaceError> {
+    let nodes = state.addresses.iter().zip(&state.locals).map(|(address, local)| {
+        let bytes = local.encode().map_err(|error| SpaceError::Encode(*address, error))?;
+        Ok(Subject { address: *address, local: Arc::clone(local), bytes: bytes.into() })
+    });
+    nodes.collect()
 }
 
 /// Returns the world of a state, and counts what is in it.
@@ -144,19 +160,28 @@ impl<'p> Walker<'p> {
             if self.is_over(block) {
                 break;
             }
-            // Handlers and predicates are guarded one by one; this catches a `Drop` that panics.
-            let end = guard::catch(|| self.take_probe(number, block, states));
-            let end = end.unwrap_or_else(|panic| {
-                let problem = format!("its Debug, Clone or Drop panicked: {}", panic.text);
-                Err(self.fault(FaultKind::Unsound, problem))
-            });
-            self.walked.bytes = self.walked.bytes.max(self.world.bytes());
-            if let Err(end) = end {
-                self.walked.end = Some(end);
+            self.attempt(|walker| walker.take_probe(number, block, states));
+            if self.walked.end.is_some() {
                 break;
             }
             self.walked.probes += 1;
         }
+        self.take_walked()
+    }
+
+    /// Runs walks, and records it if they end the search.
+    pub(super) fn attempt(&mut self, walks: impl FnOnce(&mut Self) -> Result<(), End>) {
+        // Handlers and predicates are guarded one by one; this catches a `Drop` that panics.
+        let end = guard::catch(|| walks(self)).unwrap_or_else(|panic| {
+            let problem = format!("its Debug, Clone or Drop panicked: {}", panic.text);
+            Err(self.fault(FaultKind::Unsound, problem))
+        });
+        self.walked.bytes = self.walked.bytes.max(self.world.bytes());
+        self.walked.end = end.err();
+    }
+
+    /// Returns the results so far, and resets them.
+    pub(super) fn take_walked(&mut self) -> Walked {
         let nodes = self.world.nodes.len();
         let mut walked = std::mem::replace(&mut self.walked, Walked::new(&self.plan.settings, nodes));
         walked.tally = self.counts.take();
@@ -178,31 +203,18 @@ impl<'p> Walker<'p> {
         self.noted = 0;
         self.random = Random::of_probe(plan.seed, number);
         self.hash = self.world.hash();
-        let mut depth = plan.start.depth();
-        let deepest = plan.settings.max_depth.unwrap_or(depth.saturating_add(EVENTS_MAX));
         let mut digest = number;
-        while depth < deepest && !self.is_over(block) {
+        while self.depth() < plan.deepest() && !self.is_over(block) {
             if self.walked.states >= states {
                 return Err(End::spent(Budget::States));
             }
-            if self.tables.are_full() {
-                self.tables.empty(&self.world.messages);
-            }
             let Some(changed) = self.step()? else { break };
-            depth += 1;
-            self.walked.states += 1;
-            self.walked.depth = self.walked.depth.max(depth);
-            self.hash = self.world.hash();
+            let goes_on = self.arrive(changed)?;
             digest = digest.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(self.hash);
-            match self.check(changed) {
-                None => {}
-                Some(Finding::Pruned(prune)) => {
-                    self.walked.pruned[prune] += 1;
-                    break;
-                }
-                Some(finding) => return Err(self.end(verdict(&plan.settings, &self.world, finding))),
+            if !goes_on {
+                break;
             }
-            if self.world.bytes() > plan.max_memory / MEMORY_SHARE {
+            if self.is_too_large() {
                 return Err(End::spent(Budget::Memory));
             }
         }
@@ -210,12 +222,60 @@ impl<'p> Walker<'p> {
         Ok(())
     }
 
+    /// Continues at a checked state to which `path` led.
+    pub(super) fn jump(&mut self, world: &World, path: &[(usize, Cause)]) {
+        self.world.begin(world);
+        self.answers.forget();
+        path.clone_into(&mut self.path);
+        self.noted = 0;
+        self.hash = self.world.hash();
+    }
+
+    /// Converts a state for a search without monitors. The walker has to [`jump`](Self::jump) afterwards.
+    pub(super) fn world_of(&mut self, state: &State) -> Option<World> {
+        Some(begin(
+            state,
+            &subjects(state).ok()?,
+            &[],
+            &self.plan.rules,
+            (&mut self.tables, &mut self.counts),
+        ))
+    }
+
+    pub(super) fn depth(&self) -> u32 {
+        self.plan.start.depth().saturating_add(self.path.len() as u32)
+    }
+
+    /// Counts and checks the state after a step. Returns `false` if it is pruned.
+    pub(super) fn arrive(&mut self, changed: Changed) -> Result<bool, End> {
+        self.walked.states += 1;
+        self.walked.depth = self.walked.depth.max(self.depth());
+        self.hash = self.world.hash();
+        match self.check(changed) {
+            None => {}
+            Some(Finding::Pruned(prune)) => {
+                self.walked.pruned[prune] += 1;
+                return Ok(false);
+            }
+            Some(finding) => return Err(self.end(verdict(&self.plan.settings, &self.world, finding))),
+        }
+        if self.tables.are_full() {
+            self.tables.empty();
+        }
+        Ok(true)
+    }
+
+    /// Returns whether the state has outgrown the memory of one walk.
+    pub(super) fn is_too_large(&self) -> bool {
+        self.world.bytes() > self.plan.max_memory / MEMORY_SHARE
+    }
+
     fn lock_way(&self) -> std::sync::MutexGuard<'p, Vec<Event>> {
         self.way.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Lets one event happen that changes something. Returns `None` if no event does.
-    fn step(&mut self) -> Result<Option<Changed>, End> {
+    pub(super) fn step(&mut self) -> Result<Option<Changed>, End> {
         let rules = &self.plan.rules;
         loop {
             let open = self.world.open(rules);
@@ -227,17 +287,7 @@ impl<'p> Walker<'p> {
             }
             let choice = self.world.draw(open, rules, &mut self.random);
             let (node, cause) = (choice.node(), self.world.cause(choice));
-            let effects = self.effects(node, &cause)?;
-            match &cause {
-                Cause::Message(sent) => {
-                    self.counts.message_handled(node, sent.from, sent.kind, effects.is_effective());
-                }
-                Cause::Timer(timer) => {
-                    self.counts.own_event_handled(node, Some(timer.kind), effects.is_effective());
-                }
-                Cause::Restart => self.counts.own_event_handled(node, None, true),
-                Cause::Crash | Cause::Interrupted(..) => {}
-            }
+            let effects = self.counted_effects(node, &cause)?;
             if let Some(changed) = self.interrupt(node, &cause, &effects)? {
                 return Ok(Some(changed));
             }
@@ -253,6 +303,22 @@ impl<'p> Walker<'p> {
                 self.world.close(choice);
             }
         }
+    }
+
+    /// Returns the effects of an event on a node, and counts its handler for the coverage report.
+    pub(super) fn counted_effects(&mut self, node: usize, cause: &Cause) -> Result<Effects, End> {
+        let effects = self.effects(node, cause)?;
+        match cause {
+            Cause::Message(sent) => {
+                self.counts.message_handled(node, sent.from, sent.kind, effects.is_effective());
+            }
+            Cause::Timer(timer) => {
+                self.counts.own_event_handled(node, Some(timer.kind), effects.is_effective());
+            }
+            Cause::Restart => self.counts.own_event_handled(node, None, true),
+            Cause::Crash | Cause::Interrupted(..) => {}
+        }
+        Ok(effects)
     }
 
     /// Returns the effects of an event on a node.
@@ -330,13 +396,18 @@ impl<'p> Walker<'p> {
     }
 
     /// Returns the events of the present probe from place `first` on.
-    fn events(&self, first: usize) -> impl Iterator<Item = Event> {
+    pub(super) fn events(&self, first: usize) -> impl Iterator<Item = Event> {
         self.path[first..].iter().map(|(node, cause)| cause.event(self.plan.rules.addresses[*node]))
     }
 
     /// Perhaps lets the node crash in the handler of an event, if that would make a difference. Every crash in it is as
     /// likely as the whole event.
-    fn interrupt(&mut self, node: usize, cause: &Cause, effects: &Effects) -> Result<Option<Changed>, End> {
+    pub(super) fn interrupt(
+        &mut self,
+        node: usize,
+        cause: &Cause,
+        effects: &Effects,
+    ) -> Result<Option<Changed>, End> {
         if effects.interruptions == 0 || !self.world.may_crash(node, &self.plan.rules) {
             return Ok(None);
         }
@@ -351,7 +422,12 @@ impl<'p> Walker<'p> {
     }
 
     /// Changes the state as the handler of an event says. Returns `None` if it stays the same.
-    fn apply(&mut self, node: usize, cause: Cause, effects: Effects) -> Result<Option<Changed>, End> {
+    pub(super) fn apply(
+        &mut self,
+        node: usize,
+        cause: Cause,
+        effects: Effects,
+    ) -> Result<Option<Changed>, End> {
         let rules = &self.plan.rules;
         let messages = self.world.messages.len();
         for sent in effects.sent() {
@@ -368,12 +444,7 @@ impl<'p> Walker<'p> {
                     self.walked.keep_largest(node, &after.subject);
                 }
                 let before = self.world.replace(node, after);
-                // The timers that an event sets are at the end of the queue.
-                let kept = match cause {
-                    Cause::Message(_) => before.pending.len(),
-                    Cause::Timer(_) => before.pending.len().saturating_sub(1),
-                    Cause::Crash | Cause::Restart | Cause::Interrupted(..) => 0,
-                };
+                let kept = cause.timers_kept(&before);
                 self.counts.timers_set(node, &self.world.nodes[node], kept, rules.fires[node]);
                 before
             }
@@ -470,7 +541,7 @@ impl<'p> Walker<'p> {
     }
 
     /// Returns the end of a probe with this verdict.
-    fn end(&self, verdict: Verdict) -> End {
+    pub(super) fn end(&self, verdict: Verdict) -> End {
         let events: Vec<Event> = self.events(0).collect();
         let is_goal = matches!(verdict, Verdict::GoalFound { .. });
         let state = is_goal.then(|| self.world.to_state(&self.plan.start, &events));
@@ -483,7 +554,7 @@ impl<'p> Walker<'p> {
         End::Found(Box::new(Found::fault(&self.plan.start, events, kind, problem)))
     }
 
-    fn panicked(&self, predicate: String, panic: String) -> End {
+    pub(super) fn panicked(&self, predicate: String, panic: String) -> End {
         self.end(predicate_failed(&self.plan.settings, predicate, panic))
     }
 

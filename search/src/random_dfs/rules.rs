@@ -35,6 +35,11 @@ impl Rules {
         }
     }
 
+    /// Returns whether a message can arrive; `receiver` may be past the last node.
+    pub(super) fn lets_through(&self, from: usize, receiver: usize) -> bool {
+        self.delivers[from].get(receiver) == Some(&true)
+    }
+
     /// Returns the nodes that may crash.
     pub(super) fn may_crash(&self) -> Vec<Address> {
         let nodes = self.addresses.iter().zip(&self.crashes);

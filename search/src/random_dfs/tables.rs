@@ -3,13 +3,13 @@
 //! Long probes hardly ever meet the same state twice, but the same node often: so the effect of an event on it is remembered.
 //! A forgotten effect is worked out again, so the tables can be emptied at any time, and no result depends on them.
 
-use std::cell::Cell;
+use std::cell::{Cell, OnceCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
 use ahash::AHashMap;
 use framework::Address;
-use framework::testing::{Envelope, Event, Interrupted, Payload, PendingTimer};
+use framework::testing::{Envelope, Event, Interrupted, Payload, PendingTimer, Shape};
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -30,12 +30,14 @@ pub(super) struct Known {
     pub(super) hash: u64,
     /// The timers that may fire.
     pub(super) timers: Vec<Rc<Timer>>,
-    /// The kinds of all pending timers, in the order of the queue.
-    pub(super) pending: Vec<Kind>,
+    /// All pending timers, in the order of the queue.
+    pub(super) pending: Vec<Rc<Timer>>,
     /// See [`observe::mark`].
     pub(super) mark: u64,
     /// Whether all invariants about this node alone are known to hold.
     pub(super) holds: Cell<bool>,
+    /// Its abstraction, once a guided search has asked for it.
+    pub(super) shape: OnceCell<Rc<Shape>>,
 }
 
 /// A message with its sender and its receiver.
@@ -46,6 +48,7 @@ pub(super) struct Sent {
     /// One past the last node for an address that no node has.
     pub(super) receiver: usize,
     pub(super) kind: Kind,
+    pub(super) kind_hash: u64,
     pub(super) hash: u64,
     /// The last probe of this thread in which it was sent, by [`World::probe`](super::world::World::probe).
     pub(super) probe: Cell<u64>,
@@ -84,8 +87,17 @@ impl Cause {
         }
     }
 
+    /// Returns how many timers of the node stay in its queue; those that the event sets follow them.
+    pub(super) fn timers_kept(&self, before: &Known) -> usize {
+        match self {
+            Self::Message(_) => before.pending.len(),
+            Self::Timer(_) => before.pending.len().saturating_sub(1),
+            Self::Crash | Self::Restart | Self::Interrupted(..) => 0,
+        }
+    }
+
     /// Returns what distinguishes it from all other events at its node.
-    fn key(&self) -> (u64, usize) {
+    pub(super) fn key(&self) -> (u64, usize) {
         match self {
             Self::Message(sent) => (sent.id, 0),
             Self::Timer(timer) => (timer.id, 0),
@@ -151,12 +163,13 @@ impl Tables {
         self.bytes > BYTES_MAX
     }
 
-    /// Forgets everything but the given messages: those of a present state must not become different ones.
-    pub(super) fn empty(&mut self, messages: &[Rc<Sent>]) {
-        *self = Self { next: self.next, ..Self::new(self.nodes.len()) };
-        for sent in messages {
-            self.messages.insert_unique(sent.hash, Rc::clone(sent), |sent| sent.hash);
-        }
+    /// Forgets everything but the messages and timers that some state still has: they are recognized by identity.
+    pub(super) fn empty(&mut self) {
+        self.effects.clear();
+        self.nodes.iter_mut().for_each(HashTable::clear);
+        self.messages.retain(|sent| Rc::strong_count(sent) > 1);
+        self.timers.iter_mut().for_each(|timers| timers.retain(|_, timer| Rc::strong_count(timer) > 1));
+        self.bytes = 0;
     }
 
     /// Returns the effect of an event, if it is known.
@@ -186,11 +199,20 @@ impl Tables {
         let local = Arc::clone(&subject.local);
         let fireable = if rules.fires[i] { local.timers.fireable() } else { Vec::new() };
         let timers = fireable.into_iter().map(|timer| self.timer(i, timer, counts)).collect();
-        let pending = local.timers.as_slice().iter().map(|timer| self.timer(i, timer, counts).kind).collect();
+        let pending = local.timers.as_slice().iter().map(|timer| self.timer(i, timer, counts)).collect();
         self.bytes += 600 + subject.bytes.len() * 4;
         let id = self.number();
         let mark = observe::mark(&local);
-        let known = Rc::new(Known { id, subject, hash, timers, pending, mark, holds: Cell::new(false) });
+        let known = Rc::new(Known {
+            id,
+            subject,
+            hash,
+            timers,
+            pending,
+            mark,
+            holds: Cell::new(false),
+            shape: OnceCell::new(),
+        });
         self.nodes[i].insert_unique(hash, Rc::clone(&known), |known| known.hash);
         known
     }
@@ -227,7 +249,16 @@ impl Tables {
         self.bytes += 300 + message.bytes().len() * 2;
         let envelope = Envelope { from: rules.addresses[from], to, message: message.clone() };
         let id = self.number();
-        let sent = Rc::new(Sent { id, envelope, from, receiver, kind, hash, probe: Cell::new(0) });
+        let sent = Rc::new(Sent {
+            id,
+            envelope,
+            from,
+            receiver,
+            kind,
+            kind_hash: counts.hash_of(kind),
+            hash,
+            probe: Cell::new(0),
+        });
         self.messages.insert_unique(hash, Rc::clone(&sent), |sent| sent.hash);
         sent
     }

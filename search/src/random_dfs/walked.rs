@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use framework::testing::{Event, ReadSet};
 
+use super::survey::Survey;
 use crate::handler::Subject;
 use crate::results::{Budget, HandlerFault, Verdict};
 use crate::settings::Settings;
@@ -70,6 +71,7 @@ pub(super) struct Walked {
     pub(super) passed_over: BTreeSet<String>,
     /// The most bytes that a probe used at its end.
     pub(super) bytes: u64,
+    pub(super) survey: Survey,
     pub(super) end: Option<End>,
 }
 
@@ -95,6 +97,7 @@ impl Walked {
 
     /// Adds the results of the probes after these.
     pub(super) fn add(&mut self, next: Self) {
+        self.survey.add(next.survey, self.states);
         self.probes += next.probes;
         self.states += next.states;
         self.depth = self.depth.max(next.depth);
@@ -152,7 +155,7 @@ impl Sum {
             }
             self.all.add(walked);
             self.next += 1;
-            if self.endless && self.all.states == 1 {
+            if self.endless && self.all.states == 1 && self.all.end.is_none() {
                 // No probe can ever take a step, so no budget of states would ever be spent.
                 self.all.end = Some(End::spent(Budget::Probes));
             }

@@ -153,6 +153,10 @@ impl World {
         rules.crashes[node] && self.used.crash_left(rules.budget)
     }
 
+    pub(super) fn may_restart(&self, rules: &Rules) -> bool {
+        self.used.restart_left(rules.budget)
+    }
+
     /// Counts a crash or a restart.
     pub(super) fn use_up(&mut self, cause: &Cause) {
         self.used = match cause {
@@ -173,7 +177,7 @@ impl World {
             return false;
         }
         self.messages.push(Rc::clone(sent));
-        if rules.delivers[sent.from].get(sent.receiver) == Some(&true) {
+        if rules.lets_through(sent.from, sent.receiver) {
             self.inboxes[sent.receiver].add(Rc::clone(sent));
         }
         self.sum = self.sum.wrapping_add(sent.hash);
@@ -206,6 +210,11 @@ impl World {
     /// Returns the approximate bytes in use.
     pub(super) fn bytes(&self) -> u64 {
         self.bytes as u64
+    }
+
+    /// Returns the approximate bytes that a copy keeps alive; it shares the contents of messages.
+    pub(super) fn bytes_of_copy(&self) -> usize {
+        self.nodes.iter().map(|node| bytes_of(node)).sum::<usize>() + 2 * size_of_val(&self.messages[..])
     }
 
     /// Returns the whole state, in the form that callers get, reached from `start` by `events`.

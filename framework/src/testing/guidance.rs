@@ -1,0 +1,190 @@
+//! Optional knowledge about a protocol for a guided search: which states are similar, and what progress means.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::address::Address;
+use crate::node::Data;
+use crate::testing::any_node::AnyNode;
+use crate::testing::predicate::Outcome;
+use crate::testing::view::View;
+use crate::value::Value;
+
+/// The abstraction of one node. A guided search treats two states as similar if their nodes have the same shapes, in any
+/// order.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Shape {
+    facts: u64,
+    counters: Vec<u64>,
+}
+
+impl Shape {
+    /// Adds a value that is compared exactly, such as a role or the length of a log.
+    pub fn fact(&mut self, fact: impl Into<u64>) -> &mut Self {
+        self.facts =
+            (self.facts.rotate_left(23) ^ fact.into()).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        self
+    }
+
+    /// Adds a value of which only the rank among the counters of all nodes is compared, such as a term or a ballot.
+    pub fn counter(&mut self, counter: u64) -> &mut Self {
+        self.counters.push(counter);
+        self
+    }
+
+    /// Returns a hash of the facts, which is the same on every machine.
+    pub fn facts(&self) -> u64 {
+        self.facts
+    }
+
+    /// Returns the counters in the order in which they were added.
+    pub fn counters(&self) -> &[u64] {
+        &self.counters
+    }
+
+    /// Adds a value of any type: variants, flags and lengths are facts, integers are counters, and the rest is ignored.
+    pub fn value(&mut self, value: &Value) -> &mut Self {
+        match value {
+            Value::Unit | Value::Float(_) | Value::Text(_) | Value::Bytes(_) | Value::Address(_) => self,
+            Value::Bool(flag) => self.fact(*flag),
+            Value::Int(number) => self.counter(u64::try_from(*number).unwrap_or_default()),
+            Value::None => self.fact(false),
+            Value::Some(value) => self.fact(true).value(value),
+            Value::List(items) | Value::Tuple(items) => {
+                items.iter().fold(self.fact(items.len() as u64), Self::value)
+            }
+            Value::Map(entries) => {
+                entries.iter().map(|(_, value)| value).fold(self.fact(entries.len() as u64), Self::value)
+            }
+            Value::Record { name, fields } => {
+                fields.iter().map(|(_, value)| value).fold(name.bytes().fold(self, Self::fact), Self::value)
+            }
+        }
+    }
+}
+
+type Abstraction = dyn Fn(&dyn AnyNode) -> Option<Shape> + Send + Sync;
+type OfConnected<T> = dyn Fn(&View<'_>, &[Address]) -> T + Send + Sync;
+
+/// Hints for a guided search. The default derives shapes from the nodes' fields and checks no liveness.
+#[derive(Clone, Default)]
+pub struct Guidance {
+    abstractions: Vec<Arc<Abstraction>>,
+    healing: Option<Healing>,
+}
+
+impl Guidance {
+    /// Replaces the derived shape of every `N`. This changes where the search looks, never whether a finding is real.
+    #[must_use]
+    pub fn abstracting<N: Data>(mut self, describe: impl Fn(&N, &mut Shape) + Send + Sync + 'static) -> Self {
+        self.abstractions.push(Arc::new(move |node| {
+            let mut shape = Shape::default();
+            describe(node.as_any().downcast_ref()?, &mut shape);
+            Some(shape)
+        }));
+        self
+    }
+
+    /// Makes the search check progress after healing.
+    #[must_use]
+    pub fn with_healing(mut self, healing: Healing) -> Self {
+        self.healing = Some(healing);
+        self
+    }
+
+    /// Returns the liveness property, if there is one.
+    pub fn healing(&self) -> Option<&Healing> {
+        self.healing.as_ref()
+    }
+
+    /// Returns the shape of a node. That of a client worker is its number of results.
+    pub fn shape(&self, node: &dyn AnyNode) -> Shape {
+        self.abstractions.iter().find_map(|describe| describe(node)).unwrap_or_else(|| {
+            let mut shape = Shape::default();
+            match node.as_worker() {
+                Some(worker) => shape.fact(worker.result_count() as u64),
+                None => shape.value(&node.value()),
+            };
+            shape
+        })
+    }
+}
+
+impl fmt::Debug for Guidance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Guidance").field("healing", &self.healing).finish_non_exhaustive()
+    }
+}
+
+/// A liveness property: once enough nodes are connected, each client among them gets the response to its outstanding command,
+/// and the servers reach a goal, without the help of further commands.
+#[derive(Clone)]
+pub struct Healing {
+    name: String,
+    is_enough: Arc<OfConnected<bool>>,
+    goal: Arc<OfConnected<Outcome>>,
+    patience: Duration,
+}
+
+impl Healing {
+    /// Demands that clients are answered within 30 s of virtual time once all servers are connected.
+    pub fn new(name: impl Into<String>) -> Self {
+        Self {
+            name: name.into(),
+            is_enough: Arc::new(|view, connected| {
+                view.addresses().all(|node| connected.contains(&node) || view.worker(node).is_some())
+            }),
+            goal: Arc::new(|_, _| Outcome::holds()),
+            patience: Duration::from_secs(30),
+        }
+    }
+
+    /// Sets which connected nodes, clients included, are enough for progress. Nothing is demanded of a run in which this
+    /// stops holding, as it may when the membership changes.
+    #[must_use]
+    pub fn when(mut self, is_enough: impl Fn(&View<'_>, &[Address]) -> bool + Send + Sync + 'static) -> Self {
+        self.is_enough = Arc::new(is_enough);
+        self
+    }
+
+    /// Sets what the connected nodes must achieve besides answering clients.
+    #[must_use]
+    pub fn until(mut self, goal: impl Fn(&View<'_>, &[Address]) -> Outcome + Send + Sync + 'static) -> Self {
+        self.goal = Arc::new(goal);
+        self
+    }
+
+    /// Sets the deadline in virtual time. About a hundred of the protocol's longest timeouts rule out bad luck.
+    #[must_use]
+    pub fn within(mut self, patience: Duration) -> Self {
+        self.patience = patience;
+        self
+    }
+
+    /// Returns its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns the deadline.
+    pub fn patience(&self) -> Duration {
+        self.patience
+    }
+
+    /// Returns whether progress is demanded of these nodes.
+    pub fn applies(&self, view: &View<'_>, connected: &[Address]) -> bool {
+        (self.is_enough)(view, connected)
+    }
+
+    /// Evaluates the goal that [`until`](Self::until) has set.
+    pub fn check(&self, view: &View<'_>, connected: &[Address]) -> Outcome {
+        (self.goal)(view, connected)
+    }
+}
+
+impl fmt::Debug for Healing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Healing({})", self.name)
+    }
+}

@@ -1,0 +1,77 @@
+//! Tries the old messages of one node systematically. A walk would rarely draw the one stale reply that it mishandles, at the one
+//! moment when that matters.
+
+use std::rc::Rc;
+
+use super::cursor::{Cursor, Impact, Stop};
+use crate::random_dfs::tables::{Cause, Sent};
+
+/// The share of sweeps that are undone, since a sweep ignores the partition of its phase.
+const UNDO_PERCENT: usize = 70;
+
+/// The number of old messages that a sweep tries.
+const MESSAGES_MAX: usize = 40;
+
+/// The number of requests that a sweep completes.
+const REQUESTS_MAX: usize = 3;
+
+/// Lets a node absorb every old message that changes it without changing its shape, such as a stale acknowledgment that it counts.
+/// Then completes each of its latest requests in turn, which may make up a false quorum.
+pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> {
+    if !cursor.is_up(node) {
+        return Ok(());
+    }
+    let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
+    let walker = &mut *cursor.walker;
+    let arrives = |sent: &&Rc<Sent>| sent.receiver == node && walker.plan.rules.lets_through(sent.from, node);
+    let mut old: Vec<Rc<Sent>> = walker.world.messages.iter().filter(arrives).cloned().collect();
+    walker.random.shuffle(&mut old);
+    old.truncate(MESSAGES_MAX);
+    // Requests create the state that a stale reply may then complete.
+    old.sort_by_key(|sent| !cursor.is_client(sent.from));
+    let mut absorbed = false;
+    for sent in &old {
+        match cursor.preview(node, &Cause::Message(Rc::clone(sent)))? {
+            Impact::Hidden => {
+                absorbed = true;
+                exchange(cursor, sent, node)?;
+            }
+            // A leader that steps down would ignore the rest.
+            Impact::Reshapes if cursor.walker.random.percent(50) => aside(cursor, sent, node)?,
+            Impact::Reshapes | Impact::None => {}
+        }
+    }
+    if absorbed {
+        let mut requests: Vec<Rc<Sent>> = cursor
+            .in_flight
+            .iter()
+            .rev()
+            .filter(|sent| sent.from == node)
+            .take(2 * cursor.servers.len())
+            .cloned()
+            .collect();
+        cursor.walker.random.shuffle(&mut requests);
+        requests.iter().take(REQUESTS_MAX).try_for_each(|request| aside(cursor, request, node))?;
+    }
+    before.inspect(|saved| cursor.restore(saved));
+    Ok(())
+}
+
+/// Checks and archives an exchange, and undoes it.
+fn aside(cursor: &mut Cursor<'_, '_>, sent: &Rc<Sent>, node: usize) -> Result<(), Stop> {
+    let before = cursor.save();
+    exchange(cursor, sent, node)?;
+    cursor.restore(&before);
+    Ok(())
+}
+
+/// Delivers a message, the replies to `node`, and the responses to clients.
+fn exchange(cursor: &mut Cursor<'_, '_>, sent: &Rc<Sent>, node: usize) -> Result<(), Stop> {
+    let Some(effects) = cursor.deliver(sent)? else { return Ok(()) };
+    for reply in effects.sent().iter().filter(|reply| reply.receiver == node) {
+        if let Some(effects) = cursor.deliver(reply)? {
+            cursor.respond(&effects)?;
+        }
+    }
+    cursor.respond(&effects)
+}

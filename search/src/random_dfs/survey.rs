@@ -1,0 +1,55 @@
+//! What guided walks record besides the numbers of all walks: abstract states, and the outcomes of healing runs.
+
+use ahash::AHashSet;
+
+use crate::state::State;
+
+/// The number of abstract states at which counting stops, to bound memory.
+const ABSTRACT_MAX: usize = 1 << 21;
+
+/// The parameters that determine a healing run from a given state.
+#[derive(Clone)]
+pub(super) struct Trial {
+    /// For each node, whether it is connected.
+    pub(super) connected: Vec<bool>,
+    pub(super) seed: u64,
+}
+
+/// The record of consecutive walks.
+#[derive(Default)]
+pub(super) struct Survey {
+    seen: AHashSet<u64>,
+    /// Each abstract state, with the step that reached it first.
+    reached: Vec<(u64, u64)>,
+    /// The number of healing runs that made progress.
+    pub(super) healed: u64,
+    /// The end of the first of them.
+    pub(super) recovered: Option<State>,
+    /// The healing run that failed.
+    pub(super) stalled: Option<Trial>,
+}
+
+impl Survey {
+    pub(super) fn reach(&mut self, state: u64, step: u64) {
+        if !self.is_full() && self.seen.insert(state) {
+            self.reached.push((state, step));
+        }
+    }
+
+    /// Appends the record of walks that began after `steps` steps.
+    pub(super) fn add(&mut self, next: Self, steps: u64) {
+        next.reached.into_iter().for_each(|(state, step)| self.reach(state, steps + step));
+        self.healed += next.healed;
+        self.recovered = self.recovered.take().or(next.recovered);
+        self.stalled = next.stalled;
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        self.reached.len() >= ABSTRACT_MAX
+    }
+
+    /// Returns the number of abstract states that were first reached at `step` or later.
+    pub(super) fn since(&self, step: u64) -> u64 {
+        self.reached.iter().rev().take_while(|(_, first)| *first >= step).count() as u64
+    }
+}
