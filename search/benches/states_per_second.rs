@@ -23,6 +23,7 @@ use framework::testing::{Lab, LabOptions, Predicate, System};
 use mimalloc::MiMalloc;
 use search::{Budget, Disk, Settings, State, Stats, Verdict};
 
+mod bugs;
 mod exhaust;
 mod peers;
 mod probes;
@@ -106,10 +107,11 @@ fn main() -> ExitCode {
         return ExitCode::SUCCESS;
     }
     if let Some(unknown) = args.iter().find(|arg| {
-        arg.starts_with("--") && !["--bench", "--quick", "--random", "--exhaust"].contains(&&arg[..])
+        arg.starts_with("--")
+            && !["--bench", "--quick", "--random", "--exhaust", "--bugs"].contains(&&arg[..])
     }) {
         say(&format!(
-            "unknown option `{unknown}`: there are `--quick`, `--random`, `--exhaust`, and words that select workloads"
+            "unknown option `{unknown}`: there are `--quick`, `--random`, `--exhaust`, `--bugs`, and words that select workloads"
         ));
         return ExitCode::FAILURE;
     }
@@ -120,6 +122,10 @@ fn main() -> ExitCode {
     }
     let words: Vec<&String> = args.iter().filter(|arg| !arg.starts_with("--")).collect();
     let selected = |workload: &str| words.is_empty() || words.iter().any(|word| workload.contains(*word));
+    if has("--bugs") {
+        bugs::run(quick);
+        return ExitCode::SUCCESS;
+    }
     if !has("--random") && selected("raft") {
         exhaust::run(quick);
     }

@@ -2,7 +2,7 @@
 
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{Exchange, Lab, LabOptions, Outcome, Scenario, System};
+use framework::testing::{Exchange, Guidance, Healing, Lab, LabOptions, Outcome, Scenario, System};
 
 use crate::client::SimpleClient;
 use crate::clients::{DEFAULT_WORKLOAD, LabClients};
@@ -41,6 +41,10 @@ impl Lab for ClientServer {
             Some((exchange.at, exchange.client, said))
         });
         Some(responses_linearizable(said))
+    }
+
+    fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
+        Guidance::default().with_healing(Healing::new("a connected server answers clients"))
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

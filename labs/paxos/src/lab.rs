@@ -4,7 +4,8 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
 use framework::testing::{
-    AnyNode, Bound, Exchange, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
+    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
+    System,
 };
 
 use crate::design::{Handout, changing_system, system};
@@ -92,6 +93,13 @@ impl Lab for Paxos {
             Some((exchange.at, exchange.client, said))
         });
         Some(responses_linearizable(said))
+    }
+
+    fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
+        match options.own::<u16>("proposers") {
+            Ok(0) => Group::<PaxosServer>::of(system).guidance(),
+            _ => Guidance::default(),
+        }
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

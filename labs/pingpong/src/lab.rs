@@ -2,7 +2,9 @@
 
 use framework::Address;
 use framework::testing::predicate::{clients_done, results_ok};
-use framework::testing::{CommandParser, Lab, LabOption, LabOptions, Scenario, System, Workload};
+use framework::testing::{
+    CommandParser, Guidance, Healing, Lab, LabOption, LabOptions, Scenario, System, Workload,
+};
 
 use crate::client::PingClient;
 use crate::message::{Ping, Pong};
@@ -31,6 +33,10 @@ impl Lab for PingPong {
 
     fn default_workload(&self) -> Option<&'static str> {
         Some("ping-1,ping-2")
+    }
+
+    fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
+        Guidance::default().with_healing(Healing::new("a connected server answers clients"))
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

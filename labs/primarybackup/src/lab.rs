@@ -3,7 +3,9 @@
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{AnyNode, Bound, Exchange, Lab, LabOptions, Outcome, Scenario, Summary};
+use framework::testing::{
+    AnyNode, Bound, Exchange, Guidance, Lab, LabOptions, Outcome, Scenario, Summary, System,
+};
 
 use crate::design::{Handout, system};
 use crate::inspect::{InspectServer, InspectViewServer};
@@ -63,6 +65,10 @@ impl Lab for PrimaryBackup {
             Some((exchange.at, exchange.client, said))
         });
         Some(responses_linearizable(said))
+    }
+
+    fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
+        crate::predicates::guidance::<ViewServer, StoreServer>()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

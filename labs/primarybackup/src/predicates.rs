@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use clientserver::{KvCommand, KvResponse};
-use framework::testing::{Outcome, Predicate, StepPredicate, View};
+use framework::testing::{Guidance, Healing, Outcome, Predicate, StepPredicate, View, encode};
 use framework::{Address, Application, Node};
 
 use crate::inspect::{InspectServer, InspectViewServer};
@@ -132,4 +132,25 @@ pub fn views_follow_each_other<V: Node + InspectViewServer>() -> StepPredicate {
         }
         Outcome::fails(format!("{old} was followed by {new}")).blaming(address, "view")
     })
+}
+
+/// Returns the guidance for searches without a scenario. Progress needs all servers, since a view may wait for any of them,
+/// and all waiting clients, since a primary may forward a command again only when its client retries.
+pub fn guidance<V: Node + InspectViewServer, S: Node + InspectServer>() -> Guidance {
+    Guidance::default()
+        .with_healing(Healing::new("connected servers answer clients").when(|view, connected| {
+            view.addresses().all(|node| {
+                connected.contains(&node) || view.worker(node).is_some_and(|client| client.is_done())
+            })
+        }))
+        .abstracting(|server: &V, shape| {
+            shape
+                .counter(server.view().number)
+                .fact(server.view().backup.is_some())
+                .fact(server.is_acknowledged());
+        })
+        .abstracting(|server: &S, shape| {
+            let stored = encode(server.store()).map_or(0, |bytes| bytes.len());
+            shape.counter(server.view().number).fact(server.view().backup.is_some()).fact(stored as u64);
+        })
 }

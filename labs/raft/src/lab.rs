@@ -4,7 +4,8 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
 use framework::testing::{
-    AnyNode, Bound, Exchange, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary, System,
+    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
+    System,
 };
 
 use crate::admin::AdminParser;
@@ -130,6 +131,13 @@ impl Lab for Raft {
             Some((exchange.at, exchange.client, said))
         });
         Some(responses_linearizable(said))
+    }
+
+    fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
+        let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        let group: Group<RaftServer> = Group::of(system).with_members(members);
+        let has_clients = group.addresses().count() < system.len();
+        if has_clients { group.guidance() } else { group.election_guidance() }
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

@@ -4,7 +4,7 @@ use clientserver::{AmoCommand, AmoResponse, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
 use framework::testing::{
-    AnyNode, Exchange, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, Workload,
+    AnyNode, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System, Workload,
 };
 use shardgroup::{StoreCommand, StoreResponse};
 
@@ -93,6 +93,13 @@ impl Lab for ShardedStore {
             (*at, *client, said.as_ref().map_or_else(Said::Response, Said::Command))
         });
         Some(responses_linearizable(said))
+    }
+
+    fn guidance(&self, options: &LabOptions, _: &System) -> Guidance {
+        match options.own("careless") {
+            Ok(false) => crate::predicates::guidance::<StoreServer>(options.servers.unwrap_or(1)),
+            _ => Guidance::default(),
+        }
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

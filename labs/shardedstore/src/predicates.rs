@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clientserver::{KvCommand, KvResponse};
 use framework::linearizability::{ApplicationSpecification, Monitor};
-use framework::testing::{Outcome, Predicate};
+use framework::testing::{Guidance, Healing, Outcome, Predicate};
 use framework::{Address, Application, Node};
 use serde::{Deserialize, Serialize};
 use shardgroup::{StoreCommand, StoreResponse};
-use shardmaster::{SHARDS, shard_of};
+use shardmaster::{MasterResponse, SHARDS, shard_of};
 
+use crate::design::OPERATOR;
 use crate::inspect::Inspect;
 
 /// A server's group has begun the configuration with this number, or a later one, and serves these shards and no others.
@@ -132,4 +133,27 @@ pub fn store_specification() -> ApplicationSpecification<WholeStore> {
 /// while its client waits.
 pub fn transactions_linearizable() -> Monitor {
     Monitor::linearizable(store_specification()).named("transactions are strictly serializable")
+}
+
+/// Returns the guidance for searches without a scenario: once a group has joined, connected groups of one server answer clients.
+/// No waiting client is left out, since its retries may be what drives a transaction that holds locks.
+///
+/// Larger groups are checked for safety only. Their Raft need not begin a term with an entry, so a new leader may wait for the next command
+/// before it commits earlier ones.
+pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
+    let healing = Healing::new("connected groups answer clients").when(|view, connected| {
+        let orders = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
+        orders.is_some_and(|results| results.contains(&MasterResponse::Ok))
+            && view.addresses().all(|node| {
+                connected.contains(&node)
+                    || node == OPERATOR
+                    || view.worker(node).is_some_and(|client| client.is_done())
+            })
+    });
+    let guidance = if servers == 1 { Guidance::default().with_healing(healing) } else { Guidance::default() };
+    guidance.abstracting(|node: &S, shape| {
+        (1..=SHARDS)
+            .map(|shard| node.serves(shard))
+            .fold(shape.fact(node.configuration()), |shape, serves| shape.fact(serves));
+    })
 }

@@ -8,6 +8,7 @@
 
 mod analyses;
 mod brute_force;
+mod guided;
 mod limits;
 mod livelocks;
 mod monitors;

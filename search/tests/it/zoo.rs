@@ -68,10 +68,14 @@ fn alone(node: impl Node) -> State {
     State::initial(&system).unwrap()
 }
 
-/// Searches breadth-first, and checks that a random search finds the same handler at fault.
+/// Searches breadth-first, and checks that guided and random searches find the same handler at fault.
 fn search(node: impl Node) -> Results {
     let settings = Settings::default().max_depth(6);
     let results = search::bfs(&alone(node.clone()), &settings);
+    let guided =
+        search::guided(&alone(node.clone()), &settings.clone().max_states(300), &Default::default(), 1)
+            .results;
+    assert_eq!(handler_at_fault(&guided), handler_at_fault(&results), "{}", guided.verdict);
     let random = search::random_dfs(&alone(node), &settings, RandomDfs { seed: 1, probes: Some(20) });
     assert_eq!(handler_at_fault(&random), handler_at_fault(&results), "{}", random.verdict);
     results

@@ -5,10 +5,10 @@ use std::io::{self, sink};
 use std::path::PathBuf;
 
 use framework::testing::predicate::clients_done;
-use framework::testing::{Lab, Outcome, Predicate, Scenario};
+use framework::testing::{Guidance, Lab, Outcome, Predicate, Scenario};
 use search::record::record_with_goals;
 use search::{
-    BreadthFirst, Budget, CancelToken, Coverage, Disk, DiskError, Lost, Missed, Profile, RandomDfs,
+    BreadthFirst, Budget, CancelToken, Coverage, Disk, DiskError, Lost, Missed, Profile, RandomDfs, Reach,
     Reduction, Results, Settings, State, Stats, StepError, Verdict,
 };
 use serde::Serialize;
@@ -136,12 +136,19 @@ struct Job<'a> {
     together: Option<Together>,
     /// The report of `--reduce` for the main search.
     reduction: Option<Reduction>,
+    guidance: Guidance,
+    /// The coverage of a guided search.
+    reach: Option<Reach>,
 }
 
 impl<'a> Job<'a> {
     fn new(lab: &'a dyn Lab, request: Request, process: &Process) -> Result<Self, NoScenario> {
         let scenario = set_up::scenario(lab, &request.lab)?;
-        Self::of(lab, request, scenario, process).map_err(NoScenario::Refused)
+        let mut job = Self::of(lab, request, scenario, process).map_err(NoScenario::Refused)?;
+        if job.request.strategy == Strategy::Guided {
+            job.guidance = set_up::guidance(lab, &job.request.lab, &job.scenario)?;
+        }
+        Ok(job)
     }
 
     fn of(lab: &'a dyn Lab, request: Request, scenario: Scenario, process: &Process) -> Result<Self, String> {
@@ -154,12 +161,13 @@ impl<'a> Job<'a> {
         if request.until_goal && scenario.goals.is_empty() {
             return Err(format!("{} has no goals; leave `--until-goal` out", lab.name()));
         }
+        let strategy = &*format!("--strategy {}", request.strategy.word());
         for (option, asked) in [("--can-finish", request.can_finish), ("--livelock", request.livelock)] {
             if asked && scenario.goals.is_empty() {
                 return Err(format!("{} has no goals; leave `{option}` out", lab.name()));
             }
             let others = [
-                ("--strategy random", request.strategy != Strategy::Bfs),
+                (strategy, request.strategy != Strategy::Bfs),
                 ("--until-goal", request.until_goal),
                 ("--symmetry", request.symmetry),
                 ("--reduce", request.reduce),
@@ -173,7 +181,7 @@ impl<'a> Job<'a> {
         }
         if request.processes > 1 || request.hosts.is_some() {
             let alone = [
-                ("--strategy random", request.strategy != Strategy::Bfs),
+                (strategy, request.strategy != Strategy::Bfs),
                 ("--can-finish", request.can_finish),
                 ("--livelock", request.livelock),
                 ("--checkpoint", request.disk.is_some()),
@@ -200,7 +208,7 @@ impl<'a> Job<'a> {
         ] {
             if given && request.strategy != Strategy::Bfs {
                 return Err(format!(
-                    "random probes remember no states; leave `--strategy random` or `{option}` out"
+                    "random probes remember no states; leave `{strategy}` or `{option}` out"
                 ));
             }
         }
@@ -229,7 +237,17 @@ impl<'a> Job<'a> {
             ..Settings::default()
         };
         let notes = request.notes.iter().cloned().chain(alone).collect();
-        Ok(Self { lab: lab.name(), request, scenario, settings, notes, together: None, reduction: None })
+        Ok(Self {
+            lab: lab.name(),
+            request,
+            scenario,
+            settings,
+            notes,
+            together: None,
+            reduction: None,
+            guidance: Guidance::default(),
+            reach: None,
+        })
     }
 
     /// Searches, with other processes if there are to be any. The arguments start the same search again.
@@ -519,6 +537,11 @@ impl<'a> Job<'a> {
         };
         Ok(match self.request.strategy {
             Strategy::Bfs => self.breadth_first(start, disk)?,
+            Strategy::Guided => {
+                let guided = search::guided(&start, &self.settings, &self.guidance, self.request.lab.seed);
+                self.reach = Some(guided.reach);
+                guided.results
+            }
             Strategy::Random { probes } => {
                 let random = RandomDfs { seed: self.request.lab.seed, probes };
                 search::random_dfs(&start, &self.settings, random)
@@ -620,6 +643,7 @@ impl<'a> Job<'a> {
         let mut report = Report::new(self.lab, &self.request.command, strategy, results, code);
         report.notes = &self.notes;
         report.reduction = self.reduction.as_ref();
+        report.guided = self.reach.as_ref();
         report.bounds = self.request.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect();
         report
     }
@@ -638,6 +662,9 @@ impl<'a> Job<'a> {
         if let Some(reduction) = &self.reduction {
             // After the verdict and the numbers.
             lines.insert(2, text::one_line(&format!("reduction: {reduction}")));
+        }
+        if let Some(reach) = &self.reach {
+            lines.splice(2..2, reach.to_string().lines().map(str::to_owned));
         }
         lines
     }
@@ -912,6 +939,22 @@ mod tests {
         for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {
             let (code, _, err) = run(&format!("{line} --reduce"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--reduce` out"), "{err}");
+        }
+    }
+
+    #[test]
+    fn a_guided_search_reports_its_reach() {
+        let (code, out, _) = run("search --strategy guided --max-states 500");
+        assert!(code == 20 && out.contains("\n500 states") && out.contains("\nabstract states: "), "{out}");
+        let (_, out, _) = run("search --strategy guided --max-states 500 --json");
+        let report: serde_json::Value = serde_json::from_str(&out).unwrap();
+        assert!(
+            report["strategy"] == "guided" && report["guided"]["abstract_states"].as_u64() > Some(0),
+            "{out}"
+        );
+        for option in ["--symmetry", "--reduce", "--livelock", "--processes 2"] {
+            let (code, _, err) = run(&format!("search --strategy guided {option}"));
+            assert!(code == ExitCode::Usage.number() && err.contains("`--strategy guided`"), "{err}");
         }
     }
 

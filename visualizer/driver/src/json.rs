@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use search::{Coverage, Reduction, Results, Verdict};
+use search::{Coverage, Reach, Reduction, Results, Verdict};
 use serde::Serialize;
 use shell::ExitCode;
 
@@ -30,6 +30,8 @@ pub(crate) struct Report<'a> {
     pub(crate) seconds: f64,
     pub(crate) states_per_second: f64,
     pub(crate) coverage: &'a Coverage,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) guided: Option<&'a Reach>,
     /// The report of `--reduce`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reduction: Option<&'a Reduction>,
@@ -147,6 +149,7 @@ impl<'a> Report<'a> {
                 .flat_map(|trace| trace.start.history().into_iter().chain(trace.events.iter().cloned()))
                 .map(|event| event.to_string())
                 .collect(),
+            guided: None,
             trace: None,
             missed: None,
             can_finish: Vec::new(),

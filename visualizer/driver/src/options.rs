@@ -59,6 +59,8 @@ pub(crate) struct Request {
 pub(crate) enum Strategy {
     /// Breadth first: visits all states.
     Bfs,
+    /// Phased walks with restarts from novel states, and checks of progress after healing.
+    Guided,
     /// Random probes, depth first.
     Random {
         /// The number of probes.
@@ -70,6 +72,7 @@ impl Strategy {
     pub(crate) fn word(self) -> &'static str {
         match self {
             Self::Bfs => "bfs",
+            Self::Guided => "guided",
             Self::Random { .. } => "random",
         }
     }
@@ -168,7 +171,7 @@ fn with_system_options(command: Command) -> Command {
             system(valued("seed", "N"))
                 .value_parser(value_parser!(u64))
                 .default_value("0")
-                .help("Seed of random workloads and of random probes"),
+                .help("Seed of random workloads and of random or guided walks"),
         )
 }
 
@@ -178,9 +181,9 @@ fn with_search_options(command: Command) -> Command {
     command
         .arg(
             search(valued("strategy", "STRATEGY"))
-                .value_parser(["bfs", "random"])
+                .value_parser(["bfs", "random", "guided"])
                 .default_value("bfs")
-                .help("Visit all states breadth first (3000000 unless another limit is given), or walk random probes"),
+                .help("Visit all states breadth first (3000000 unless another limit is given), walk random probes, or look for deep safety and liveness bugs with guided walks"),
         )
         .arg(
             search(valued("max-depth", "N"))
@@ -190,7 +193,7 @@ fn with_search_options(command: Command) -> Command {
         .arg(
             search(valued("max-states", "N"))
                 .value_parser(trace::numbers::count)
-                .help("End after this many states"),
+                .help("End after this many states; walks count every step"),
         )
         .arg(
             search(valued("max-time", "TIME"))
@@ -335,7 +338,11 @@ fn request(
     let max_states = matches.get_one::<u64>("max-states").copied();
     let max_time = matches.get_one::<Duration>("max-time").copied();
     let mut probes = matches.get_one::<u64>("probes").copied();
-    let random = matches.get_one::<String>("strategy").is_some_and(|word| word == "random");
+    let is_strategy = |name: &str| matches.get_one::<String>("strategy").is_some_and(|word| word == name);
+    let (random, guided) = (is_strategy("random"), is_strategy("guided"));
+    if guided && max_states.is_none() && max_time.is_none() {
+        notes.push(format!("a guided search needs a limit, assumed `--max-states {}`", search::GUIDED_STEPS));
+    }
     if random {
         let mut assumed = Vec::new();
         if max_depth.is_none() {
@@ -354,7 +361,13 @@ fn request(
     }
     Ok(Request {
         lab: lab_options(matches, own),
-        strategy: if random { Strategy::Random { probes } } else { Strategy::Bfs },
+        strategy: if random {
+            Strategy::Random { probes }
+        } else if guided {
+            Strategy::Guided
+        } else {
+            Strategy::Bfs
+        },
         max_depth,
         max_states,
         max_time,

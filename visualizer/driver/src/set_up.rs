@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use framework::testing::{Lab, LabOptions, Scenario, guard};
+use framework::testing::{Guidance, Lab, LabOptions, Scenario, guard};
 
 /// The reason why the system could not be built.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,4 +38,14 @@ pub(crate) fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, 
         Ok(built) => built.map_err(NoScenario::Refused),
         Err(panic) => Err(NoScenario::Panicked { lab: lab.name(), text: panic.text }),
     }
+}
+
+/// Returns the lab's hints for a guided search of a scenario.
+pub(crate) fn guidance(
+    lab: &dyn Lab,
+    options: &LabOptions,
+    scenario: &Scenario,
+) -> Result<Guidance, NoScenario> {
+    guard::catch(|| lab.guidance(options, &scenario.system))
+        .map_err(|panic| NoScenario::Panicked { lab: lab.name(), text: panic.text })
 }

@@ -47,6 +47,14 @@ pub fn has_command<N: Node + Inspect>(server: Address, client: Address, sequence
     })
 }
 
+/// `server` has the first command of `client` as a leader, and not because another leader sent it. If no server says that it leads,
+/// having the command is enough.
+pub fn proposes<N: Node + Inspect>(server: Address, client: Address) -> Predicate {
+    has_command::<N>(server, client, 1).and(&Predicate::holds(format!("{server} leads"), move |view| {
+        view.node::<N>(server).is_some_and(N::leads) || !view.nodes::<N>().any(|(_, node)| node.leads())
+    }))
+}
+
 /// `server` knows that command `sequence` (from 1) of `client` is chosen.
 pub fn knows_chosen<N: Node + Inspect>(server: Address, client: Address, sequence: u64) -> Predicate {
     let name = format!("{server} knows that command {sequence} of {client} is chosen");

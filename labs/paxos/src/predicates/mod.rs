@@ -8,6 +8,7 @@
 mod goals;
 mod log;
 mod members;
+mod progress;
 mod steps;
 
 use std::borrow::Cow;
@@ -19,7 +20,7 @@ use framework::{Address, Context, Durable, Node};
 
 use crate::inspect::{Inspect, SlotStatus};
 
-pub use goals::{chosen_somewhere, decide_next, has_command, has_hole, has_status, knows_chosen};
+pub use goals::{chosen_somewhere, decide_next, has_command, has_hole, has_status, knows_chosen, proposes};
 pub use log::{
     chosen_by_majority, cleared_when_all_executed, markers_in_order, one_command_a_slot, results_are_chosen,
 };
@@ -115,7 +116,7 @@ fn describe(server: &impl Inspect, slot: u64) -> String {
     match (server.status(slot), server.command(slot)) {
         (SlotStatus::Empty, _) => "nothing yet".to_owned(),
         (SlotStatus::Cleared, _) => "a command that it has forgotten".to_owned(),
-        (_, None) => "no command, so that later slots can be executed".to_owned(),
+        (_, None) => "a no-op".to_owned(),
         (_, Some(command)) => format!("{}'s command {}", command.client, command.sequence),
     }
 }

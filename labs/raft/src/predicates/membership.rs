@@ -37,6 +37,7 @@ pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
 pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a configuration follows only one that is committed", move |view| {
+        let mut servers = None;
         for (server, node) in view.nodes::<N>() {
             if node.configuration().is_none() {
                 continue;
@@ -46,10 +47,11 @@ pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>)
             for (index, configuration) in all {
                 // The configuration of the snapshot was applied.
                 let Some(entry) = node.entry(index) else { continue };
-                let holders = Group::holders(&group.look_at_all(view), index, entry.term);
-                if is_quorum(configuration, |server| holders.contains(&server)) {
+                let servers = servers.get_or_insert_with(|| group.look_at_all(view));
+                if is_quorum(configuration, Group::holds(servers, index, entry.term)) {
                     continue;
                 }
+                let holders = Group::holders(servers, index, entry.term);
                 let holders: Vec<String> = holders.iter().map(Address::to_string).collect();
                 return Outcome::fails(format!(
                     "{server} has another configuration at index {newest}, but the one before, {configuration} at index {index}, is \

@@ -11,10 +11,12 @@ mod goals;
 mod log;
 mod membership;
 mod persistence;
+mod progress;
 mod quorum;
 mod snapshot;
 mod steps;
 mod store;
+mod transfer;
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -39,16 +41,18 @@ pub use membership::{
     newest_configuration_is_used, one_active_leader, only_voters_campaign,
 };
 pub use persistence::{durable_state_is_current, durable_state_survives};
+pub use progress::describe_shape;
 pub use snapshot::{
     logs_are_compacted, snapshot_in_order, snapshot_is_persisted, snapshots_agree, snapshots_never_get_older,
     terms_grow_along_a_log,
 };
 pub use steps::{
     commit_index_never_decreases, committed_entries_never_change, entries_are_made_by_leaders,
-    last_applied_never_decreases, leader_append_only, leaders_were_candidates, one_vote_a_term,
-    only_own_term_is_counted, terms_never_decrease,
+    last_applied_never_decreases, leader_append_only, leaders_were_candidates, matching_entries_stay,
+    one_vote_a_term, only_own_term_is_counted, terms_never_decrease,
 };
 pub use store::{store_matches_log, stores_agree};
+pub use transfer::handover_stops_commands;
 
 /// The servers of a system as they were created: their addresses, those that form the group at first, and, for a server
 /// that is down, the state it will restart with.
@@ -104,7 +108,16 @@ impl<N: Node + Inspect> Group<N> {
 
     /// Returns all servers, as [`look`](Self::look) shows them.
     pub(crate) fn look_at_all<'a>(&self, view: &View<'a>) -> Vec<(Address, Cow<'a, N>)> {
-        self.addresses().filter_map(|address| Some((address, self.look(view, address)?))).collect()
+        // One pass over the view, since a lookup by address is linear.
+        let mut up = view.nodes::<N>().peekable();
+        let mut all = Vec::with_capacity(self.servers.len());
+        all.extend(self.addresses().filter_map(
+            |address| match up.next_if(|(server, _)| *server == address) {
+                Some((_, node)) => Some((address, Cow::Borrowed(node))),
+                None => Some((address, self.look(view, address)?)),
+            },
+        ));
+        all
     }
 
     /// Returns all properties of states; those that show a mistake earliest come first.

@@ -69,16 +69,12 @@ impl<N: Node + Inspect> Group<N> {
         term: u64,
     ) -> bool {
         let Some((since, configuration)) = self.governing(node, index) else { return true };
-        let holders = Self::holders(servers, index, term);
-        if is_quorum(configuration, |server| holders.contains(&server)) {
+        if is_quorum(configuration, Self::holds(servers, index, term)) {
             return true;
         }
         let entered = || match node.entry(since) {
             None => true,
-            Some(entry) => {
-                let holders = Self::holders(servers, since, entry.term);
-                is_quorum(configuration, |server| holders.contains(&server))
-            }
+            Some(entry) => is_quorum(configuration, Self::holds(servers, since, entry.term)),
         };
         // A snapshot hides at which of its entries the configuration began: other logs tell whether it was the last one.
         let is_configuration = |node: &N| {
@@ -89,7 +85,7 @@ impl<N: Node + Inspect> Group<N> {
             || is_configuration(node) || servers.iter().any(|(_, other)| is_configuration(other));
         configuration.is_joint()
             && (since < index || !began_here())
-            && is_majority(&configuration.voters, |server| holders.contains(&server))
+            && is_majority(&configuration.voters, Self::holds(servers, index, term))
             && entered()
     }
 
@@ -130,6 +126,19 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the configuration in force at a server.
     pub(crate) fn latest_configuration<'a>(&'a self, node: &'a N) -> &'a Configuration {
         node.configuration().unwrap_or(&self.bootstrap)
+    }
+
+    /// Returns a test for whether a server has the entry with this index and term. It allocates nothing, since it runs at every step.
+    pub(crate) fn holds(
+        servers: &[(Address, Cow<'_, N>)],
+        index: u64,
+        term: u64,
+    ) -> impl Fn(Address) -> bool {
+        move |address| {
+            servers
+                .iter()
+                .any(|(server, node)| *server == address && super::has_entry(node.as_ref(), index, term))
+        }
     }
 
     /// Returns the addresses of those servers that have the entry with this index and term.

@@ -84,6 +84,33 @@ pub fn committed_entries_never_change<N: Node + Inspect>() -> StepPredicate {
     })
 }
 
+/// A follower removes no entry that its leader has. It cannot know whether the entry is committed with its own copy counted. (Figure 2,
+/// AppendEntries, receiver 3)
+///
+/// This fails with three servers, while the loss of a committed entry may take five servers and three elections.
+pub fn matching_entries_stay<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::new("a follower removes only entries that its leader lacks", |step| {
+        let Event::Deliver(envelope) = step.event else { return Outcome::holds() };
+        let (leader, server) = (envelope.from, envelope.to);
+        let removed = || {
+            let (before, after) = (step.before.node::<N>(server)?, step.after.node::<N>(server)?);
+            let entry = before.entry(after.last_index() + 1)?;
+            let sender = step.after.node::<N>(leader)?;
+            let leads = sender.role() == Role::Leader && sender.current_term() == after.current_term();
+            (leads && sender.entry(after.last_index() + 1) == Some(entry))
+                .then(|| (after.last_index() + 1, entry))
+        };
+        removed().map_or_else(Outcome::holds, |(index, entry)| {
+            let entry = describe(Some(entry));
+            Outcome::fails(format!(
+                "{server} removed {entry} at index {index}, which its leader {leader} has, too"
+            ))
+            .blaming(server, "log")
+            .blaming(leader, "log")
+        })
+    })
+}
+
 /// A leader only adds entries to its log. (Figure 3, Leader Append-Only)
 pub fn leader_append_only<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::for_each("leader append-only", |server, before: &N, after: &N, _| {

@@ -213,6 +213,13 @@ pub const QUIET: Variant = Variant {
     ..NAIVE
 };
 
+/// Differs from the others in part 8 only: a leader that leaves sends nothing once C_new is committed.
+pub const CURT: Variant = Variant {
+    notify: false,
+    members: Members { farewell: Farewell::Silently, ..BATCHING.members },
+    ..BATCHING
+};
+
 /// A correct design with each of the quirks.
 pub const QUIRKY: [Variant; 3] = [
     Variant { quirk: Quirk::CountsLateVotes, ..NAIVE },

@@ -138,6 +138,8 @@ pub enum Farewell {
     NextTick,
     /// When C_new is committed, after asking a voter to stand for election.
     HandsOver,
+    /// When C_new is committed; the others learn of it from the next leader.
+    Silently,
 }
 
 /// Part 8: the record of executed requests of administrators.

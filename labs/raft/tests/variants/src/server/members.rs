@@ -300,7 +300,9 @@ impl VariantServer {
 
     fn say_farewell(&mut self, out: &mut Out) {
         // The others learn that it is committed.
-        self.send_news(out);
+        if self.variant.members.farewell != Farewell::Silently {
+            self.send_news(out);
+        }
         if self.variant.members.farewell == Farewell::HandsOver {
             let voters = self.configuration_in_force().voters.clone();
             let has_all =

@@ -1,0 +1,126 @@
+//! Guidance for searches without a scenario: which servers are similar, and what a group must achieve after healing.
+
+use framework::testing::{Guidance, Healing, Outcome, Shape, View};
+use framework::{Address, Node};
+
+use crate::admin::AdminResponse;
+use crate::inspect::{EntryKind, Inspect, Role};
+use crate::predicates::Group;
+use crate::predicates::quorum::{configurations, is_quorum};
+
+impl<N: Node + Inspect> Group<N> {
+    /// Returns the guidance for part 2: a connected majority elects a leader, and all of it is in that leader's term.
+    pub fn election_guidance(&self) -> Guidance {
+        let members = self.bootstrap.clone();
+        let healing = Healing::new("a connected majority follows one leader")
+            .when(move |_, connected| is_quorum(&members, |server| connected.contains(&server)))
+            .until(|view, connected| {
+                with_leader(view, connected, |leader: (Address, &N)| {
+                    among(view, connected).find_map(|server| disobeys(server, leader))
+                })
+            });
+        Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
+            shape.fact(node.role() as u64).fact(node.voted_for().is_some()).counter(node.current_term());
+        })
+    }
+
+    /// Returns the guidance for later parts. A connected majority also answers clients and finishes a membership change, and
+    /// every connected member applies what the leader has committed.
+    pub fn guidance(&self) -> Guidance {
+        let (group, same) = (self.clone(), self.clone());
+        let healing = Healing::new("a connected majority answers clients and catches up")
+            .when(move |view, connected| group.can_progress(view, connected))
+            .until(move |view, connected| same.caught_up(view, connected));
+        Guidance::default().with_healing(healing).abstracting(describe_shape::<N>)
+    }
+
+    /// Returns whether every correct implementation makes progress with these nodes.
+    fn can_progress(&self, view: &View<'_>, connected: &[Address]) -> bool {
+        let servers = || among::<N>(view, connected);
+        // An administrator's command may wait for any one server.
+        let is_admin = |node: &Address| {
+            view.worker(*node).is_some_and(|worker| worker.results::<AdminResponse>().is_some())
+        };
+        if connected.iter().any(is_admin) && servers().count() < self.servers.len() {
+            return false;
+        }
+        let Some((_, newest)) = servers().max_by_key(|(_, node)| node.commit_index()) else { return false };
+        // A removed server that campaigns may depose every leader. (Section 6)
+        let is_removed = |server| {
+            !self.latest_configuration(newest).members().contains(&server)
+                && self.active_configurations(newest).len() == 1
+        };
+        servers().all(|(server, node)| {
+            let mut active = self.active_configurations(node).into_iter();
+            active.all(|configuration| is_quorum(configuration, |voter| connected.contains(&voter)))
+                && !(node.role() == Role::Candidate && is_removed(server))
+        })
+    }
+
+    fn caught_up(&self, view: &View<'_>, connected: &[Address]) -> Outcome {
+        // A single server may answer without an election.
+        if self.servers.len() == 1 {
+            return Outcome::holds();
+        }
+        with_leader(view, connected, |(leader, node): (Address, &N)| {
+            let (configuration, commit) = (self.latest_configuration(node), node.commit_index());
+            let is_open = configurations(node).next().is_some_and(|(index, _)| index > commit);
+            if is_open || configuration.is_joint() || !configuration.voters.contains(&leader) {
+                let reason = format!("{leader} leads, but does not finish the change to {configuration}");
+                return Some(Outcome::fails(reason).blaming(leader, "log").blaming(leader, "commit_index"));
+            }
+            let members = configuration.members();
+            among::<N>(view, connected).filter(|(server, _)| members.contains(server)).find_map(|(server, other)| {
+                let applied = other.last_applied();
+                let lags = (applied < commit).then(|| {
+                    Outcome::fails(format!("{server} has applied index {applied}, but its leader {leader} has committed index {commit}"))
+                        .blaming(server, "log")
+                        .blaming(server, "last_applied")
+                        .blaming(leader, "commit_index")
+                });
+                lags.or_else(|| disobeys((server, other), (leader, node)))
+            })
+        })
+    }
+}
+
+/// The abstraction of a server. It leaves out votes and the terms of followers: failed elections would be most of the abstract states.
+pub fn describe_shape<N: Inspect>(node: &N, shape: &mut Shape) {
+    let leads = node.role() == Role::Leader;
+    shape.fact(leads).fact(node.commit_index()).fact(node.first_index());
+    if leads {
+        shape.counter(node.current_term());
+    }
+    for entry in (node.first_index()..=node.last_index()).filter_map(|index| node.entry(index)) {
+        shape.counter(entry.term).fact(matches!(entry.kind, EntryKind::Configuration(_)));
+    }
+}
+
+fn among<'a, N: Node>(view: &View<'a>, connected: &[Address]) -> impl Iterator<Item = (Address, &'a N)> {
+    view.nodes::<N>().filter(|(server, _)| connected.contains(server))
+}
+
+/// Holds if a connected server leads, and the one with the latest term has no `problem`.
+fn with_leader<N: Node + Inspect>(
+    view: &View<'_>,
+    connected: &[Address],
+    problem: impl FnOnce((Address, &N)) -> Option<Outcome>,
+) -> Outcome {
+    let leaders = among::<N>(view, connected).filter(|(_, node)| node.role() == Role::Leader);
+    match leaders.max_by_key(|(_, node)| node.current_term()) {
+        Some(leader) => problem(leader).unwrap_or_else(Outcome::holds),
+        None => among::<N>(view, connected)
+            .fold(Outcome::fails("no connected server is leader"), |outcome, (server, _)| {
+                outcome.blaming(server, "role")
+            }),
+    }
+}
+
+fn disobeys<N: Inspect>((server, node): (Address, &N), (leader, leading): (Address, &N)) -> Option<Outcome> {
+    let (role, term, led) = (node.role(), node.current_term(), leading.current_term());
+    (server != leader && (role != Role::Follower || term != led)).then(|| {
+        Outcome::fails(format!("{server} is {role:?} in term {term}, while {leader} leads in term {led}"))
+            .blaming(server, "role")
+            .blaming(server, "current_term")
+    })
+}

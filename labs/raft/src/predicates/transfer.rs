@@ -1,0 +1,59 @@
+//! Leadership transfer, recognized by its effect, since tests know no message of a solution. (Part 7)
+
+use clientserver::KvResponse;
+use framework::testing::{Effect, Event, Outcome, Step, StepPredicate};
+use framework::{Address, Context, Node};
+
+use crate::inspect::{EntryKind, Inspect, Role};
+
+/// A leader that has just told another server to campaign appends no command: the other log would be too short to win.
+///
+/// Both halves are tried on copies of the servers. Timers are not judged, because one may abort the transfer.
+pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::new("a leader that hands over accepts no commands", |step| {
+        let leader = step.event.node();
+        let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
+        let is_client =
+            |node| step.after.worker(node).is_some_and(|worker| worker.results::<KvResponse>().is_some());
+        let accepts = step.after.any_message(|from, to, request: &N::Message| {
+            to == leader && is_client(from) && {
+                let (tried, _) = handled(node, (from, to), request.clone());
+                let mut added =
+                    (node.last_index() + 1..=tried.last_index()).filter_map(|index| tried.entry(index));
+                added.any(|entry| matches!(entry.kind, EntryKind::Command(_)))
+            }
+        });
+        if !accepts {
+            return Outcome::holds();
+        }
+        Outcome::fails(format!(
+            "{leader} tells {successor} to take over, but would append a client's command that arrives next"
+        ))
+        .blaming(leader, "role")
+    })
+}
+
+/// Returns the leader after a step, and the server that a message of this step would turn into a candidate.
+fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> {
+    let Event::Deliver(envelope) = step.event else { return None };
+    let leader = envelope.to;
+    let after = step.after.node::<N>(leader).filter(|node| node.role() == Role::Leader)?;
+    let (_, sent) =
+        handled(step.before.node::<N>(leader)?, (envelope.from, leader), envelope.message.to().ok()?);
+    sent.into_effects().into_iter().find_map(|effect| {
+        let Effect::Send { to, message } = effect else { return None };
+        let is_ready = |node: &&N| node.role() == Role::Follower && node.last_index() == after.last_index();
+        let (tried, _) = handled(step.after.node::<N>(to).filter(is_ready)?, (leader, to), message);
+        (tried.role() == Role::Candidate).then_some((after, to))
+    })
+}
+
+fn handled<N: Node>(
+    node: &N,
+    (from, to): (Address, Address),
+    message: N::Message,
+) -> (N, Context<N::Message, N::Timer>) {
+    let (mut node, mut ctx) = (node.clone(), Context::new(to));
+    node.on_message(from, message, &mut ctx);
+    (node, ctx)
+}

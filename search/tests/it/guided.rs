@@ -1,0 +1,219 @@
+//! Guided search: its findings against the enumerator, its independence of threads, and progress after healing.
+
+use std::time::Duration;
+
+use framework::testing::{Event, Guidance, Healing, Lab, LabOptions, Outcome, System, Workload};
+use framework::{Address, Client, Context, Node};
+use search::{Budget, Guided, Settings, State, Target, Verdict};
+use serde::{Deserialize, Serialize};
+
+use crate::brute_force::{
+    Dice, End, Mishaps, Question, StepClaim, Switches, Table, World, enumerate, follow, table,
+};
+use crate::random_systems::{claims, fingerprint, initial, settings};
+
+#[test]
+fn finds_what_the_enumerator_finds_and_nothing_else() {
+    let (mut there, mut found) = (0, 0);
+    for seed in 0..400 {
+        let dice = &mut Dice::new(seed);
+        let table = Table { panics: if dice.once_in(4) { 60 } else { 0 }, ..table(seed ^ 0x6666_0000) };
+        let question = Question {
+            switches: Switches::random(&table, dice),
+            mishaps: if dice.once_in(2) { Mishaps::random(&table, dice) } else { Mishaps::default() },
+            never: claims(&table, dice, 1),
+            prunes: claims(&table, dice, 1),
+            never_steps: (0..dice.below(2)).map(|_| StepClaim::random(&table, dice)).collect(),
+            max_depth: Some(5),
+            ..Question::default()
+        };
+        let (start, worlds) = initial(&table);
+        let Some(answer) = enumerate(&table, &worlds, &question, 5_000) else { continue };
+        let is_there = !matches!(answer.end, End::Exhausted | End::Depth);
+        there += u32::from(is_there);
+        let settings = Settings { minimize: seed % 2 == 0, ..settings(&question) }.max_states(2_000);
+        let results = search::guided(&start, &settings, &Guidance::default(), seed).results;
+        let Some(trace) = &results.trace else { continue };
+        assert!(is_there && trace.found_len <= 5, "seed {seed}: {}", results.verdict);
+        found += 1;
+        let states = search::replay(trace, &settings.delivery).unwrap();
+        follow(&table, &question, &states, &trace.events);
+        if settings.minimize {
+            assert!(search::is_one_minimal(trace, &Target::new(&results.verdict, &settings)), "seed {seed}");
+        } else {
+            // Undone steps must not stay in the trace.
+            assert!(states.windows(2).all(|pair| World::of(&pair[0]) != World::of(&pair[1])), "seed {seed}");
+        }
+    }
+    assert!(there > 100 && 100 * found >= 97 * there, "{found} of {there}");
+}
+
+#[test]
+fn the_budget_is_exact_and_threads_change_nothing() {
+    let own = raft_lab::Raft
+        .options()
+        .into_iter()
+        .map(|option| (option.name.to_owned(), option.default.to_owned()));
+    let options = LabOptions { own: own.collect(), clients: Some(2), ..LabOptions::default() };
+    let scenario = raft_lab::Raft.scenario(&options).unwrap();
+    let (start, guidance) =
+        (State::initial(&scenario.system).unwrap(), raft_lab::Raft.guidance(&options, &scenario.system));
+    let settings = Settings { monitors: scenario.monitors, ..Settings::default() }
+        .crashes(2)
+        .restarts(2)
+        .max_states(35_001);
+    let [one, three] =
+        [1, 3].map(|threads| search::guided(&start, &settings.clone().threads(threads), &guidance, 5));
+    assert_eq!(
+        (&one.results.verdict, one.results.stats.states),
+        (&Verdict::BudgetSpent(Budget::States), 35_001)
+    );
+    assert_eq!((fingerprint(&one.results), &one.reach), (fingerprint(&three.results), &three.reach));
+    assert!(one.reach.growing && one.reach.healed > Some(10), "{:?}", one.reach);
+}
+
+const SERVER: Address = Address::server(1);
+const CLIENT: Address = Address::client(1);
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+enum Bug {
+    None,
+    AnswersOnce,
+    /// The same, and it counts duplicates, so no state repeats.
+    CountsDuplicates,
+    NeverRetries,
+    /// The server applies a command only when the next one arrives.
+    Lags,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Server {
+    bug: Bug,
+    received: u32,
+    applied: u32,
+    duplicates: u32,
+}
+
+impl Node for Server {
+    type Message = u32;
+    type Timer = u32;
+
+    fn on_message(&mut self, from: Address, number: u32, ctx: &mut Context<u32, u32>) {
+        if number <= self.received && matches!(self.bug, Bug::AnswersOnce | Bug::CountsDuplicates) {
+            self.duplicates += u32::from(self.bug == Bug::CountsDuplicates);
+            return;
+        }
+        self.received = self.received.max(number);
+        self.applied = self.received - u32::from(self.bug == Bug::Lags && self.received == 1);
+        ctx.send(from, number);
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Asker {
+    bug: Bug,
+    outstanding: Option<u32>,
+}
+
+impl Node for Asker {
+    type Message = u32;
+    type Timer = u32;
+
+    fn on_message(&mut self, _: Address, number: u32, _: &mut Context<u32, u32>) {
+        self.outstanding.take_if(|outstanding| *outstanding == number);
+    }
+
+    fn on_timer(&mut self, number: u32, ctx: &mut Context<u32, u32>) {
+        if self.outstanding == Some(number) && self.bug != Bug::NeverRetries {
+            self.send_command(number, ctx);
+        }
+    }
+}
+
+impl Client for Asker {
+    type Command = u32;
+    type Response = ();
+
+    fn send_command(&mut self, number: u32, ctx: &mut Context<u32, u32>) {
+        self.outstanding = Some(number);
+        ctx.send(SERVER, number);
+        ctx.set_timer(number, Duration::from_millis(100));
+    }
+
+    fn response(&self) -> Option<()> {
+        self.outstanding.is_none().then_some(())
+    }
+}
+
+/// Demands progress only while the client is connected, so that its second command could hide a bug.
+fn heal(bug: Bug, settings: Settings) -> Guided {
+    let mut system = System::new();
+    system.add(SERVER, Server { bug, received: 0, applied: 0, duplicates: 0 }).unwrap();
+    system.add_client(CLIENT, Asker { bug, outstanding: None }, Workload::commands([1, 2])).unwrap();
+    let healing = Healing::new("progress").when(|_, connected| connected.len() == 2).until(|view, _| {
+        let server = view.node::<Server>(SERVER).unwrap();
+        if server.applied == server.received { Outcome::holds() } else { Outcome::fails("it lags") }
+    });
+    search::guided(
+        &State::initial(&system).unwrap(),
+        &settings.max_states(3_000),
+        &Guidance::default().with_healing(healing),
+        1,
+    )
+}
+
+/// Returns the reason, the length of the cycle, and the states and events of the trace.
+fn stall(bug: Bug) -> (String, usize, Vec<State>, Vec<Event>) {
+    let results = heal(bug, Settings::default()).results;
+    let Verdict::Livelock { outcome, round, .. } = results.verdict else { panic!("{}", results.verdict) };
+    let trace = results.trace.unwrap();
+    (
+        outcome.reason().to_owned(),
+        round,
+        search::replay(&trace, &search::Delivery::default()).unwrap(),
+        trace.events,
+    )
+}
+
+#[test]
+fn a_correct_system_recovers() {
+    let guided = heal(Bug::None, Settings::default().crashes(2).restarts(1));
+    assert_eq!(guided.results.verdict, Verdict::BudgetSpent(Budget::States));
+    assert!(guided.reach.healed > Some(10) && !guided.reach.growing, "{:?}", guided.reach);
+    assert!(guided.recovered.unwrap().view().worker(CLIENT).unwrap().result_count() > 0);
+}
+
+#[test]
+fn a_livelock_has_a_minimal_prefix_and_a_real_cycle() {
+    let (reason, round, states, events) = stall(Bug::AnswersOnce);
+    assert!(reason.starts_with("client1 gets no response to its command 1"), "{reason}");
+    assert_eq!((round, events.len()), (2, 3));
+    assert!(states[1].is_same_state(&states[3]) && events[1].node() != events[2].node());
+}
+
+#[test]
+fn a_stall_without_a_cycle_names_what_repeats() {
+    let (reason, round, ..) = stall(Bug::CountsDuplicates);
+    assert!(round == 0 && reason.contains("from event 2 on; what keeps repeating: on_"), "{reason}");
+    let (reason, round, ..) = stall(Bug::NeverRetries);
+    assert!(
+        round == 0 && reason.ends_with("from the start; then no message is in flight and no timer is set"),
+        "{reason}"
+    );
+}
+
+#[test]
+fn a_later_command_cannot_hide_a_stall() {
+    assert!(stall(Bug::Lags).0.starts_with("it lags"));
+}
+
+#[test]
+fn no_progress_is_demanded_where_the_settings_forbid_it() {
+    let guided = heal(
+        Bug::None,
+        Settings::default().with_delivery(|delivery| {
+            delivery.link(SERVER, CLIENT, false);
+        }),
+    );
+    assert_eq!((guided.results.verdict, guided.reach.healed), (Verdict::BudgetSpent(Budget::States), None));
+}
