@@ -6,6 +6,8 @@
 use std::process::ExitCode;
 
 use paxos::{Handout, Reconfigurable};
+use paxoskit::guided;
+use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
 
 #[path = "members/runs.rs"]
@@ -22,6 +24,8 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("members", "paxos", "Lab 3, part 3: the members of a Paxos group change")
         .hint("\"The rules\" in labs/paxos/docs/members.md");
     searches::<D>(runs::<D>(part))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(17, "guided", GUIDED_CLAIM, guided::changes::<D>).points(4).states(80_000))
 }
 
 fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
@@ -155,7 +159,7 @@ fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
                 "A leader proposes nothing in slots whose members it does not know",
                 searches::no_slot_before_its_members::<D>,
             )
-            .points(6),
+            .points(4),
         )
         .test(
             Test::search(
@@ -173,6 +177,6 @@ fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Two changes and two clients are correct on random paths",
                 searches::random::<D>,
             )
-            .points(4),
+            .points(2),
         )
 }

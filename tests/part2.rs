@@ -12,7 +12,10 @@ use framework::testing::{Outcome, Predicate, View};
 use framework::{Address, Node};
 use raft::predicates::{leads, leads_after, some_leader, some_leader_after, term_above, voted};
 use raft::{Design, Handout, Inspect, Role, server_addresses};
-use raftkit::{Elected, S1, S2, S3, S4, S5, Setup, alone, elect, electing, leaders, only, undisturbed};
+use raftkit::{
+    Elected, GUIDED_CLAIM, S1, S2, S3, S4, S5, Setup, WITHOUT_SCENARIO, alone, elect, electing, guided,
+    leaders, only, undisturbed,
+};
 use runner::{Network, Run, Traffic};
 use search::State;
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, check};
@@ -153,7 +156,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 "Late or duplicate votes of an earlier term do not elect a leader",
                 t13::<D>,
             )
-            .points(7)
+            .points(6)
             .credit("server2 and server3 voted for server1", 1)
             .states(300_000),
         )
@@ -164,10 +167,12 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 "Elections of three and five servers are correct on random paths",
                 t14::<D>,
             )
-            .points(5)
+            .points(3)
             .credit("a server is leader", 1)
             .states(1_000_000),
         )
+    .section(WITHOUT_SCENARIO)
+    .test(Test::search(15, "guided", GUIDED_CLAIM, guided::elections::<D>).points(3).states(60_000))
 }
 
 const fn secs(secs: u64) -> Duration {

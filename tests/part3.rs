@@ -7,6 +7,7 @@
 use std::process::ExitCode;
 
 use raft::{Design, Handout};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part3/figure8.rs"]
@@ -27,6 +28,8 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     let part = Part::new("part3", "raft", "Part 3: replication and commit")
         .hint("Figure 2, AppendEntries RPC and Rules for Servers, sections 5.3 and 5.4 of the Raft paper, and labs/raft/docs/part3.md");
     searches::<D>(runs::<D>(part))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(26, "guided", GUIDED_CLAIM, guided::replication::<D, 3>).points(5).states(200_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -137,7 +140,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
                 "The same while messages are lost, duplicated and delayed",
                 runs::unreliable_repartition::<D>,
             )
-            .points(6),
+            .points(5),
         )
 }
 
@@ -265,7 +268,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "A command that two leaders put into their logs is executed once",
                 leaders::duplicate_requests::<D>,
             )
-            .points(7)
+            .points(6)
             .credit("the second leader commits x", 1)
             .states(500_000),
         )
@@ -276,7 +279,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Three servers with two clients are correct on random paths",
                 searches::random_three::<D>,
             )
-            .points(4)
+            .points(2)
             .credit("a client is answered", 1)
             .states(5_000_000),
         )
@@ -287,7 +290,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Five servers with two clients are correct on random paths",
                 searches::random_five::<D>,
             )
-            .points(3)
+            .points(2)
             .credit("a client is answered", 1)
             .states(5_000_000),
         )

@@ -6,6 +6,7 @@
 use std::process::ExitCode;
 
 use raft::{Design, Handout};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part4/runs.rs"]
@@ -23,6 +24,8 @@ pub(crate) fn part<D: Design + Default>() -> Part {
         "Figure 2, \"Persistent state on all servers\", and section 5.5 of the Raft paper, and labs/raft/docs/part4.md",
     );
     searches::<D>(runs::<D>(part))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(14, "guided", GUIDED_CLAIM, guided::replication::<D, 4>).points(4).states(60_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -147,7 +150,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "A crash and a restart at any point of two commands lose nothing and execute nothing twice",
                 searches::any_moment::<D>,
             )
-            .points(11)
+            .points(9)
             .credit("the first command is committed", 1)
             .credit("the client is done", 4)
             .states(1_000_000),
@@ -159,7 +162,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Three servers that crash and restart are correct on random paths",
                 searches::random::<D>,
             )
-            .points(5)
+            .points(3)
             .credit("a command is committed", 1)
             .states(5_000_000),
         )

@@ -7,6 +7,7 @@
 use std::process::ExitCode;
 
 use raft::{Design, Handout};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part5/runs.rs"]
@@ -23,6 +24,8 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     let part = Part::new("part5", "raft", "Part 5: snapshots")
         .hint("section 7 and Figure 13 of the Raft paper, and labs/raft/docs/part5.md");
     searches::<D>(runs::<D>(part))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(19, "guided", GUIDED_CLAIM, guided::replication::<D, 5>).points(4).states(120_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -52,7 +55,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
                 "Servers are cut off in turn while messages are lost, duplicated and delayed, and all catch up",
                 runs::lagging_followers_unreliable::<D>,
             )
-            .points(5),
+            .points(3),
         )
         .test(
             Test::run(
@@ -97,7 +100,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
                 "Results are linearizable with random partitions and crashes",
                 runs::churn::<D>,
             )
-            .points(5),
+            .points(3),
         )
 }
 

@@ -6,6 +6,7 @@
 use std::process::ExitCode;
 
 use raft::{Design, Handout, Options};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part6/runs.rs"]
@@ -62,7 +63,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 "Reads and writes are linearizable while partitions come and go",
                 runs::mixed::<D>,
             )
-            .points(7),
+            .points(4),
         )
         .section("In all orders of events")
         .test(
@@ -130,4 +131,6 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             .credit("server1 is leader", 1)
             .states(5_000_000),
         )
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(11, "guided", GUIDED_CLAIM, guided::replication::<D, 6>).points(3).states(100_000))
 }

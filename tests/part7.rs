@@ -6,6 +6,7 @@
 use std::process::ExitCode;
 
 use raft::{Handout, Options, Reconfigurable};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part7/runs.rs"]
@@ -29,6 +30,8 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("part7", "raft", "Part 7: pre-vote, check-quorum, transfer")
         .hint("sections 3.10, 4.2.3, 6.2 and 9.6 of Ongaro's dissertation, and labs/raft/docs/part7.md");
     transfers::<D>(votes::<D>(runs::<D>(part)))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(16, "guided", GUIDED_CLAIM, guided::transfers::<D>).points(4).states(150_000))
 }
 
 fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
@@ -67,7 +70,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Each server is made leader in turn, without an election timeout",
                 runs::transfer_completes::<D>,
             )
-            .points(5),
+            .points(4),
         )
         .test(
             Test::run(
@@ -85,7 +88,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
                 "Leaders change constantly while clients append, and every command is executed once",
                 runs::transfer_under_load::<D>,
             )
-            .points(5),
+            .points(4),
         )
 }
 
@@ -157,7 +160,7 @@ fn transfers<D: Reconfigurable + Default>(part: Part) -> Part {
                 "A server that lacks an entry becomes leader after it has received it",
                 transfer::completes::<D>,
             )
-            .points(6)
+            .points(4)
             .credit("client1 is answered by server1 and server2", 1)
             .states(500_000),
         )

@@ -7,6 +7,7 @@
 use std::process::ExitCode;
 
 use raft::{Handout, Reconfigurable};
+use raftkit::{GUIDED_CLAIM, WITHOUT_SCENARIO, guided};
 use testkit::{Part, Test};
 
 #[path = "part8/history.rs"]
@@ -34,6 +35,18 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
     let part = Part::new("part8", "raft", "Part 8: members change by joint consensus")
         .hint("section 6 of the Raft paper, chapter 4 of Ongaro's dissertation, and labs/raft/docs/part8.md");
     logs::<D>(handovers::<D>(majorities::<D>(small::<D>(runs::<D>(part)))))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(47, "guided", GUIDED_CLAIM, guided::changes::<D, false>).points(4).states(100_000))
+        .test(
+            Test::search(
+                48,
+                "guided_with_all_options",
+                "The same with snapshots, reads, pre-vote, check-quorum and transfers",
+                guided::changes::<D, true>,
+            )
+            .points(2)
+            .states(200_000),
+        )
 }
 
 fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
@@ -175,7 +188,7 @@ fn small<D: Reconfigurable + Default>(part: Part) -> Part {
                 "From {1} to {2}: every state of the change",
                 tiny::one_replaces_the_other::<D>,
             )
-            .points(6)
+            .points(5)
             .credit("C_new is committed", 1)
             .states(2_000_000),
         )
@@ -234,7 +247,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
                 "From {1,2,3} to {3,4,5}: the new majority alone neither commits nor elects",
                 quorums::no_two_majorities::<D>,
             )
-            .points(8)
+            .points(6)
             .credit("C_old,new is on the new voters only", 1)
             .states(1_000_000),
         )
@@ -256,7 +269,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
                 "The leader fails at each stage of a change: a candidate needs the majorities of its own log's configuration",
                 quorums::candidates_need_their_configuration::<D>,
             )
-            .points(7)
+            .points(6)
             .credit("C_old,new is committed", 1)
             .states(1_000_000),
         )
@@ -321,7 +334,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
                 "A new leader that has C_old,new commits it, then C_new, without a new request",
                 leaders::the_next_leader_finishes::<D>,
             )
-            .points(7)
+            .points(6)
             .credit("server2 wins", 1)
             .states(1_000_000),
         )
@@ -332,7 +345,7 @@ fn handovers<D: Reconfigurable + Default>(part: Part) -> Part {
                 "A leader that is not in C_new commits it without counting itself, and then steps down",
                 leaders::the_leader_leaves::<D>,
             )
-            .points(7)
+            .points(6)
             .credit("C_new is committed", 1)
             .states(1_000_000),
         )

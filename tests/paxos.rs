@@ -2,11 +2,13 @@
 //!
 //! Source: DSLabs `PaxosTest`, with simulated time instead of time limits and states in place of seconds. Searches in stages reach
 //! the situations that runs only reach by chance. A stage names servers, links and timers of nodes, never a message. DSLabs has no
-//! crashes: the last tests are for courses that want them, and give no points.
+//! crashes: the tests of crashes are for courses that want them, and give no points.
 
 use std::process::ExitCode;
 
 use paxos::{Design, Handout};
+use paxoskit::guided;
+use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
 
 #[path = "paxos/crashes.rs"]
@@ -25,8 +27,21 @@ fn main() -> ExitCode {
 /// The suite, for any design.
 pub(crate) fn part<D: Design + Default>() -> Part {
     let part = Part::new("paxos", "paxos", "Lab 3: a key-value store replicated by Paxos")
-        .hint("\"In this order\" in labs/paxos/README.md");
+        .hint("\"In this order\" in labs/paxos/docs/paxos.md");
     crashes::<D>(searches::<D>(unreliable_runs::<D>(runs::<D>(part))))
+        .section(WITHOUT_SCENARIO)
+        .test(
+            Test::search(31, "guided", GUIDED_CLAIM, guided::replication::<D, 0>).points(20).states(200_000),
+        )
+        .test(
+            Test::search(
+                32,
+                "guided_with_crashes",
+                "The same while servers crash and restart, for courses that want it",
+                guided::replication::<D, 3>,
+            )
+            .states(30_000),
+        )
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -269,7 +284,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Three servers with two clients are correct on random paths",
                 searches::random_three::<D>,
             )
-            .points(20)
+            .points(10)
             .credit("a client is answered", 3)
             .states(5_000_000),
         )
@@ -280,7 +295,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Five servers with two clients are correct on random paths",
                 searches::random_five::<D>,
             )
-            .points(20)
+            .points(10)
             .credit("a client is answered", 3)
             .states(5_000_000),
         )

@@ -6,6 +6,8 @@
 //! Source: DSLabs `PrimaryBackupTest`, with simulated time instead of time limits and states in place of seconds. It has no
 //! servers that restart.
 
+#[path = "primarybackup/guided.rs"]
+mod guided;
 #[path = "primarybackup/restarts.rs"]
 mod restarts;
 #[path = "primarybackup/runs.rs"]
@@ -26,10 +28,10 @@ fn main() -> ExitCode {
 
 /// The suite for any design.
 pub(crate) fn part<D: Design>() -> Part {
-    restarts::tests::<D>(searches::tests::<D>(runs::tests::<D>(
+    guided::tests::<D>(restarts::tests::<D>(searches::tests::<D>(runs::tests::<D>(
         Part::new("primarybackup", "primarybackup", "Lab 2, steps 2 and 3: primary and backup")
             .hint("\"The protocol\" in labs/primarybackup/docs/primarybackup.md"),
-    )))
+    ))))
 }
 
 /// A view.

@@ -13,6 +13,8 @@ mod searches;
 use std::process::ExitCode;
 
 use shardedstore::{Design, Handout};
+use shardkit::guided;
+use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
 
 fn main() -> ExitCode {
@@ -25,6 +27,8 @@ pub(crate) fn part<D: Design>() -> Part {
         Part::new("shardedstore", "shardedstore", "Lab 4, step 2: shards move between groups")
             .hint("\"A protocol between groups\" in labs/shardedstore/docs/shardedstore.md"),
     ))
+    .section(WITHOUT_SCENARIO)
+    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, false>).points(20).states(120_000))
 }
 
 /// Adds tests to a part.

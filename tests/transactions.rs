@@ -11,6 +11,8 @@ mod searches;
 use std::process::ExitCode;
 
 use shardedstore::{Design, Handout, StoreParser, StoreWorkload};
+use shardkit::guided;
+use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
 
 fn main() -> ExitCode {
@@ -23,6 +25,8 @@ pub(crate) fn part<D: Design>() -> Part {
         Part::new("transactions", "shardedstore", "Lab 4, step 3: transactions")
             .hint("\"Two phases\" in labs/shardedstore/docs/transactions.md"),
     ))
+    .section(WITHOUT_SCENARIO)
+    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, true>).points(20).states(160_000))
 }
 
 /// Adds tests to a part.

@@ -4,7 +4,7 @@ use clientserver::{KvCommand, KvWorkload, append_same_key_workload, store_linear
 use framework::Address;
 use framework::testing::Workload;
 use framework::testing::predicate::{client_done, client_has_results};
-use paxos::predicates::{decide_next, has_command, knows_chosen};
+use paxos::predicates::{decide_next, knows_chosen, proposes};
 use paxos::{MEMBERS, Reconfigurable};
 use paxoskit::{EVENTS, Setup, reach};
 use search::State;
@@ -71,7 +71,7 @@ pub(crate) fn next_leader_finishes<D: Reconfigurable + Default>(
 ) -> Result<Reached, Failed> {
     let start = begin::<D>(search, [3, 3], 2, [changes(&["2+3"]), appends(&["x"])])?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, has_command::<D::Server>(S1, C1, 1), &start)?;
+    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
     let changed = reach(search, "server1 and server2 have chosen the change", net, client_done(C1), &has)?;
     let rest: (&[Address], &[Address]) = (&[S2, S3, C2], &[S2, C2]);
     let leads = knows_chosen::<D::Server>(S2, C1, 1);
@@ -90,7 +90,7 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     let workloads = [changes(&["1+3+4"]), appends(&["x"]), appends(&["y"])];
     let start = begin::<D>(search, [3, 4], 1, workloads)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, has_command::<D::Server>(S1, C1, 1), &start)?;
+    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
     let changed = reach(search, "server1 and server2 have chosen the change", net, client_done(C1), &has)?;
     search
         .stage("server1 and server2 are not a majority any more")
@@ -117,7 +117,7 @@ pub(crate) fn no_slot_before_its_members<D: Reconfigurable + Default>(
     let workloads = [changes(&["2+3"]), appends(&["x"]), appends(&["y"])];
     let start = begin::<D>(search, [3, 3], 2, workloads)?;
     let all: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", all, has_command::<D::Server>(S1, C1, 1), &start)?;
+    let has = reach(search, "server1 leads", all, proposes::<D::Server>(S1, C1), &start)?;
     let net = only(&[S1, C1, C2, C3], &[S1, C2, C3]);
     search.stage("more commands come than slots are known").delivery(net).bounded(50_000).from(&has)?;
     let net = only(&[S1, S2, S3, C1, C2, C3], &[S1]);
@@ -144,7 +144,7 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let workloads = [changes(&["2+3+4", "1+2"]), both.clone(), both];
     let start = begin::<D>(search, [3, 4], 2, workloads)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, has_command::<D::Server>(S1, C1, 1), &start)?;
+    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
     let changed = reach(search, "the members have changed", net, client_has_results(C1, 1), &has)?;
     search.stage("random paths from the start").random(60).max_depth(300).from(&start)?;
     search.stage("random paths from the first change").random(60).max_depth(300).from(&changed)?;

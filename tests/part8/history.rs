@@ -9,8 +9,8 @@ use raft::predicates::{committed, has_command, leads};
 use raft::{AdminResponse, Configuration, Inspect, Options, Reconfigurable};
 use raftkit::{
     A1, A2, C1, C2, S1, S2, S3, S4, S5, S6, Script, Setup, about, all_have, appends, follows, has,
-    has_learner, has_log_of, joint, knows, latest_term, none_has, only, settled, snapshot_has, uses,
-    with_noop, without_pending,
+    has_learner, has_log_of, is_committed, joint, knows, latest_term, none_has, only, settled, snapshot_has,
+    uses, with_noop, without_pending,
 };
 use testkit::{Failed, Reached, SearchTest};
 
@@ -398,7 +398,7 @@ pub(crate) fn administrators_are_told<D: Reconfigurable + Default>(
     )?;
     // The leader leaves, so the next one may have to answer.
     let net = only(&[S1, S2, S4], &[S1]);
-    let moved = knows::<D::Server>(S2, &after).and(&follows::<D::Server>(S1));
+    let moved = is_committed::<D::Server>(S2, &after).and(&follows::<D::Server>(S1));
     let moved = script.reach("the leader has left", net, moved, &left)?;
     let next = script.lead("server2 leads", S2, &[S2, S4], &without_pending(&moved))?;
     let net = only(&[S2, S4, A1, A2], &[S2, A1, A2]);

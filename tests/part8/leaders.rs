@@ -7,8 +7,8 @@ use raft::predicates::{has_command, leads, leads_after};
 use raft::{Configuration, Inspect, Options, Reconfigurable};
 use raftkit::{
     A1, A2, C1, C2, S1, S2, S3, S4, S5, S6, Script, Setup, about, all_have, appends, deliver_all, follows,
-    has, has_learner, joint, knows, latest_term, none_has, only, settled, stays_in_term, with_noop,
-    without_pending,
+    has, has_learner, is_committed, joint, knows, latest_term, none_has, only, settled, stays_in_term,
+    with_noop, without_pending,
 };
 use testkit::{Failed, Reached, SearchTest};
 
@@ -43,11 +43,11 @@ pub(crate) fn the_next_leader_finishes<D: Reconfigurable + Default>(
         .bounded(FAR)
         .from(&without_pending(&next))?;
     let next = script.all_follow(S2, &[S3], &next)?;
-    let (net, ended) = (only(&rest, &[S2]), knows::<D::Server>(S4, &after));
+    let (net, ended) = (only(&rest, &[S2]), is_committed::<D::Server>(S4, &after));
     let finished = script.reach("server2 finishes the change", net, ended.clone(), &next)?;
     // Server2 leaves, and may hand over before server4 has heard everything. Here the timers of its successor do not fire.
     let handed = ended.or(&leads::<D::Server>(S3)).or(&leads::<D::Server>(S4));
-    let ended = handed.named("server4 knows that the change is over, or there is a leader that will tell it");
+    let ended = handed.named("the change is over, or a new voter leads");
     script.can_always("the change can always be finished", only(&rest, &[S2]), ended, &next)?;
 
     let net = only(&[S1, S2, S4, S5], &[S1]);
@@ -113,7 +113,7 @@ pub(crate) fn the_leader_leaves<D: Reconfigurable + Default>(
     let again = script.elect("server1 wins once more", S1, &[S1, S2, S3], &without_pending(&higher))?;
     let again = script.all_follow(S1, &[S3, S2], &again)?;
     let net = only(&[S1, S2, S3], &[S1]);
-    script.reach("server1 commits C_new", net, knows::<D::Server>(S2, &after), &again)?;
+    script.reach("server1 commits C_new", net, is_committed::<D::Server>(S2, &after), &again)?;
     Ok(done)
 }
 
@@ -176,7 +176,7 @@ fn a_removed_server<D: Reconfigurable + Default>(
     a_change_deposes_nobody(&mut script, &joint(&OLD, &[S1, S2]), &led)?;
     let net = only(&[S1, S2, A1], &[S1, A1]);
     let moved = knows::<D::Server>(S2, &after).and(&leads::<D::Server>(S1)).and(&client_done(A1));
-    let moved = moved.named("server2 knows that server3 is removed");
+    let moved = moved.named("server2 and the administrator know that server3 is removed, and server1 leads");
     let moved = script.reach("server3 is removed", net, moved, &led)?;
     let term = latest_term::<D::Server>(&moved.view());
     script
@@ -289,6 +289,6 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let committed = knows::<D::Server>(S1, &change);
     let meanwhile = script.reach("C_old,new is committed during a transfer", net, committed, &asked)?;
     let net = only(&OLD, &[S1]);
-    script.reach("the change continues after it", net, knows::<D::Server>(S2, &after), &meanwhile)?;
+    script.reach("the change continues after it", net, is_committed::<D::Server>(S2, &after), &meanwhile)?;
     Ok(done)
 }

@@ -5,8 +5,8 @@ use framework::testing::predicate::client_done;
 use raft::Reconfigurable;
 use raft::predicates::{leads, leads_after, term_above};
 use raftkit::{
-    A1, C1, S1, S2, S3, Script, Setup, all_have, appends, follows, has, joint, knows, latest_term, none_has,
-    only, settled, uses, with_noop,
+    A1, C1, S1, S2, S3, Script, Setup, all_have, appends, follows, has, is_committed, joint, knows,
+    latest_term, none_has, only, settled, uses, with_noop,
 };
 use search::Settings;
 use testkit::{Failed, Reached, SearchTest};
@@ -111,7 +111,8 @@ pub(crate) fn only_one_can_finish<D: Reconfigurable + Default>(
             .goal(leads_after::<D::Server>(S1, term))
             .from(&down)?;
         let net = only(&[S1, S2], &[S1]);
-        let done = script.reach("the change is finished", net, knows::<D::Server>(S2, &after), &again)?;
+        let done =
+            script.reach("the change is finished", net, is_committed::<D::Server>(S2, &after), &again)?;
         last = Some(script.lead("server2 leads alone", S2, &[S2], &done)?);
     }
     let Some(last) = last else { return Err(Failed::because("the list of crashes is empty")) };
@@ -200,7 +201,7 @@ pub(crate) fn one_of_two_is_exchanged<D: Reconfigurable + Default>(
     script.reach(
         "server2 finishes the change",
         only(&[S1, S2, S3], &[S2]),
-        knows::<D::Server>(S3, &after),
+        is_committed::<D::Server>(S3, &after),
         &next,
     )?;
     script.reach(

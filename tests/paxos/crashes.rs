@@ -5,7 +5,7 @@ use std::time::Duration;
 use clientserver::{append_different_key_workload, appends_linearizable};
 use framework::testing::predicate::{client_done, results_ok};
 use paxos::Design;
-use paxos::predicates::{has_command, knows_chosen};
+use paxos::predicates::{knows_chosen, proposes};
 use paxoskit::{Setup, reach};
 use runner::{Check, Nemesis, Network};
 use storekit::{C1, C2, LONG, S1, S2, S3, appends, crash_and_restart, crashes, only};
@@ -16,7 +16,7 @@ pub(crate) fn promises<D: Design + Default>(search: &mut SearchTest) -> Result<R
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = |server, client| has_command::<D::Server>(server, client, 1);
+    let has = proposes::<D::Server>;
     let x = reach(search, "server1 leads and has x", (&[S1, S2, C1], &[S1, C1]), has(S1, C1), &start)?;
     let y = reach(search, "server3 leads and has y", (&[S2, S3, C2], &[S3, C2]), has(S3, C2), &x)?;
     // Both requests reach server2, before or after its crash.
@@ -42,7 +42,7 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
     let net: (&[_], &[_]) = (&[S1, S2, C1], &[S1, C1]);
-    let x = reach(search, "server1 leads", net, has_command::<D::Server>(S1, C1, 1), &start)?;
+    let x = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
     search
         .stage("server2 crashes at any moment")
         .delivery(only(&[S1, S2, S3], &[S1]))

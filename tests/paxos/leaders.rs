@@ -3,7 +3,7 @@
 use clientserver::appends_linearizable;
 use framework::testing::predicate::{client_done, clients_done};
 use paxos::Design;
-use paxos::predicates::{has_command, has_hole};
+use paxos::predicates::{has_command, has_hole, proposes};
 use paxoskit::{Setup, reach};
 use storekit::{C1, C2, C3, S1, S2, S3, S4, S5, appends, only};
 use testkit::{Failed, Reached, SearchTest, Starts};
@@ -14,9 +14,9 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let setup = Setup::<D>::new(5, [appends(&["x"]), appends(&["y"]), appends(&["z"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = |server, client| has_command::<D::Server>(server, client, 1);
+    let has = proposes::<D::Server>;
     let x = reach(search, "server1 leads and has x", (&[S1, S2, S3, C1], &[S1, C1]), has(S1, C1), &start)?;
-    let x = reach(search, "server2 has x", (&[S1, S2], &[S1]), has(S2, C1), &x)?;
+    let x = reach(search, "server2 has x", (&[S1, S2], &[S1]), has_command::<D::Server>(S2, C1, 1), &x)?;
     let last = [S3, S4, S5, C2];
     let y = reach(search, "server5 leads and has y", (&last, &[S5, C2]), has(S5, C2), &x)?;
     let name = "client2 is answered by servers 3 to 5";
@@ -40,7 +40,7 @@ pub(crate) fn holes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = |server, client| has_command::<D::Server>(server, client, 1);
+    let has = proposes::<D::Server>;
     let x = reach(search, "server1 has the first command", (&[S1, S2, C1], &[S1, C1]), has(S1, C1), &start)?;
     // A leader that proposes one command at a time leaves no holes.
     let hole = search

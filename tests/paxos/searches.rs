@@ -6,7 +6,7 @@ use framework::testing::predicate::{
     client_done, client_has_results, clients_done, none_decided, results_ok,
 };
 use paxos::Design;
-use paxos::predicates::{chosen_somewhere, has_command, knows_chosen};
+use paxos::predicates::{chosen_somewhere, knows_chosen, proposes};
 use paxoskit::{EVENTS, Setup, reach};
 use storekit::{C1, C2, S1, S2, S3, S4, S5, appends, only, without_pending};
 use testkit::{Failed, Reached, SearchTest, Starts};
@@ -16,7 +16,7 @@ pub(crate) fn simple_operations<D: Design + Default>(search: &mut SearchTest) ->
     search.invariant(results_ok());
     let start = setup.start(search)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = has_command::<D::Server>(S1, C1, 1);
+    let has = proposes::<D::Server>(S1, C1);
     let has = reach(search, "server1 leads and has the first command", net, has, &start)?;
     // Neither another request nor another leader repairs this.
     reach(
@@ -48,7 +48,7 @@ pub(crate) fn minority<D: Design + Default>(search: &mut SearchTest) -> Result<R
 fn two_of<D: Design + Default>(search: &mut SearchTest, count: u16, enough: &str) -> Result<Reached, Failed> {
     let setup = Setup::<D>::new(count, [appends(&["x"])])?;
     let start = setup.start(search)?;
-    let has = has_command::<D::Server>(S1, C1, 1);
+    let has = proposes::<D::Server>(S1, C1);
     let has = reach(search, "server1 leads", (&[S1, S2, S3, C1], &[S1, C1]), has, &start)?;
     for (name, from) in
         [("two servers never choose", start.states()), ("a leader with one other", has.states())]
@@ -69,7 +69,7 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let x = has_command::<D::Server>(S1, C1, 1);
+    let x = proposes::<D::Server>(S1, C1);
     let x = reach(search, "server1 leads", (&[S1, S2, C1], &[S1, C1]), x, &start)?;
     let name = "client1 is answered by server1 and server2";
     let x = reach(search, name, (&[S1, S2, C1], &[S1, C1]), client_done(C1), &x)?;
@@ -96,7 +96,7 @@ fn random<D: Design + Default>(
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
     let among: &[Address] = if servers == 3 { &[S1, S2, C1] } else { &[S1, S4, S5, C1] };
-    let has = has_command::<D::Server>(S1, C1, 1);
+    let has = proposes::<D::Server>(S1, C1);
     let has = reach(search, "server1 leads", (among, &[S1, C1]), has, &start)?;
     let done = reach(search, "a client is answered", (among, &[S1, C1]), client_has_results(C1, 1), &has)?;
     search.stage("random paths from the start").random(probes).max_depth(250).from(&start)?;

@@ -37,7 +37,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 "A server may crash and restart at any moment, even between two effects of a handler",
                 t24::<D>,
             )
-            .points(15),
+            .points(10),
         ],
     )
 }

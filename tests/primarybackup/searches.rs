@@ -44,7 +44,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             .points(20)
             .credit("client2 is done, and server2 has the append of client1", 8),
             Test::search(20, "random", "The appends of two clients to one key are executed in some order on random paths", t20::<D>)
-                .points(20),
+                .points(10),
             Test::search(
                 21,
                 "replaced_primary",

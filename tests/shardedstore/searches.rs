@@ -46,14 +46,14 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 "Commands are executed once and in some order on random paths while groups join and leave",
                 t13::<D>,
             )
-            .points(20),
+            .points(10),
             Test::search(
                 14,
                 "random_with_three_servers",
                 "The same holds if each group has three servers",
                 t14::<D>,
             )
-            .points(20),
+            .points(10),
             Test::search(
                 15,
                 "restarts",

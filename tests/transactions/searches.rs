@@ -39,14 +39,14 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 t10::<D>,
             )
             .points(20),
-            Test::search(11, "random", "No client sees a part of a transaction on random paths", t11::<D>).points(20),
+            Test::search(11, "random", "No client sees a part of a transaction on random paths", t11::<D>).points(10),
             Test::search(
                 12,
                 "random_with_three_servers",
                 "The same holds if each group has three servers",
                 t12::<D>,
             )
-            .points(20),
+            .points(10),
             Test::search(
                 13,
                 "no_deadlock",

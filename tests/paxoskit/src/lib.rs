@@ -4,6 +4,7 @@
 //! It reads servers only through [`Inspect`](paxos::Inspect), and knows no message or timer of any solution. It has no tests of its own:
 //! other correct designs and seeded bugs test the suites.
 
+pub mod guided;
 mod setup;
 mod stage;
 

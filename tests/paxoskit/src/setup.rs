@@ -153,7 +153,8 @@ pub fn agree<D: Design>(
         }
         Outcome::holds()
     });
-    let until = talk.run.now() + Duration::from_secs(20);
+    let limit = Duration::from_secs(20);
+    let until = talk.run.now() + limit;
     while talk.run.now() < until {
         for _ in 0..20 {
             if talk.run.check(&agree)?.is_ok() {
@@ -163,5 +164,6 @@ pub fn agree<D: Design>(
         }
         talk.get(number)?;
     }
+    let agree = storekit::overdue(agree, limit);
     Ok(talk.run.wait_for(&agree, Duration::from_millis(100)).map(drop)?)
 }

@@ -25,6 +25,7 @@
 //! See also [`Setup`] for systems and their properties, [`Setup::changing`] for groups whose members change,
 //! [`only`] and [`alone`] for the network of a stage, [`Script`] for stages that follow each other, [`elect`] for runs.
 
+pub mod guided;
 mod members;
 mod run;
 mod script;
@@ -32,14 +33,14 @@ mod setup;
 mod talk;
 
 pub use members::{
-    A1, A2, about, all_have, follows, has, has_joint, has_learner, has_log_of, joint, knows, none_has,
-    settled, snapshot_has, stays_in_term, uses, with_noop,
+    A1, A2, about, all_have, follows, has, has_joint, has_learner, has_log_of, is_committed, joint, knows,
+    none_has, settled, snapshot_has, stays_in_term, uses, with_noop,
 };
 pub use run::{Elected, agree, agreed, elect, electing, leaders, logs_agree, undisturbed};
 pub use script::{Script, UNDECIDED, committed_somewhere, in_term, last_entry_after, latest_term, stands};
 pub use setup::Setup;
 pub use storekit::{
-    C1, C2, C3, C4, LONG, S1, S2, S3, S4, S5, S6, after_a_timer, alone, appends, crash_and_restart, crashes,
-    deliver_all, linearizable, only, without, without_pending,
+    C1, C2, C3, C4, GUIDED_CLAIM, LONG, S1, S2, S3, S4, S5, S6, WITHOUT_SCENARIO, after_a_timer, alone,
+    appends, crash_and_restart, crashes, deliver_all, linearizable, only, without, without_pending,
 };
 pub use talk::Talk;

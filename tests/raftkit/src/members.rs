@@ -163,6 +163,15 @@ pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Pred
     })
 }
 
+/// `server` has a configuration like this one, and some server knows it to be committed. A leader that leaves need not tell the
+/// others, so a stage that allows no further election cannot ask that a follower [`knows`].
+pub fn is_committed<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
+    let (stored, wanted) = (has::<N>(server, wanted), wanted.clone());
+    stored.and(&Predicate::holds("some server knows it to be committed", move |view| {
+        view.nodes::<N>().any(|(_, node)| places(node, &wanted).any(|index| index <= node.commit_index()))
+    }))
+}
+
 /// The snapshot of `server` has a configuration like this one.
 pub fn snapshot_has<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let wanted = wanted.clone();
@@ -242,12 +251,12 @@ impl<N: Node + Inspect> Script<'_, N> {
         let mut reached: Option<Reached> = None;
         for (count, learner) in (1..).zip(learners) {
             let nodes = [majority, &[A1, *learner]].concat();
-            let told = client_has_results(A1, count);
+            let told =
+                client_has_results(A1, count).named(format!("{A1} is told that {learner} is a learner"));
             let goal = told.and(&has_log_of::<N>(*learner, leader)).and(&leads::<N>(leader));
             let name = format!("{learner} is a learner and has the log");
             let states = reached.as_ref().map_or(from.states(), Starts::states);
-            reached =
-                Some(self.reach(&name, only(&nodes, &[leader, A1]), goal.named(name.clone()), states)?);
+            reached = Some(self.reach(&name, only(&nodes, &[leader, A1]), goal, states)?);
         }
         reached.ok_or_else(|| Failed::because("the test names no learner"))
     }
@@ -270,7 +279,7 @@ impl<N: Node + Inspect> Script<'_, N> {
             let name = format!("{follower} has the log of {leader}");
             let net = [leader, *follower];
             let states = reached.as_ref().map_or(from.states(), Starts::states);
-            reached = Some(self.reach(&name, only(&net, &[leader]), goal.named(name.clone()), states)?);
+            reached = Some(self.reach(&name, only(&net, &[leader]), goal, states)?);
         }
         reached.ok_or_else(|| Failed::because("the test names no follower"))
     }

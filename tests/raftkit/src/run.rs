@@ -118,6 +118,7 @@ pub fn agree<D: Design>(
         }
         run.ask(client, KvCommand::Get { key: "agree".to_owned() }, LONG)?;
     }
+    let agree = storekit::overdue(agree, LONG);
     Ok(run.wait_for(&agree, Duration::from_millis(100)).map(|_| ())?)
 }
 

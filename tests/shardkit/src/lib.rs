@@ -3,6 +3,7 @@
 //! It is **not** a harness (that is `testkit`), and has no tests of its own: the suites that use it test it.
 
 mod cluster;
+pub mod guided;
 mod stages;
 
 use framework::Address;

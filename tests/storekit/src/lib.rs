@@ -4,15 +4,17 @@
 //! It knows no server, message or timer of any lab. It is **not** a harness (that is `testkit`), and has no tests of its own: the
 //! suites that use it test it.
 
+mod drawn;
 mod network;
 mod states;
 mod talk;
 
 use framework::Address;
 
+pub use drawn::{GUIDED_CLAIM, WITHOUT_SCENARIO, counted, drawn_workloads};
 pub use network::{alone, only};
 pub use states::{after_a_timer, appends, crash_and_restart, crashes, deliver_all, without_pending};
-pub use talk::{LONG, Talk, linearizable, without};
+pub use talk::{LONG, Talk, linearizable, overdue, without};
 
 /// `server1`.
 pub const S1: Address = Address::server(1);

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use clientserver::{KvCommand, KvResponse, store_specification};
+use framework::testing::Predicate;
 use framework::{Address, Client};
 use runner::{Interactive, Network, Run};
 use testkit::{Failed, check};
@@ -188,4 +189,13 @@ fn append(value: &str) -> KvCommand {
 /// A get of `k`.
 fn get() -> KvCommand {
     KvCommand::Get { key: "k".to_owned() }
+}
+
+/// The same goal for a last, short wait: its reason says how long the test has waited before.
+pub fn overdue(goal: Predicate, waited: Duration) -> Predicate {
+    Predicate::new(goal.name().to_owned(), move |view| {
+        let outcome = goal.explained(view);
+        let reason = format!("{}; nor did it hold in the {waited:?} before", outcome.reason());
+        outcome.because(reason)
+    })
 }

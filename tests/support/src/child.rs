@@ -99,6 +99,7 @@ fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> 
         notes: request.notes,
         traces: Some(request),
         stages: 0,
+        is_guided: false,
         begun: Vec::new(),
         replay: None,
     }

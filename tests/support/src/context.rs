@@ -45,6 +45,8 @@ pub(crate) struct Context {
     /// The folder of traces; `None` if none are saved.
     pub(crate) traces: Option<Request>,
     pub(crate) stages: usize,
+    /// Whether the current stage is a guided search.
+    pub(crate) is_guided: bool,
     /// The name of each stage that began, and `None` for each run.
     pub(crate) begun: Vec<Option<String>>,
     /// The question of a viewer, if the test only runs to answer it.
@@ -60,6 +62,7 @@ impl Context {
     /// Records that a stage begins.
     pub(crate) fn begin_stage(&mut self, name: &str, budget: Option<u64>) {
         self.stages += 1;
+        self.is_guided = false;
         self.begun.push(Some(name.to_owned()));
         self.reporter.begin_stage(LiveStage { number: self.stages, name: name.to_owned(), budget });
     }

@@ -194,7 +194,7 @@ fn extent(results: &Results) -> Vec<String> {
 fn detector(verdict: &Verdict) -> Option<String> {
     match verdict {
         Verdict::Violated { invariant, .. } => Some(invariant.clone()),
-        Verdict::GoalFound { goal } => Some(goal.clone()),
+        Verdict::GoalFound { goal } | Verdict::Livelock { goal, .. } => Some(goal.clone()),
         Verdict::HandlerPanicked(fault)
         | Verdict::HandlerHung(fault)
         | Verdict::HandlerDied(fault)
@@ -214,7 +214,13 @@ fn advice(verdict: &Verdict) -> Option<&'static str> {
 
 /// Saves the trace of a search, and records its name.
 fn add_trace(failure: &mut Failure, stage: &StageContext<'_>, results: &Results) -> Option<TraceFile> {
-    let strategy = if results.stats.probes > 0 { "random" } else { "bfs" };
+    let strategy = if stage.context.is_guided {
+        "guided"
+    } else if results.stats.probes > 0 {
+        "random"
+    } else {
+        "bfs"
+    };
     save_trace(failure, stage.context, stage.settings, results, strategy)
 }
 

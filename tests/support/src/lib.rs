@@ -52,6 +52,7 @@ mod corpus;
 mod effort;
 mod failed;
 mod filters;
+mod guided;
 mod harness;
 mod judge;
 mod judge_run;
@@ -71,6 +72,7 @@ mod unit_test;
 
 pub use failed::Failed;
 pub use format::{Header, Judgement, Kind, StageRecord, TestRecord, VERSION};
+pub use guided::Drawn;
 pub use harness::main;
 pub use part::{Body, Part, Test};
 pub use run_test::RunTest;

@@ -207,7 +207,11 @@ impl<'a, Aim> Stage<'a, Aim> {
 /// Returns the failure of a stage, if it failed.
 type Judge<'a> = &'a dyn Fn(&StageContext<'_>, &Results) -> Option<crate::failed::Failure>;
 
-fn stage_record(name: &str, results: &Results, failure: Option<&crate::failed::Failure>) -> StageRecord {
+pub(crate) fn stage_record(
+    name: &str,
+    results: &Results,
+    failure: Option<&crate::failed::Failure>,
+) -> StageRecord {
     StageRecord {
         name: name.to_owned(),
         verdict: failure.map_or(Judgement::Pass, |failure| failure.judgement),

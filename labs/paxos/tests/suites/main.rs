@@ -28,7 +28,7 @@ use designs::Case;
 
 use nulls::{Idle, Lone, Secretive};
 use one_value::{AsksOne, Hasty, Refusing, Silent, Telling};
-use server::{Forwarding, Prompt, Stepwise};
+use server::{Eager, Forwarding, Insistent, Prompt, Stepwise};
 
 fn main() -> ExitCode {
     designs::main(&[
@@ -38,6 +38,8 @@ fn main() -> ExitCode {
         Case::right("prompt::paxos", paxos_suite::part::<Prompt>),
         Case::right("stepwise::paxos", paxos_suite::part::<Stepwise>),
         Case::right("forwarding::paxos", paxos_suite::part::<Forwarding>),
+        Case::right("insistent::paxos", paxos_suite::part::<Insistent>),
+        Case::right("eager::paxos", paxos_suite::part::<Eager>),
         Case::right("prompt::members", members_suite::part::<Prompt>),
         Case::right("stepwise::members", members_suite::part::<Stepwise>),
         Case::right("forwarding::members", members_suite::part::<Forwarding>),

@@ -30,6 +30,10 @@ pub(crate) struct Choices {
     forwards: bool,
     /// A message of an old ballot is answered with the new one.
     refuses: bool,
+    /// A candidate repeats its request under the same ballot until it sees a later one.
+    keeps_ballot: bool,
+    /// Every server starts phase 1 in `init`.
+    starts_at_once: bool,
 }
 
 type Command = AmoCommand<KvCommand>;
@@ -282,7 +286,7 @@ impl Server {
             let first = self.saved.executed + alpha;
             self.saved.members.insert(first, named);
             if let Mode::Leads(_, until) = &mut self.mode {
-                *until = first - 1;
+                *until = (first - 1).min(*until);
             }
         }
     }
@@ -423,7 +427,8 @@ impl Node for Server {
 
     fn init(&mut self, ctx: &mut Context<Message, Tick>) {
         ctx.set_timer(Tick, TICK);
-        if self.others().next().is_none() && self.deciders(self.saved.executed + 1).is_some() {
+        let starts = self.choices.starts_at_once || self.others().next().is_none();
+        if starts && self.deciders(self.saved.executed + 1).is_some() {
             let mut out = Out::new();
             self.prepare(&mut out);
             self.finish(out, ctx);
@@ -447,6 +452,8 @@ impl Node for Server {
             }
             self.beat(&mut out);
             self.continue_change(&mut out);
+        } else if self.choices.keeps_ballot && matches!(self.mode, Mode::Asks(_)) {
+            self.to_others(&Message::Prepare(self.saved.ballot, self.saved.executed), &mut out);
         } else if !self.is_dispensable() {
             self.silence += 1;
             if self.silence >= PATIENCE {
@@ -537,4 +544,12 @@ design! {
 design! {
     /// Clients ask any server.
     Forwarding { forwards, refuses }
+}
+design! {
+    /// Candidates keep their ballots, so a minority has a narrow and very deep state space.
+    Insistent { keeps_ballot }
+}
+design! {
+    /// All servers are candidates from the start.
+    Eager { starts_at_once }
 }

@@ -5,7 +5,7 @@ use std::env;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
-use raft_variants::{ALL, Flaw, QUIRKY, Variant};
+use raft_variants::{ALL, CURT, Flaw, QUIRKY, Variant};
 
 use crate::nulls::Null;
 
@@ -20,12 +20,15 @@ const QUIRKY_PARTS: [&str; 4] = ["part1", "part2", "part3", "part4"];
 
 /// The correct designs, by name.
 fn right() -> impl Iterator<Item = (&'static str, Variant)> {
-    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY))
+    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)])
 }
 
 /// The names of the correct designs on which the suite of a part runs.
 pub(crate) fn right_in(part: &'static str) -> impl Iterator<Item = &'static str> {
-    right().map(|(name, _)| name).filter(move |name| !QUIRKS.contains(name) || QUIRKY_PARTS.contains(&part))
+    right().map(|(name, _)| name).filter(move |name| match *name {
+        "curt" => part == "part8",
+        name => !QUIRKS.contains(&name) || QUIRKY_PARTS.contains(&part),
+    })
 }
 
 /// The solutions that are worthless in every part, by name.

@@ -40,6 +40,8 @@ pub(crate) enum Only<'t> {
     Test(&'t str),
     /// All runs, on any network, with this seed instead of their own.
     RunsWith(u64),
+    /// The guided tests, with this seed.
+    GuidedWith(u64),
 }
 
 /// Runs the suite of a part on a design.
@@ -48,6 +50,7 @@ pub(crate) fn run(design: &str, part: &str, only: Only<'_>) -> Result<Vec<TestRe
         Only::All => "all".to_owned(),
         Only::Test(test) => test.to_owned(),
         Only::RunsWith(seed) => seed.to_string(),
+        Only::GuidedWith(seed) => format!("guided-{seed}"),
     };
     // Two tests may run the same design at the same time.
     let name = format!("raft-suites-{}-{design}-{part}-{what}", std::process::id());
@@ -63,6 +66,9 @@ pub(crate) fn run(design: &str, part: &str, only: Only<'_>) -> Result<Vec<TestRe
         }
         Only::RunsWith(seed) => {
             command.env("TESTKIT_SEED", seed.to_string()).args(["_run_", "_unreliable_"]);
+        }
+        Only::GuidedWith(seed) => {
+            command.env("TESTKIT_SEED", seed.to_string()).arg("_guided");
         }
     }
     let output = command.output()?;

@@ -6,9 +6,10 @@
 //!
 //! ```sh
 //! cargo test -p raft --test suites                            # a sample, chosen by the commit or `LAB_SAMPLE`; and the tables
-//! cargo test -p raft --test suites -- --include-ignored       # everything, six minutes on two processors
+//! cargo test -p raft --test suites -- --include-ignored       # everything, about an hour on two cores
 //! cargo test -p raft --test suites naive -- --include-ignored # one design
 //! RAFT_SUITES_SEEDS=50 cargo test -p raft --test suites seeds -- --include-ignored   # runs, with 50 seeds each
+//! RAFT_SUITES_SEEDS=50 cargo test -p raft --test suites guided -- --include-ignored  # guided tests, too: hours
 //! RAFT_SUITES_RECORD=$(date +%F) cargo test -p raft --test suites -- --include-ignored   # writes target/tmp/raft-suites.md
 //! RAFT_SUITES_TABLES=write cargo test -p raft --test suites tables                       # the tables in docs/
 //! ```
@@ -59,6 +60,7 @@ use raft::{Handout, Reconfigurable};
 use testkit::Part;
 
 use crate::chosen::{DESIGN, OtherDesign, Worthless};
+use crate::judge::Only;
 
 /// The variable with the part that a process runs.
 const PART: &str = "RAFT_SUITES_PART";
@@ -105,9 +107,17 @@ fn main() -> ExitCode {
     for part in PARTS {
         for design in std::iter::once(REFERENCE).chain(chosen::right_in(part)) {
             let chosen = seeds::chosen(sample.0);
-            let trial =
-                Trial::test(format!("seeds::{design}::{part}"), move || seeds::right(design, part, chosen));
-            trials.push(("seeds", trial));
+            let trial = |kind: &str, only: fn(u64) -> Only<'static>| {
+                let selections = chosen.clone().map(only);
+                Trial::test(format!("{kind}::{design}::{part}"), move || {
+                    seeds::right(design, part, selections)
+                })
+            };
+            trials.push(("seeds", trial("seeds", Only::RunsWith)));
+            if part != "part1" {
+                // The sampled correct design runs these with their own seeds.
+                trials.push(("guided", trial("guided", Only::GuidedWith).with_ignored_flag(true)));
+            }
         }
     }
     let conclusion = libtest_mimic::run(&args, sample.choose(trials));

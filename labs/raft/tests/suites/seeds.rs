@@ -24,18 +24,21 @@ pub(crate) fn chosen(commit: usize) -> impl Iterator<Item = u64> + Clone {
     first..first + count
 }
 
-/// Checks that a correct design passes all runs of a part with each of the seeds.
-pub(crate) fn right(design: &str, part: &str, seeds: impl Iterator<Item = u64>) -> Result<(), Failed> {
+/// Checks that a correct design passes each selection of a part's tests.
+pub(crate) fn right(
+    design: &str,
+    part: &str,
+    selections: impl Iterator<Item = Only<'static>>,
+) -> Result<(), Failed> {
     let mut failed = Vec::new();
-    for seed in seeds {
-        let records = judge::run(design, part, Only::RunsWith(seed))?;
+    for only in selections {
+        let records = judge::run(design, part, only)?;
         if records.is_empty() {
-            return Err(format!("no test of {part} is a run").into());
+            return Err(format!("no test of {part} is among {only:?}").into());
         }
         let not_passed = records.iter().filter(|test| test.verdict != Judgement::Pass);
-        failed.extend(
-            not_passed.map(|test| format!("{} with seed {seed}:\n{}", test.test, test.block.join("\n"))),
-        );
+        failed
+            .extend(not_passed.map(|test| format!("{} in {only:?}:\n{}", test.test, test.block.join("\n"))));
     }
     if failed.is_empty() {
         return Ok(());

@@ -25,12 +25,14 @@ pub(crate) struct Server {
     group: u16,
     masters: Vec<Address>,
     raft: RaftServer,
+    /// The place of the owed command that is sent next. Always sending the first would deadlock when it waits for a later one.
+    turn: usize,
 }
 
 impl Server {
     pub(crate) fn new(speaks: Speaks, group: u16, servers: &[Address], masters: &[Address]) -> Self {
         let raft = RaftServer::new(servers.to_vec(), Options { noop: true, ..Options::default() });
-        Self { speaks, group, masters: masters.to_vec(), raft }
+        Self { speaks, group, masters: masters.to_vec(), raft, turn: 0 }
     }
 
     fn store(&self) -> &GroupStore {
@@ -54,17 +56,20 @@ impl Server {
         self.embed(ctx, |raft, ctx| raft.on_message(ctx.address(), request, ctx));
     }
 
-    fn speak(&self, time_has_passed: bool, ctx: &mut ContextOf<Self>) {
+    fn speak(&mut self, time_has_passed: bool, ctx: &mut ContextOf<Self>) {
         let leads = self.raft.role() == Role::Leader;
         let most = match self.speaks {
             Speaks::Always if time_has_passed => usize::MAX,
             Speaks::Sometimes if leads && time_has_passed => usize::MAX,
             Speaks::Rarely if leads && time_has_passed => 1,
-            _ => 0,
+            _ => return,
         };
-        for (servers, command) in self.store().owed().into_iter().take(most) {
+        let owed = self.store().owed();
+        let count = owed.len().max(1);
+        for (servers, command) in owed.into_iter().skip(self.turn % count).take(most) {
             ctx.broadcast(servers, &Message::Order(command));
         }
+        self.turn = (self.turn + most.min(count)) % count;
     }
 
     fn begin(&mut self, configuration: Configuration, ctx: &mut ContextOf<Self>) {

@@ -1,0 +1,40 @@
+//! Guided searches of drawn systems: no scenario says which views begin.
+
+use clientserver::store_linearizable;
+use framework::Address;
+use primarybackup::predicates::{finished_appends_are_kept, guidance, views_follow_each_other};
+use primarybackup::{Design, VIEW_SERVER, system};
+use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO, counted, drawn_workloads};
+use testkit::{Drawn, Failed, Part, Reached, SearchTest, Test};
+
+pub(crate) fn tests<D: Design>(part: Part) -> Part {
+    part.section(WITHOUT_SCENARIO)
+        .test(Test::search(25, "guided", GUIDED_CLAIM, drawn::<D, 0>).points(10).states(150_000))
+        .test(
+            Test::search(
+                26,
+                "guided_with_crashes",
+                "The same while servers crash and restart",
+                drawn::<D, 3>,
+            )
+            .points(5)
+            .states(100_000),
+        )
+}
+
+pub(crate) fn drawn<D: Design, const CRASHES: u16>(search: &mut SearchTest) -> Result<Reached, Failed> {
+    search.guided(|search, random, number| {
+        let (servers, steps) =
+            [(2, 8_000), (3, 8_000), (1, 500), (2, 8_000), (4, 4_000), (5, 2_000)][number % 6];
+        let clients = (1..).map(Address::client).zip(drawn_workloads(random, 2, 4, 60));
+        let start = search.start(&system(&D::default(), servers, clients)?)?;
+        search
+            .invariant(finished_appends_are_kept::<D::ViewServer, D::Server>())
+            .step_invariant(views_follow_each_other::<D::ViewServer>())
+            .monitor(store_linearizable());
+        let description = format!("{}, 2 clients", counted(servers, "server"));
+        Ok(Drawn::new(description, start, guidance::<D::ViewServer, D::Server>(), steps)
+            .crashes(CRASHES)
+            .sparing(VIEW_SERVER))
+    })
+}
