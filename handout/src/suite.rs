@@ -53,7 +53,7 @@ pub(crate) fn run(place: &Place, suite: &Suite, only: &[String]) -> Result<Outco
     };
     // The program itself and not `cargo test`: cargo would wait for other builds.
     let out = tempfile::tempdir_in(&place.scratch)?;
-    run_program(place, suite, &program, only, out.path()).map(Outcome::Ran)
+    run_program(place, suite, &program, only, out.path(), &[]).map(Outcome::Ran)
 }
 
 /// Runs a suite that is built. Its results and traces go into `out`.
@@ -63,6 +63,7 @@ pub(crate) fn run_program(
     program: &Path,
     only: &[String],
     out: &Path,
+    env: &[(&str, &str)],
 ) -> Result<Vec<Record>> {
     let folder = place.work.join(&suite.folder);
     let output = Command::new(program)
@@ -72,6 +73,7 @@ pub(crate) fn run_program(
         .env("CARGO_MANIFEST_DIR", &folder)
         .env("TESTKIT_OUT", out)
         .env("TESTKIT_FAILURES", "off")
+        .envs(env.iter().copied())
         .output()
         .with_context(|| format!("cannot run `{}`", program.display()))?;
     // The exit code says less than the results.

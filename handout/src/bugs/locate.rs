@@ -51,7 +51,7 @@ pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
         let out = root.join("target/handout-bugs/located").join(&bug.lab).join(&bug.name);
         fs::create_dir_all(&out)?;
         let only: Vec<String> = bug.kills.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
-        let mut failures = suite::run_program(&place, suite, &program, &only, &out)?;
+        let mut failures = suite::run_program(&place, suite, &program, &only, &out, &[])?;
         failures.retain(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
         let Some(first) = failures.iter().min_by_key(|record| record.number) else {
             say(format!("{}: no search or run fails", bug.name));

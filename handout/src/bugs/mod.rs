@@ -1,5 +1,6 @@
 //! Seeded bugs: mistakes put into the reference on purpose, and the tests that must find each of them.
 
+mod hunt;
 mod locate;
 mod matrix;
 mod patch;
@@ -17,6 +18,7 @@ use crate::results::Record;
 use crate::suite::Outcome;
 use crate::tree::Tree;
 
+pub(crate) use hunt::Effort;
 use matrix::{Matrix, Origin};
 pub(crate) use patch::Patch;
 pub(crate) use runs::{How, fit, run_all, sample};
@@ -180,6 +182,7 @@ pub(crate) struct Options {
     pub(crate) named: bool,
     pub(crate) fresh: bool,
     pub(crate) locate: bool,
+    pub(crate) time_to_bug: Option<Effort>,
     /// The number of bugs to run: those that the matrices in `out` know least, or longest ago.
     pub(crate) oldest: Option<usize>,
     /// The folder with the matrices to bring up to date, in place of new ones in `target/handout-bugs`.
@@ -214,6 +217,9 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
     if let Some(count) = options.sample {
         bugs = sample(bugs, count, &options.seed);
+    }
+    if let Some(effort) = options.time_to_bug {
+        return hunt::run(&root, &bugs, effort);
     }
     if options.locate {
         return locate::run(&root, &bugs, options.named);

@@ -44,10 +44,10 @@ struct Kept {
 }
 
 /// One thing to run: a bug's suite on the reference with this one mistake.
-struct Work<'a> {
+pub(super) struct Work<'a> {
     bug: &'a Bug,
-    suite: &'a Suite,
-    tree: Tree,
+    pub(super) suite: &'a Suite,
+    pub(super) tree: Tree,
 }
 
 /// Runs the suites of bugs, each on the reference with this one mistake. The results are in the order of the bugs.
@@ -108,7 +108,7 @@ pub(crate) fn fit(bugs: &[Bug], suites: &[Suite], reference: &Tree) -> Result<()
     if problems.is_empty() { Ok(()) } else { bail!("{}", problems.join("\n")) }
 }
 
-fn work<'a>(bug: &'a Bug, suites: &'a [Suite], reference: &Tree) -> Result<Work<'a>> {
+pub(super) fn work<'a>(bug: &'a Bug, suites: &'a [Suite], reference: &Tree) -> Result<Work<'a>> {
     let suite = suites.iter().find(|suite| suite.name == bug.part);
     let suite = suite.with_context(|| format!("{}: unknown suite `{}`", bug.name, bug.part))?;
     let mut tree = reference.clone();
