@@ -115,6 +115,16 @@ fn links_of_pages_have_targets() {
     assert!(broken.is_empty(), "these links lead nowhere: {broken:#?}");
 }
 
+#[test]
+fn the_summary_lists_every_page_of_the_manual() {
+    let docs = root().join("docs");
+    let summary = fs::read_to_string(docs.join("SUMMARY.md")).unwrap();
+    for (path, _) in all(".md") {
+        let Some(page) = path.strip_prefix(&docs).ok().and_then(Path::to_str) else { continue };
+        assert!(page == "SUMMARY.md" || summary.contains(&format!("]({page})")), "SUMMARY.md lacks {page}");
+    }
+}
+
 /// Whether a page has a heading with this anchor, as GitHub and mdBook derive it.
 fn has_anchor(page: &Path, anchor: &str) -> bool {
     fs::read_to_string(page).unwrap().lines().filter(|line| line.starts_with('#')).any(|heading| {
@@ -262,24 +272,15 @@ fn cycles(sources: &Path, without: Without) -> BTreeSet<Vec<String>> {
 }
 
 /// Cycles of more than three files that are tolerated. They may shrink, but not grow.
-const KNOWN_CYCLES: [(&str, &str); 6] = [
+const KNOWN_CYCLES: [(&str, &str); 3] = [
     // Mutually recursive types: a node has a context, whose effects carry a node's data.
-    (
-        "framework/src",
-        "context node part payload timer linearizability linearizability/judge linearizability/monitor linearizability/worker_step renaming testing testing/lab testing/predicate testing/predicate/consistency",
-    ),
+    ("framework/src", "context node part payload timer"),
     // Reference solutions: messages carry the server's types, and the server handles the messages.
     (
         "labs/raft/src",
         "admin message server server/log server/membership server/pipelining server/read server/role",
     ),
     ("labs/shardedstore/src/group", "order store store/shard store/transaction"),
-    ("framework/deploy/src", "desk gateway server transport transport/link transport/listener"),
-    ("labs/etcd/bench/src", "elections experiments options pairs"),
-    (
-        "labs/etcd/driver/src",
-        "gateway/auth gateway/kv gateway/lease gateway/locks gateway/maintenance gateway/members gateway/routes gateway/snapshot gateway/watch",
-    ),
 ];
 
 #[test]

@@ -3,6 +3,7 @@
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
 mod api;
+mod moved;
 
 use std::process::ExitCode;
 use std::time::Duration;
