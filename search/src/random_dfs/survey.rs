@@ -1,4 +1,4 @@
-//! What guided walks record besides the numbers of all walks: abstract states, and the outcomes of healing runs.
+//! The extra records of guided walks: abstract states, and the outcomes of healing runs.
 
 use ahash::AHashSet;
 

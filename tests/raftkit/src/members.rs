@@ -252,7 +252,7 @@ impl<N: Node + Inspect> Script<'_, N> {
         for (count, learner) in (1..).zip(learners) {
             let nodes = [majority, &[A1, *learner]].concat();
             let told =
-                client_has_results(A1, count).named(format!("{A1} is told that {learner} is a learner"));
+                client_has_results(A1, count).named(format!("{A1} has heard that {learner} is a learner"));
             let goal = told.and(&has_log_of::<N>(*learner, leader)).and(&leads::<N>(leader));
             let name = format!("{learner} is a learner and has the log");
             let states = reached.as_ref().map_or(from.states(), Starts::states);
