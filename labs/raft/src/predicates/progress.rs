@@ -5,8 +5,8 @@ use framework::{Address, Node};
 
 use crate::admin::AdminResponse;
 use crate::inspect::{EntryKind, Inspect, Role};
-use crate::predicates::Group;
 use crate::predicates::quorum::{configurations, is_quorum};
+use crate::predicates::{Group, term_at};
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance for part 2: a connected majority elects a leader, and all of it is in that leader's term.
@@ -50,10 +50,25 @@ impl<N: Node + Inspect> Group<N> {
             !self.latest_configuration(newest).members().contains(&server)
                 && self.active_configurations(newest).len() == 1
         };
+        // A candidate that does not know a new voter never asks it, and may outrun its terms forever.
+        let votes = |server: Address, node: &N| {
+            let configuration = self.latest_configuration(node);
+            configuration.voters.contains(&server) || configuration.outgoing.contains(&server)
+        };
+        let end = |node: &N| (term_at(node, node.last_index()), node.last_index());
+        let is_outdated = |node: &N| {
+            servers().any(|(new, other)| votes(new, other) && !votes(new, node) && end(other) > end(node))
+        };
+        // A learner never campaigns, so if it ignores earlier terms, no leader learns of its later one.
+        let is_ahead = |node: &N| {
+            servers()
+                .any(|(_, other)| other.role() == Role::Leader && other.current_term() < node.current_term())
+        };
         servers().all(|(server, node)| {
             let mut active = self.active_configurations(node).into_iter();
             active.all(|configuration| is_quorum(configuration, |voter| connected.contains(&voter)))
-                && !(node.role() == Role::Candidate && is_removed(server))
+                && !(node.role() == Role::Candidate && (is_removed(server) || is_outdated(node)))
+                && (votes(server, node) || !is_ahead(node))
         })
     }
 
