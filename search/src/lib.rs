@@ -125,7 +125,9 @@ pub use supervisor::{CancelToken, Progress, ProgressCallback};
 pub use breadth_first::{BreadthFirst, Reduction, Searched, bfs, bfs_from, bfs_on_disk, bfs_with};
 pub use disk::{Disk, DiskError};
 pub use faults::Faults;
-pub use finish::{CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from};
+pub use finish::{
+    CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from, can_always_finish_within,
+};
 pub use livelock::livelock;
 pub use minimize::{Target, is_one_minimal, minimize};
 pub use near_miss::{GoalPart, Held, Missed, NearMiss, Obstacles};

@@ -92,6 +92,16 @@ pub fn can_always_finish(start: &State, settings: &Settings, goal: &Predicate) -
 ///
 /// Panics if `starts` is empty, or if its states belong to different systems.
 pub fn can_always_finish_from(starts: &[State], settings: &Settings, goal: &Predicate) -> CanFinish {
+    can_always_finish_within(starts, settings, goal, u64::MAX)
+}
+
+/// As [`can_always_finish_from`], with a [limit on handler calls](crate::BreadthFirst::max_handler_calls).
+pub fn can_always_finish_within(
+    starts: &[State],
+    settings: &Settings,
+    goal: &Predicate,
+    max_handler_calls: u64,
+) -> CanFinish {
     let searched = Settings {
         goals: Vec::new(),
         stuck: None,
@@ -100,12 +110,13 @@ pub fn can_always_finish_from(starts: &[State], settings: &Settings, goal: &Pred
         ..settings.clone()
     };
     let undecided = |reason: String| FinishAnswer::NotDecided { reason, probe: None };
-    let engine = match Engine::new(starts, &searched) {
+    let mut engine = match Engine::new(starts, &searched) {
         Ok(engine) => engine,
         Err(search) => {
             return CanFinish { answer: undecided(other_finding(&search.verdict)), search: *search };
         }
     };
+    engine.max_handler_calls = max_handler_calls;
     let mut bfs = Bfs::new(engine);
     let ending = bfs.run(starts);
     let exhausted = matches!(ending, Ending::Verdict(Verdict::Exhausted, _));

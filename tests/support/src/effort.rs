@@ -28,11 +28,16 @@ const CALLS_MIN_TO_FAIL: u64 = 5_000_000;
 const SHARE_BEFORE: u64 = 25;
 const SHARE_AFTER: u64 = 4;
 
+/// Returns the handler calls that a stage may make.
+pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
+    let least = if need == Need::Budget { CALLS_MIN } else { CALLS_MIN_TO_FAIL };
+    settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
+}
+
 /// Searches. The result depends on no clock.
 pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Searched {
     let states = settings.max_states.unwrap_or(u64::MAX);
-    let least = if need == Need::Budget { CALLS_MIN } else { CALLS_MIN_TO_FAIL };
-    let calls = states.saturating_mul(CALLS_PER_STATE).max(least);
+    let calls = handler_calls(settings, need);
     let reduced = |share: u64, minimize| {
         // All depths include those of the stage.
         let settings =
@@ -125,5 +130,12 @@ mod tests {
         let searched = search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget);
         assert!(searched.out_of_work);
         assert_eq!(searched.results.stats.states, 1_000);
+        let found = search::can_always_finish_within(
+            &start(i32::MAX, 0),
+            &Settings::default(),
+            &Predicate::always(),
+            5_000,
+        );
+        assert_eq!((found.search.verdict.word(), found.search.stats.states), ("budget-states", 100));
     }
 }

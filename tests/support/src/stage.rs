@@ -308,7 +308,13 @@ impl Stage<'_, StillPossible> {
         if context.is_replaying() {
             return Ok(Explored { stats: search::Stats::default() });
         }
-        let found = search::can_always_finish_from(starts, settings, &self.aim.goal);
+        let need = if self.aim.enough.is_some() { Need::Budget } else { Need::Decision };
+        let found = search::can_always_finish_within(
+            starts,
+            settings,
+            &self.aim.goal,
+            effort::handler_calls(settings, need),
+        );
         let failure = judge::possible_stage(&stage, &found, &self.aim.goal, self.aim.enough.is_some());
         context.end_stage(stage_record(name, &found.search, failure.as_ref()));
         match failure {
