@@ -12,25 +12,29 @@ pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Re
     let pages: Vec<String> = tree.0.keys().filter(|path| path.ends_with(".md")).cloned().collect();
     for path in pages {
         let text = tree.text(&path)?;
-        let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
-        let dead = |target: &str| {
-            let file = target.split('#').next().unwrap_or_default();
-            normal(&format!("{folder}/{file}")).is_some_and(|file| {
-                left_out.contains_key(&file) || has_folder(left_out, &file) && !has_folder(&tree.0, &file)
-            })
-        };
-        let is_dead_entry = |line: &&str| {
-            let item =
-                line.trim().strip_prefix("- [").and_then(|item| item.strip_suffix(')')?.split_once("]("));
-            item.is_some_and(|(_, target)| dead(target))
-        };
-        let kept: String = text.split_inclusive('\n').filter(|line| !is_dead_entry(line)).collect();
-        let edited = without_links(&kept, dead);
+        let edited = unlinked(&path, text, tree, left_out);
         if edited != text {
             tree.add_text(&path, edited);
         }
     }
     Ok(())
+}
+
+/// Returns what [`unlink`] makes of one page.
+pub(crate) fn unlinked(path: &str, text: &str, tree: &Tree, left_out: &BTreeMap<String, String>) -> String {
+    let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
+    let dead = |target: &str| {
+        let file = target.split('#').next().unwrap_or_default();
+        normal(&format!("{folder}/{file}")).is_some_and(|file| {
+            left_out.contains_key(&file) || has_folder(left_out, &file) && !has_folder(&tree.0, &file)
+        })
+    };
+    let is_dead_entry = |line: &&str| {
+        let item = line.trim().strip_prefix("- [").and_then(|item| item.strip_suffix(')')?.split_once("]("));
+        item.is_some_and(|(_, target)| dead(target))
+    };
+    let kept: String = text.split_inclusive('\n').filter(|line| !is_dead_entry(line)).collect();
+    without_links(&kept, dead)
 }
 
 fn has_folder<T>(files: &BTreeMap<String, T>, folder: &str) -> bool {

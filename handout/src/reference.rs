@@ -5,6 +5,7 @@ use anyhow::{Result, anyhow, bail};
 use crate::description;
 use crate::generate::NewHandout;
 use crate::markers::{self, Applied};
+use crate::pages;
 use crate::plan::{Fate, Plan};
 use crate::tree::Tree;
 
@@ -16,7 +17,14 @@ use crate::tree::Tree;
 pub(crate) fn solved(handout: &NewHandout) -> Result<Tree> {
     let mut solved = handout.tree.clone();
     for (path, skeleton) in &handout.skeletons {
-        let text = skeleton.restore(handout.tree.text(path)?).map_err(|what| anyhow!("{path}: {what}"))?;
+        let mut given = handout.tree.text(path)?;
+        // Pages lose their dead links after the markers are applied. Undo that edit, and no other.
+        if path.ends_with(".md")
+            && given == pages::unlinked(path, &skeleton.text, &handout.tree, &handout.left_out)
+        {
+            given = &skeleton.text;
+        }
+        let text = skeleton.restore(given).map_err(|what| anyhow!("{path}: {what}"))?;
         let original = handout
             .source
             .text(path)
