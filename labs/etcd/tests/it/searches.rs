@@ -6,7 +6,7 @@ use framework::testing::Predicate;
 use framework::testing::predicate::client_has_results;
 use search::{RandomDfs, Settings, bfs, random_dfs};
 
-use crate::designs::{ALL, QUIRKY};
+use crate::designs::{ALL, CURT, QUIRKY};
 use crate::support::{SERVER, assert_covered, assert_nothing_wrong, client, led, safety, stage};
 
 /// A lease that one client holds and keeps alive, and that ends if its time is over before that.
@@ -41,7 +41,7 @@ fn leases_last_whoever_leads() {
 
 #[test]
 fn leases_last_with_any_right_raft() {
-    for variant in ALL.map(|(_, variant)| variant).iter().chain(&QUIRKY) {
+    for variant in ALL.map(|(_, variant)| variant).iter().chain(&QUIRKY).chain([&CURT]) {
         leases_are_right(variant, 4);
     }
 }
