@@ -19,7 +19,7 @@ const EARNED: [(&str, &str, u32); 8] = [
     ("one-server", "part1", 40),
     ("silent", "part1", 40),
     // It elects leaders, and follows the latest term; but there may be a second leader in a term.
-    ("always-grants", "part2", 11),
+    ("always-grants", "part2", 9),
     // The credit for a first leader, and for paths that start with one.
     ("always-grants", "part6", 2),
     // Credits for stages before the first snapshot, read or transfer.
