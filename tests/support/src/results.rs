@@ -4,7 +4,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
-use format::{Header, Line, Results, TestRecord, csv, gradescope, junit};
+use format::{Header, Line, Results, TestRecord, VERSION, csv, gradescope, junit, newer_schema};
 
 /// The results of one part in one folder. Several processes may add to them at the same time (`cargo nextest` starts one
 /// for each test).
@@ -82,6 +82,12 @@ fn read(file: &mut File) -> io::Result<Option<Results>> {
     let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(0))?;
     file.read_to_end(&mut bytes)?;
+    let text = String::from_utf8_lossy(&bytes);
+    if let Some(schema) = text.lines().next().and_then(|header| newer_schema(header, VERSION)) {
+        return Err(io::Error::other(format!(
+            "it has format {schema}, and these tests know {VERSION}; update the handout, or delete the file"
+        )));
+    }
     let whole = bytes.iter().rposition(|byte| *byte == b'\n').map_or(0, |last| last + 1);
     if whole < bytes.len() {
         file.set_len(whole as u64)?;
@@ -111,6 +117,16 @@ mod tests {
 
     fn names(store: &Store) -> Vec<String> {
         store.records().into_iter().map(|record| record.test).collect()
+    }
+
+    #[test]
+    fn results_of_a_newer_version_are_refused_and_kept() {
+        let dir = tempfile::tempdir().unwrap();
+        let (file, text) = (dir.path().join(Results::FILE), "{\"schema\":99}\nno final newline");
+        fs::write(&file, text).unwrap();
+        let error = Store::open(dir.path(), header("a"), false).unwrap_err().to_string();
+        assert!(error.contains("format 99"), "{error}");
+        assert_eq!(fs::read_to_string(file).unwrap(), text);
     }
 
     #[test]
