@@ -9,7 +9,7 @@ use framework::testing::Shape;
 use crate::random_dfs::random::{Random, mix};
 
 /// The estimated bytes at which an archive evicts half of its states. It is fixed, because results depend on it.
-const BYTES_MAX: usize = 192 << 20;
+pub(super) const BYTES_MAX: usize = 192 << 20;
 
 /// The depth at which a state costs twice as much as the start.
 const DEPTH_DOUBLING: usize = 100;

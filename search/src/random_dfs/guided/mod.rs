@@ -110,10 +110,17 @@ fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
             lock(&own).take(number, walked, &walker.plan.blocks);
         }
     };
-    let interrupted = search.watch(search.threads, &sum, work).err();
+    let threads = threads_within(search.plan.max_memory, search.threads);
+    let interrupted = search.watch(threads, &sum, work).err();
     let mut all = std::mem::take(&mut lock(&sum).all);
     all.end = all.end.or(interrupted).or(Some(End::spent(Budget::States)));
     all
+}
+
+/// Limits the threads to those that fit in memory. Each has an archive, and a smaller cache of handler calls.
+fn threads_within(max_memory: u64, threads: usize) -> usize {
+    let bytes = usize::try_from(max_memory).unwrap_or(usize::MAX);
+    threads.min(bytes / (2 * archive::BYTES_MAX)).max(1)
 }
 
 /// Divides a budget into campaigns. Early ones are short, to try many settings; later ones are longer, to get deeper.
@@ -123,4 +130,14 @@ fn lengths(mut left: u64) -> impl Iterator<Item = u64> {
         left -= steps;
         (steps > 0).then_some(steps)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn memory_limits_the_threads() {
+        assert_eq!([1 << 20, 1 << 30, 64 << 30].map(|bytes| threads_within(bytes, 32)), [1, 2, 32]);
+    }
 }

@@ -1,7 +1,7 @@
 //! One phase of a walk: a drawn partition and schedule, kept long enough for the protocol to make progress under it.
 //!
 //! Uniform walks fire timers so often that leaders rarely get anything done. Here messages in flight come first, and a timer
-//! mostly fires when there are none. The chances can be judged with `cargo handout bugs --time-to-bug`.
+//! mostly fires when the network is idle. Tune the probabilities with `cargo handout bugs --time-to-bug`.
 
 use std::rc::Rc;
 
