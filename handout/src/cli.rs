@@ -243,7 +243,7 @@ struct Grade {
     /// Hidden tests: files that are laid over the handout when a submission is compiled already
     #[arg(long, value_name = "DIR")]
     hidden: Option<PathBuf>,
-    /// The seed of all random choices in runs, in place of the seed of each test that students have. Every right design passes
+    /// The seed of all random choices in runs, in place of the seed of each test that students have. A correct solution passes
     /// with any seed
     #[arg(long, value_name = "N")]
     seed: Option<u64>,

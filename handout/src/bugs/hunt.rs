@@ -112,7 +112,7 @@ pub(super) fn run(root: &Path, bugs: &[Bug], effort: Effort) -> Result<bool> {
     Ok(true)
 }
 
-/// Returns whether a bug must not be used for tuning. One that a guided test is required to kill always is.
+/// Returns whether a bug is held out from tuning. Bugs that a guided test must kill never are.
 fn is_held_out(bug: &Bug) -> bool {
     hash(bug.name.as_bytes()).as_str() >= "8" && !bug.kills.iter().any(|kill| kill.test.contains("_guided"))
 }
