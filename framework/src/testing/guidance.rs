@@ -155,7 +155,8 @@ impl Healing {
         self
     }
 
-    /// Sets the deadline in virtual time. About a hundred of the protocol's longest timeouts rule out bad luck.
+    /// Sets the deadline in virtual time: about a hundred of the protocol's longest timeouts. To rule out bad luck, a run that
+    /// misses it continues for up to ten times as long, and fails only if it is still stuck.
     #[must_use]
     pub fn within(mut self, patience: Duration) -> Self {
         self.patience = patience;

@@ -20,7 +20,11 @@ use crate::results::Verdict;
 /// The bounds of a message's latency.
 const LATENCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(3));
 
-/// The number of events after which a run is abandoned as undecided.
+/// The multiple of its deadline for which a stall must persist. Among the many runs of a search, random timeouts make a few miss
+/// the deadline by chance.
+const CONFIRMATION: u32 = 10;
+
+/// The number of events after which a run ends. It is undecided unless it has missed its deadline by then.
 const EVENTS_MAX: usize = 100_000;
 
 /// The number of events after which duplicates of messages in flight are dropped. A storm that grows with every heartbeat would
@@ -54,7 +58,7 @@ pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing) -> Result<(
     let connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
     let trial = Trial { connected, seed: cursor.walker.random.next() };
     let prefix = cursor.walker.path.len();
-    let stall = run(cursor, property, &trial, property.patience())?;
+    let stall = run(cursor, property, &trial, property.patience().saturating_mul(CONFIRMATION))?;
     let walker = &mut *cursor.walker;
     if let Some(Stall { outcome, .. }) = stall {
         walker.path.truncate(prefix);
@@ -83,10 +87,12 @@ pub(super) fn run(
     let mut run = Run::begin(cursor, trial)?;
     let addresses = cursor.walker.plan.rules.addresses.iter().zip(&run.connected);
     let connected: Vec<Address> = addresses.filter(|(_, is)| **is).map(|(address, _)| *address).collect();
+    let deadline = patience.min(property.patience());
     let mut judged = None;
     loop {
         let next = run.agenda.pop();
-        let is_over = next.is_none() || run.agenda.now() > patience;
+        let is_spent = run.events.len() >= EVENTS_MAX || cursor.walker.is_too_large();
+        let is_over = next.is_none() || run.agenda.now() > if is_spent { deadline } else { patience };
         // Judging only before timers saves most evaluations, and skips states in the middle of an exchange.
         let is_pause = judged.is_none() || matches!(next, Some((_, Cause::Timer(_))));
         if is_over || is_pause && judged.replace(cursor.walker.hash) != Some(cursor.walker.hash) {
@@ -107,11 +113,11 @@ pub(super) fn run(
                 return Ok(None);
             }
             if is_over {
-                let outcome = in_context(&outcome, &connected, patience);
+                let outcome = in_context(&outcome, &connected, deadline);
                 return Ok(Some(Stall { outcome, events: run.events, deadlocked: next.is_none() }));
             }
         }
-        if run.events.len() >= EVENTS_MAX || cursor.walker.is_too_large() || cursor.is_canceled() {
+        if is_spent || cursor.is_canceled() {
             return Err(Stop::Walk);
         }
         if let Some((node, cause)) = next.filter(|(node, _)| run.connected[*node]) {
