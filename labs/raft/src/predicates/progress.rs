@@ -64,6 +64,16 @@ impl<N: Node + Inspect> Group<N> {
             servers()
                 .any(|(_, other)| other.role() == Role::Leader && other.current_term() < node.current_term())
         };
+        // A voter that still takes itself for a learner neither campaigns nor votes for an older log.
+        let is_electable = |(server, node): (Address, &N)| {
+            let mut active = self.active_configurations(node).into_iter();
+            let would_vote = |voter| servers().any(|(other, its)| other == voter && end(its) <= end(node));
+            active.any(|known| known.voters.contains(&server) || known.outgoing.contains(&server))
+                && is_quorum(self.latest_configuration(node), would_vote)
+        };
+        if servers().count() < self.servers.len() && !servers().any(is_electable) {
+            return false;
+        }
         servers().all(|(server, node)| {
             let mut active = self.active_configurations(node).into_iter();
             active.all(|configuration| is_quorum(configuration, |voter| connected.contains(&voter)))
