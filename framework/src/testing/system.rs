@@ -6,6 +6,7 @@ use crate::address::Address;
 use crate::client::Client;
 use crate::node::Node;
 use crate::testing::any_node::AnyNode;
+use crate::testing::links::Links;
 use crate::testing::workload::{ClientWorker, Workload};
 
 /// The reason why a node cannot be added to a system.
@@ -38,6 +39,7 @@ pub enum SystemError {
 pub struct System {
     nodes: Vec<(Address, Box<dyn AnyNode>)>,
     down: BTreeSet<Address>,
+    links: Links,
 }
 
 impl System {
@@ -106,6 +108,16 @@ impl System {
         self.add_any(address, node)?;
         self.down.insert(address);
         Ok(())
+    }
+
+    /// Sets the guarantees of all links. By default there are none.
+    pub fn set_links(&mut self, links: Links) {
+        self.links = links;
+    }
+
+    /// The guarantees of all links.
+    pub fn links(&self) -> Links {
+        self.links
     }
 
     /// Whether the node at `address` was added as one that has not started.
