@@ -1,0 +1,1 @@
+//! Checks sans-IO libraries whose objects are neither `Clone` nor `Serialize`.
