@@ -1,7 +1,9 @@
 //! The effects of a handler: it sends, sets timers and persists. They are recorded in order and happen after it
 //! returns.
 
+use std::cell::RefCell;
 use std::fmt;
+use std::panic::{self, AssertUnwindSafe};
 
 use crate::address::Address;
 use crate::calls::{self, Call};
@@ -22,7 +24,7 @@ pub enum Effect<M, T> {
         /// The message.
         message: M,
     },
-    /// A timer was set.
+    /// A timer was set, or [cancelled](TimerLength::is_cancel).
     SetTimer {
         /// The timer.
         timer: T,
@@ -73,8 +75,7 @@ impl<M, T> Context<M, T> {
 
     /// Sets a timer, of a fixed length (a [`Duration`](std::time::Duration)) or of one that lies in a range.
     ///
-    /// A node may have many timers, even equal ones. Timers cannot be cancelled: a handler ignores those that no longer
-    /// matter.
+    /// A node may have many timers, even equal ones. [`reset_timer`](Self::reset_timer) keeps only one.
     ///
     /// # Panics
     ///
@@ -83,6 +84,38 @@ impl<M, T> Context<M, T> {
     pub fn set_timer(&mut self, timer: T, length: impl Into<TimerLength>) {
         calls::note(Call::SetTimer);
         self.effects.push(Effect::SetTimer { timer, length: length.into() });
+    }
+
+    /// Cancels all pending timers that equal `timer`, whatever their lengths, including those that this handler has set so far.
+    pub fn cancel_timer(&mut self, timer: T) {
+        self.effects.push(Effect::SetTimer { timer, length: TimerLength::CANCEL });
+    }
+
+    /// [Cancels](Self::cancel_timer) a timer and [sets](Self::set_timer) it again.
+    ///
+    /// # Panics
+    ///
+    /// Panics when the range is empty.
+    #[track_caller]
+    pub fn reset_timer(&mut self, timer: T, length: impl Into<TimerLength>)
+    where
+        T: Clone,
+    {
+        self.cancel_timer(timer.clone());
+        self.set_timer(timer, length);
+    }
+
+    /// Returns one of `options`: a search tries each, and a run draws one. Equal options count once.
+    ///
+    /// The pick is an event of its own. The handler is unwound here, and runs again from its beginning once the pick is known.
+    ///
+    /// # Panics
+    ///
+    /// Panics when the node does not set [`Node::CHOOSES`](crate::Node::CHOOSES), or there are no options, or more than 1,024.
+    #[track_caller]
+    pub fn choose<V: Data>(&mut self, options: impl IntoIterator<Item = V>) -> V {
+        let options = options.into_iter().take(OPTIONS_MAX + 1).map(Payload::late).collect();
+        pick(options).to().expect("the pick is one of the options")
     }
 
     /// Replaces the state that survives a crash. It is saved at the point of the call: before the sends that follow in
@@ -128,7 +161,8 @@ impl<M, T> Context<M, T> {
             self.effects.push(match effect {
                 Effect::Send { to, message } => Effect::Send { to, message: (embedding.message)(message) },
                 Effect::SetTimer { timer, length } => {
-                    Effect::SetTimer { timer: (embedding.timer)(timer), length: (embedding.length)(length) }
+                    let length = if length.is_cancel() { length } else { (embedding.length)(length) };
+                    Effect::SetTimer { timer: (embedding.timer)(timer), length }
                 }
                 Effect::Persist(durable) => Effect::Persist((embedding.durable)(durable)),
             });
@@ -146,6 +180,58 @@ impl<M: fmt::Debug, T: fmt::Debug> fmt::Debug for Context<M, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Context").field("address", &self.address).field("effects", &self.effects).finish()
     }
+}
+
+/// Every option is stored in the node's state, so a range such as `0..u64::MAX` must be refused.
+const OPTIONS_MAX: usize = 1024;
+
+/// A choice at which a handler stopped.
+pub(crate) struct Undecided {
+    /// The results of the choices before it.
+    pub(crate) picks: Vec<Payload>,
+    pub(crate) options: Vec<Payload>,
+}
+
+thread_local! {
+    /// The picks of the running handler, and how many it has used. Not in the context, because each `AnyNode` makes its own.
+    static PICKS: RefCell<Option<(Vec<Payload>, usize)>> = const { RefCell::new(None) };
+}
+
+/// Runs a handler whose choices return `picks`, up to the first further choice.
+pub(crate) fn with_picks<R>(picks: Vec<Payload>, handler: impl FnOnce() -> R) -> Result<R, Undecided> {
+    let outer = PICKS.replace(Some((picks, 0)));
+    // The caller discards the half-changed node.
+    let result = panic::catch_unwind(AssertUnwindSafe(handler));
+    PICKS.set(outer);
+    result.map_err(|cause| *cause.downcast().unwrap_or_else(|other| panic::resume_unwind(other)))
+}
+
+#[track_caller]
+fn pick(mut options: Vec<Payload>) -> Payload {
+    assert!(!options.is_empty(), "`choose` needs at least one option");
+    assert!(options.len() <= OPTIONS_MAX, "`choose` takes at most {OPTIONS_MAX} options");
+    options.sort();
+    options.dedup();
+    let Some((mut picks, mut used)) = PICKS.take() else {
+        panic!(
+            "`choose` needs `const CHOOSES: bool = true;` in the node's `impl Node`, or in that of its host"
+        );
+    };
+    if options.len() > 1 {
+        // Unlike a panic, this calls no hook and prints nothing.
+        let Some(pick) = picks.get_mut(used) else {
+            panic::resume_unwind(Box::new(Undecided { picks, options }))
+        };
+        options.retain(|option| option.bytes() == pick.bytes());
+        // A pick that was read from a file gets its type back.
+        *pick = options
+            .first()
+            .expect("`choose` must get the same options whenever its handler runs again")
+            .clone();
+        used += 1;
+    }
+    PICKS.set(Some((picks, used)));
+    options.swap_remove(0)
 }
 
 /// Converts the messages, timers and durable state of an embedded node to those of its host; see [`Context::embed`].

@@ -34,6 +34,9 @@ pub trait Node: Data {
     /// The timers of the lab; usually an enum.
     type Timer: Data;
 
+    /// Whether a handler may call [`Context::choose`]. Such a node is cloned before each handler, so that it can be rolled back.
+    const CHOOSES: bool = false;
+
     /// Called once, before any event.
     fn init(&mut self, ctx: &mut ContextOf<Self>) {
         let _ = ctx;
@@ -42,7 +45,8 @@ pub trait Node: Data {
     /// Called when a message arrives. It may arrive late, out of order, many times or never.
     fn on_message(&mut self, from: Address, message: Self::Message, ctx: &mut ContextOf<Self>);
 
-    /// Called when a timer fires. The timer is gone afterwards; set it again if it should fire again.
+    /// Called when a timer fires or an [action](crate::testing::Action) happens.
+    /// The timer is gone afterwards; set it again if it should fire again.
     ///
     /// A node that sets no timer needs no `on_timer`.
     ///

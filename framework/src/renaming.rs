@@ -98,9 +98,20 @@ impl Renamings {
                 Some(replacements) => address::replacing(replacements, || local.node.rebuild(&bytes)),
             });
         let parts = nodes.zip(timers).zip(durable).zip(places);
-        parts
-            .map(|(((node, timers), durable), place)| Ok(place.replaced(node?, timers, durable, local.up)))
-            .collect()
+        let mut known: BTreeMap<Payload, Vec<Payload>> = BTreeMap::new();
+        let mut images = Vec::with_capacity(places.len());
+        for (way, (((node, timers), durable), place)) in parts.enumerate() {
+            let mut image = place.replaced(node?, timers, durable, local.up);
+            let address = |old| self.ways[way].get(&old).copied().unwrap_or(old);
+            image.rename_offers(local, address, |payload| {
+                if !known.contains_key(payload) {
+                    known.insert(payload.clone(), self.payloads(payload)?);
+                }
+                Ok(known[payload][way].clone())
+            })?;
+            images.push(image);
+        }
+        Ok(images)
     }
 
     /// For each way all addresses of a value, in the order in which they are encoded, with those that take their places.

@@ -15,9 +15,32 @@ pub struct TimerLength {
     min: Duration,
     // Invariant: min <= max.
     max: Duration,
+    kind: Kind,
+}
+
+/// Cancellations, actions and options travel as timers, so that effects and events need no variants for them.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum Kind {
+    Timer,
+    Cancel,
+    Action,
+    Choice,
 }
 
 impl TimerLength {
+    /// The length in the effect of [`Context::cancel_timer`](crate::Context::cancel_timer): setting a timer with it removes all
+    /// pending timers of that value.
+    pub const CANCEL: Self = Self { min: Duration::MAX, max: Duration::MAX, kind: Kind::Cancel };
+    pub(crate) const ACTION: Self = Self { min: Duration::ZERO, max: Duration::MAX, kind: Kind::Action };
+    /// Immediate, but not zero: by the rule for timers, no option then waits for another.
+    pub(crate) const CHOICE: Self =
+        Self { min: Duration::ZERO, max: Duration::from_nanos(1), kind: Kind::Choice };
+
+    /// Whether this is [`CANCEL`](Self::CANCEL).
+    pub const fn is_cancel(&self) -> bool {
+        matches!(self.kind, Kind::Cancel)
+    }
+
     /// The shortest time after which the timer may fire.
     pub const fn at_least(&self) -> Duration {
         self.min
@@ -31,7 +54,7 @@ impl TimerLength {
 
 impl From<Duration> for TimerLength {
     fn from(length: Duration) -> Self {
-        Self { min: length, max: length }
+        Self { min: length, max: length, kind: Kind::Timer }
     }
 }
 
@@ -42,16 +65,18 @@ impl From<RangeInclusive<Duration>> for TimerLength {
     fn from(range: RangeInclusive<Duration>) -> Self {
         let (min, max) = range.into_inner();
         assert!(min <= max, "a timer needs a minimum that is at most its maximum, not {min:?}..={max:?}");
-        Self { min, max }
+        Self { min, max, kind: Kind::Timer }
     }
 }
 
 impl fmt::Display for TimerLength {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.min == self.max {
-            write!(f, "{:?}", self.min)
-        } else {
-            write!(f, "{:?}–{:?}", self.min, self.max)
+        match self.kind {
+            Kind::Timer if self.min == self.max => write!(f, "{:?}", self.min),
+            Kind::Timer => write!(f, "{:?}–{:?}", self.min, self.max),
+            Kind::Cancel => f.write_str("cancelled"),
+            Kind::Action => f.write_str("action"),
+            Kind::Choice => f.write_str("option"),
         }
     }
 }
@@ -62,7 +87,7 @@ impl fmt::Debug for TimerLength {
     }
 }
 
-/// A timer that was set and has not fired.
+/// A timer that was set and has not fired, or an [offer](TimerQueue::offers).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PendingTimer {
     /// The value that was given to [`Context::set_timer`](crate::Context::set_timer).
@@ -71,8 +96,28 @@ pub struct PendingTimer {
     pub length: TimerLength,
 }
 
+impl PendingTimer {
+    /// Whether this is an enabled [`Action`](crate::testing::Action).
+    pub fn is_action(&self) -> bool {
+        self.length.kind == Kind::Action
+    }
+
+    /// Whether this is an option of [`Context::choose`](crate::Context::choose). Its value is the option, of any type.
+    pub fn is_choice(&self) -> bool {
+        self.length.kind == Kind::Choice
+    }
+
+    /// Whether this is an action or an option.
+    pub fn is_offer(&self) -> bool {
+        self.is_action() || self.is_choice()
+    }
+}
+
 impl fmt::Debug for PendingTimer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_offer() {
+            return write!(f, "{} {:?}", self.length, self.timer);
+        }
         write!(f, "{:?} after {}", self.timer, self.length)
     }
 }
@@ -85,13 +130,22 @@ impl fmt::Debug for PendingTimer {
 /// Source: DSLabs `TimerQueue`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TimerQueue {
+    // Invariant: offers come last, sorted.
     timers: Vec<PendingTimer>,
 }
 
 impl TimerQueue {
-    /// Adds a timer at the end.
+    /// Adds a timer after the others, or [cancels](TimerLength::CANCEL) some.
     pub fn set(&mut self, timer: PendingTimer) {
-        self.timers.push(timer);
+        let end = self.timers().len();
+        match timer.length.kind {
+            Kind::Timer => self.timers.insert(end, timer),
+            Kind::Cancel => self.timers.retain(|pending| pending.is_offer() || pending.timer != timer.timer),
+            Kind::Action | Kind::Choice => {
+                let place = end + self.timers[end..].partition_point(|offer| *offer < timer);
+                self.timers.insert(place, timer);
+            }
+        }
     }
 
     /// Removes the first timer equal to `timer`; returns whether there was one.
@@ -110,17 +164,36 @@ impl TimerQueue {
         self.timers.clear();
     }
 
+    pub(crate) fn clear_offers(&mut self) {
+        self.timers.truncate(self.timers().len());
+    }
+
     /// The pending timers in the order in which they were set.
+    pub fn timers(&self) -> &[PendingTimer] {
+        let last = self.timers.iter().rposition(|pending| !pending.is_offer());
+        &self.timers[..last.map_or(0, |last| last + 1)]
+    }
+
+    /// The options of the node's open choice, or else its enabled actions. They fire like timers, but wait for nothing.
+    pub fn offers(&self) -> &[PendingTimer] {
+        &self.timers[self.timers().len()..]
+    }
+
+    /// The [timers](Self::timers), then the [offers](Self::offers).
     pub fn as_slice(&self) -> &[PendingTimer] {
         &self.timers
     }
 
-    /// The different timers that may fire now, in the order in which they were set.
+    /// The different timers that may fire now, in the order in which they were set, then the offers. No timer fires while a
+    /// choice is open.
     pub fn fireable(&self) -> Vec<&PendingTimer> {
+        if self.timers.last().is_some_and(PendingTimer::is_choice) {
+            return self.offers().iter().collect();
+        }
         let mut fireable: Vec<&PendingTimer> = Vec::new();
         let mut seen: BTreeSet<&PendingTimer> = BTreeSet::new();
         let mut least_max: Option<Duration> = None;
-        for pending in &self.timers {
+        for pending in self.timers() {
             // Blocked timers can be skipped: a timer that blocks them has an even smaller maximum.
             if least_max.is_some_and(|least| pending.length.min >= least) {
                 continue;
@@ -130,6 +203,7 @@ impl TimerQueue {
                 fireable.push(pending);
             }
         }
+        fireable.extend(self.offers());
         fireable
     }
 }

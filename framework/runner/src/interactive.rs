@@ -168,6 +168,9 @@ impl<C: Client> AnyNode for InteractiveWorker<C> {
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         Some(self)
     }
+    fn may_choose(&self) -> bool {
+        C::CHOOSES
+    }
     fn init(&mut self, address: Address) -> Effects {
         let mut effects = AnyNode::init(&mut self.client, address)?;
         effects.push(pause()?);

@@ -8,6 +8,7 @@ use crate::context::{Context, Durable, Effect};
 use crate::encoding::{self, DecodeError, EncodeError};
 use crate::node::Node;
 use crate::payload::Payload;
+use crate::testing::action::Action;
 use crate::testing::workload::AnyWorker;
 use crate::timer::TimerLength;
 use crate::value::{Value, variants};
@@ -22,7 +23,7 @@ pub enum AnyEffect {
         /// The message.
         message: Payload,
     },
-    /// A timer was set.
+    /// A timer was set, or [cancelled](TimerLength::is_cancel).
     SetTimer {
         /// The timer.
         timer: Payload,
@@ -104,6 +105,15 @@ pub trait AnyNode: Send + Sync {
     fn as_any(&self) -> &dyn Any;
     /// The node's worker side, if it is a client worker.
     fn as_worker(&self) -> Option<&dyn AnyWorker>;
+    /// Returns [`Node::CHOOSES`].
+    fn may_choose(&self) -> bool {
+        false
+    }
+    /// The bare node and its actions, if a system has given it any.
+    #[doc(hidden)]
+    fn split_actions(&self) -> Option<(&dyn AnyNode, &[Action])> {
+        None
+    }
     /// Runs [`Node::init`].
     fn init(&mut self, address: Address) -> Effects;
     /// Runs [`Node::on_message`].
@@ -167,6 +177,9 @@ impl<N: Node> AnyNode for N {
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         None
+    }
+    fn may_choose(&self) -> bool {
+        N::CHOOSES
     }
     fn init(&mut self, address: Address) -> Effects {
         let mut ctx = Context::new(address);

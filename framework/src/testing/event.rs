@@ -26,13 +26,13 @@ impl fmt::Debug for Envelope {
 
 /// Something that happens at one node.
 ///
-/// Loss, duplication, delay and reordering are not events: the network keeps every message that was ever sent, and any
-/// of them may be delivered at any time, again and again or never.
+/// Loss, duplication, delay and reordering are not events: with the default [`Links`](crate::testing::Links), the network keeps
+/// every message that was ever sent, and any of them may be delivered at any time, again and again or never.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Event {
     /// A message is delivered.
     Deliver(Envelope),
-    /// A timer fires.
+    /// A timer fires, an [action](PendingTimer::is_action) happens, or an [option](PendingTimer::is_choice) is chosen.
     Fire {
         /// The node whose timer it is.
         node: Address,
@@ -101,6 +101,7 @@ impl Event {
     pub fn handler(&self) -> String {
         match self {
             Self::Deliver(envelope) => format!("on_message({})", envelope.message.kind()),
+            Self::Fire { timer, .. } if timer.is_choice() => format!("choose({})", timer.timer.kind()),
             Self::Fire { timer, .. } => format!("on_timer({})", timer.timer.kind()),
             Self::Crash { during: None, .. } => "crash".to_owned(),
             Self::Crash { during: Some(interrupted), .. } => interrupted.event.handler(),
@@ -113,6 +114,8 @@ impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Deliver(e) => write!(f, "{} receives {:?} from {}", e.to, e.message, e.from),
+            Self::Fire { node, timer } if timer.is_action() => write!(f, "{node} performs {:?}", timer.timer),
+            Self::Fire { node, timer } if timer.is_choice() => write!(f, "{node} chooses {:?}", timer.timer),
             Self::Fire { node, timer } => write!(f, "{node}'s timer {:?} fires", timer.timer),
             Self::Crash { node, during: None } => write!(f, "{node} crashes"),
             Self::Crash { during: Some(Interrupted { event, persist }), .. } => {

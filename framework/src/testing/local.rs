@@ -1,5 +1,7 @@
 //! The state of a single node, and the effect of one event on it.
 
+mod offers;
+
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +13,8 @@ use crate::payload::Payload;
 use crate::testing::any_node::{AnyEffect, AnyNode, Effects};
 use crate::testing::workload::NextCommand;
 use crate::timer::{PendingTimer, TimerQueue};
+use offers::Choosing;
+pub use offers::within_budget;
 
 /// An event as its node sees it.
 #[derive(Clone, Copy, Debug)]
@@ -53,6 +57,11 @@ pub struct Local {
     /// Whether it runs. A node that has crashed or has not started does not.
     pub up: bool,
     made: Arc<dyn AnyNode>,
+    /// The actions with a budget that have happened here, sorted, and how often.
+    spent: Vec<(Payload, u32)>,
+    choosing: Option<Arc<Choosing>>,
+    /// Not part of its identity.
+    cancelled: Vec<usize>,
 }
 
 /// A message with its receiver, as a handler sent it.
@@ -72,7 +81,16 @@ impl Local {
     /// A node that is about to start: [`Stimulus::Init`] comes first.
     pub fn new(node: Box<dyn AnyNode>) -> Self {
         let made = Arc::from(node.boxed());
-        Self { node, timers: TimerQueue::default(), durable: None, up: true, made }
+        Self {
+            node,
+            timers: TimerQueue::default(),
+            durable: None,
+            up: true,
+            made,
+            spent: Vec::new(),
+            choosing: None,
+            cancelled: Vec::new(),
+        }
     }
 
     /// A node that is down: [`Stimulus::Restart`] starts it.
@@ -83,8 +101,8 @@ impl Local {
     /// The same with another node, usually a copy made by [`AnyNode::rebuild`].
     #[must_use]
     pub fn with_node(&self, node: Box<dyn AnyNode>) -> Self {
-        let Self { timers, durable, up, made, .. } = self;
-        Self { node, timers: timers.clone(), durable: durable.clone(), up: *up, made: Arc::clone(made) }
+        let copy = self.replaced(node, self.timers.clone(), self.durable.clone(), self.up);
+        Self { spent: self.spent.clone(), choosing: self.choosing.clone(), ..copy }
     }
 
     /// A node in the place of this one, which loses the same as this one in a crash.
@@ -95,12 +113,19 @@ impl Local {
         durable: Option<Durable>,
         up: bool,
     ) -> Self {
-        Self { node, timers, durable, up, made: Arc::clone(&self.made) }
+        let made = Arc::clone(&self.made);
+        Self { node, timers, durable, up, made, spent: Vec::new(), choosing: None, cancelled: Vec::new() }
+    }
+
+    /// The places in the queue of the timers that the last event cancelled, for callers that keep deadlines. Each place counts after
+    /// the removal of those before it, and of the timer that fired.
+    pub fn cancelled(&self) -> &[usize] {
+        &self.cancelled
     }
 
     /// Handles one event and returns the messages that the node sent, in order.
     ///
-    /// A timer that fires is removed after its handler ran, so one that sets an equal timer again moves it to the end.
+    /// A timer that fires is removed, so a handler that sets an equal timer again moves it to the end.
     /// A node that is down handles only a restart, and one that is up ignores restarts. A crash in a handler that does
     /// not persist so often does not happen.
     ///
@@ -140,7 +165,7 @@ impl Local {
                     message.encoded()?;
                     sent.push((to, message));
                 }
-                AnyEffect::SetTimer { timer, length } => self.timers.set(PendingTimer { timer, length }),
+                AnyEffect::SetTimer { timer, length } => self.set_timer(PendingTimer { timer, length }),
                 AnyEffect::Persist(durable) => {
                     persists += 1;
                     durable.encoded()?;
@@ -153,9 +178,6 @@ impl Local {
                     }
                 }
             }
-        }
-        if let Stimulus::Timer(pending) = stimulus {
-            self.timers.remove(pending);
         }
         Ok((sent, interruptions))
     }
@@ -183,28 +205,47 @@ impl Local {
         for effect in self.run(address, stimulus)? {
             match effect {
                 AnyEffect::Send { to, message } => unsaved.sent.push((to, message)),
-                AnyEffect::SetTimer { timer, length } => self.timers.set(PendingTimer { timer, length }),
+                AnyEffect::SetTimer { timer, length } => self.set_timer(PendingTimer { timer, length }),
                 AnyEffect::Persist(durable) => {
                     unsaved.persisted.get_or_insert(unsaved.sent.len());
                     self.durable = Some(durable);
                 }
             }
         }
-        if let Stimulus::Timer(pending) = stimulus {
-            self.timers.remove(pending);
-        }
         Ok(unsaved)
     }
 
-    /// Runs the handler of an event, if there is one. Nothing that it did is in force yet but the changes of its node.
+    fn set_timer(&mut self, pending: PendingTimer) {
+        if pending.length.is_cancel() {
+            let timers = self.timers.timers();
+            self.cancelled
+                .extend((0..timers.len()).rev().filter(|place| timers[*place].timer == pending.timer));
+        }
+        self.timers.set(pending);
+    }
+
+    /// Runs the handler of an event, if there is one. The effects that it returns are not in force yet.
     fn run(&mut self, address: Address, stimulus: Stimulus<'_>) -> Effects {
+        self.cancelled.clear();
         if self.up == matches!(stimulus, Stimulus::Restart) {
             return Ok(Vec::new());
         }
+        if matches!(stimulus, Stimulus::Crash(_)) || (self.actions().is_empty() && !self.node.may_choose()) {
+            self.call(address, stimulus)
+        } else {
+            self.run_with_offers(address, stimulus)
+        }
+    }
+
+    fn call(&mut self, address: Address, stimulus: Stimulus<'_>) -> Effects {
         match stimulus {
             Stimulus::Init => self.node.init(address),
             Stimulus::Message { from, message } => self.node.on_message(address, from, message),
-            Stimulus::Timer(pending) => self.node.on_timer(address, &pending.timer),
+            Stimulus::Timer(pending) => {
+                let effects = self.node.on_timer(address, &pending.timer)?;
+                self.timers.remove(pending);
+                Ok(effects)
+            }
             Stimulus::Restart => {
                 self.up = true;
                 self.node.recover(address, self.durable.clone())
@@ -216,10 +257,11 @@ impl Local {
         }
     }
 
-    /// Loses everything but the durable state.
+    /// Loses everything but the durable state and the spent budgets.
     fn crash(&mut self) {
         self.node = self.made.boxed();
         self.timers.clear();
+        self.choosing = None;
         self.up = false;
     }
 
@@ -231,8 +273,7 @@ impl Local {
         }
         let mut handled = self.clone();
         let effects = match during.stimulus {
-            Stimulus::Message { from, message } => handled.node.on_message(address, *from, message),
-            Stimulus::Timer(pending) => handled.node.on_timer(address, &pending.timer),
+            Stimulus::Message { .. } | Stimulus::Timer(_) => handled.run(address, *during.stimulus),
             Stimulus::Init | Stimulus::Crash(_) | Stimulus::Restart => return Ok(Vec::new()),
         }?;
         let mut sent = Vec::new();
@@ -286,8 +327,7 @@ impl Local {
     pub fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         debug_assert!(out.is_empty(), "the length of the node's own bytes is counted from the beginning");
         self.node.encode_into(out)?;
-        self.encode_rest(out);
-        Ok(())
+        self.encode_rest(out)
     }
 
     /// A node with its timers and its durable state, from the bytes that [`encode`](Self::encode) made of it; `self` is the
@@ -302,27 +342,23 @@ impl Local {
         let node_len = u32::from_le_bytes(*node_len) as usize;
         let (node, rest) = parts.split_at_checked(node_len).ok_or_else(error)?;
         let mut rest = Reader(rest);
-        let mut local =
-            Self { node: self.made.rebuild(node)?, timers: TimerQueue::default(), ..self.clone() };
+        let mut local = self.replaced(self.made.rebuild(node)?, TimerQueue::default(), None, true);
         for _ in 0..rest.number().ok_or_else(error)? {
-            let (min, max) = rest.duration().zip(rest.duration()).ok_or_else(error)?;
-            let (mark, timer) = rest.part().ok_or_else(error)?;
-            let timer =
-                if mark == 2 { Payload::decoded::<NextCommand>(timer) } else { local.node.timer(timer) };
-            if min > max {
-                return Err(error());
-            }
-            local.timers.set(PendingTimer { timer: timer?, length: (min..=max).into() });
+            local.timers.set(rest.timer(local.node.as_ref()).ok_or_else(error)??);
         }
+        let offers =
+            (rest.0.first() == Some(&offers::MARK)).then(|| rest.part().ok_or_else(error)).transpose()?;
         local.up = rest.0.first() != Some(&3);
         rest.0 = &rest.0[usize::from(!local.up)..];
-        if rest.0 == [0] {
-            local.durable = None;
-            return Ok(local);
+        if rest.0 != [0] {
+            let (_, durable) = rest.part().filter(|_| rest.0.is_empty()).ok_or_else(error)?;
+            local.durable = Some(Payload::raw(durable.to_vec()));
         }
-        let (_, durable) = rest.part().ok_or_else(error)?;
-        local.durable = Some(Payload::raw(durable.to_vec()));
-        if rest.0.is_empty() { Ok(local) } else { Err(error()) }
+        if let Some((_, section)) = offers {
+            let error = || DecodeError::new::<Self>(bytes.len(), "the node has other actions or choices");
+            local.rebuild_offers(Reader(section)).ok_or_else(error)?;
+        }
+        Ok(local)
     }
 
     /// The part of [`encode`](Self::encode)'s bytes that is the node's own, from which
@@ -335,16 +371,13 @@ impl Local {
 
     /// Appends the bytes of the timers and the durable state. Every part is preceded by its length, and the length of
     /// the node's own bytes comes last, so that different locals never have equal bytes.
-    fn encode_rest(&self, out: &mut Vec<u8>) {
+    fn encode_rest(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         let node_len = out.len();
-        number(out, self.timers.as_slice().len());
-        for pending in self.timers.as_slice() {
-            for length in [pending.length.at_least(), pending.length.at_most()] {
-                // Anything longer than 584 years counts as never.
-                let nanos = u64::try_from(length.as_nanos()).unwrap_or(u64::MAX);
-                out.extend_from_slice(&nanos.to_le_bytes());
-            }
-            part(out, &pending.timer);
+        let timers = self.timers.timers();
+        number(out, timers.len());
+        timers.iter().for_each(|pending| timer(out, pending));
+        if !self.timers.offers().is_empty() || !self.spent.is_empty() {
+            self.encode_offers(out)?;
         }
         if !self.up {
             // No part, and no missing part, begins like this.
@@ -355,6 +388,7 @@ impl Local {
             None => out.push(0),
         }
         number(out, node_len);
+        Ok(())
     }
 }
 
@@ -365,6 +399,15 @@ fn is_saved(saved: Option<&Durable>, state: &Durable) -> bool {
 
 fn number(out: &mut Vec<u8>, number: usize) {
     out.extend_from_slice(&u32::try_from(number).expect("a node is smaller than 4 GiB").to_le_bytes());
+}
+
+fn timer(out: &mut Vec<u8>, pending: &PendingTimer) {
+    for length in [pending.length.at_least(), pending.length.at_most()] {
+        // Anything longer than 584 years counts as never.
+        let nanos = u64::try_from(length.as_nanos()).unwrap_or(u64::MAX);
+        out.extend_from_slice(&nanos.to_le_bytes());
+    }
+    part(out, &pending.timer);
 }
 
 /// Appends a payload; a mark keeps a worker's own timers apart from its client's.
@@ -391,6 +434,18 @@ impl<'a> Reader<'a> {
     fn duration(&mut self) -> Option<Duration> {
         let nanos = self.take().map(u64::from_le_bytes)?;
         Some(if nanos == u64::MAX { Duration::MAX } else { Duration::from_nanos(nanos) })
+    }
+
+    fn timer(&mut self, node: &dyn AnyNode) -> Option<Result<PendingTimer, DecodeError>> {
+        let (min, max) = self.duration().zip(self.duration()).filter(|(min, max)| min <= max)?;
+        let (mark, timer) = self.part()?;
+        let timer = if mark == 2 { Payload::decoded::<NextCommand>(timer) } else { node.timer(timer) };
+        Some(timer.map(|timer| PendingTimer { timer, length: (min..=max).into() }))
+    }
+
+    /// A list of payloads of unknown types.
+    fn raw_parts(&mut self) -> Option<Vec<Payload>> {
+        (0..self.number()?).map(|_| Some(Payload::raw(self.part()?.1))).collect()
     }
 
     /// The mark of a payload and its bytes.

@@ -38,6 +38,7 @@
 //! # Ok::<(), framework::testing::EncodeError>(())
 //! ```
 
+mod action;
 pub(crate) mod any_node;
 mod delivery;
 mod event;
@@ -45,13 +46,15 @@ mod fault;
 pub mod guard;
 mod guidance;
 mod lab;
-pub(crate) mod links;
-mod local;
+mod links;
+pub(crate) mod local;
 pub mod predicate;
 mod system;
 mod view;
+mod with_actions;
 pub(crate) mod workload;
 
+pub use action::Action;
 pub use any_node::{AnyEffect, AnyNode, Effects};
 pub use delivery::Delivery;
 pub use event::{Envelope, Event, Interrupted};
@@ -59,7 +62,7 @@ pub use fault::HandlerFault;
 pub use guidance::{Guidance, Healing, Shape};
 pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Scenario, Summary};
 pub use links::Links;
-pub use local::{During, Local, Sent, Stimulus, Unsaved};
+pub use local::{During, Local, Sent, Stimulus, Unsaved, within_budget};
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
 pub use system::{System, SystemError};
 pub use view::{Locals, ReadSet, Source, View};

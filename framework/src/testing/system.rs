@@ -5,11 +5,13 @@ use std::collections::BTreeSet;
 use crate::address::Address;
 use crate::client::Client;
 use crate::node::Node;
+use crate::testing::action::Action;
 use crate::testing::any_node::AnyNode;
 use crate::testing::links::Links;
+use crate::testing::with_actions::{actions_of, with_action};
 use crate::testing::workload::{ClientWorker, Workload};
 
-/// The reason why a node cannot be added to a system.
+/// The reason why a node or an action cannot be added to a system.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SystemError {
@@ -29,6 +31,14 @@ pub enum SystemError {
         found: &'static str,
         /// The type of the others.
         expected: &'static str,
+    },
+    /// An action does not fit the nodes.
+    #[error("cannot add the action `{action}`: {problem}")]
+    Action {
+        /// Its value.
+        action: String,
+        /// The reason.
+        problem: String,
     },
 }
 
@@ -107,6 +117,63 @@ impl System {
     pub fn add_down(&mut self, address: Address, node: Box<dyn AnyNode>) -> Result<(), SystemError> {
         self.add_any(address, node)?;
         self.down.insert(address);
+        Ok(())
+    }
+
+    /// Adds an action of the environment to nodes that were added before.
+    ///
+    /// # Errors
+    ///
+    /// When it has no node or an unknown one, when its value or its guard has the wrong type, or when an equal action exists at one
+    /// of its nodes or would share a budget with it. The system is then unchanged.
+    pub fn add_action(&mut self, mut action: Action) -> Result<(), SystemError> {
+        let is_meant = |(address, node): &(Address, &dyn AnyNode)| match &action.nodes {
+            Some(nodes) => nodes.contains(address),
+            None if action.has_guard() => action.misfit(node.as_any()).is_none(),
+            None => node.as_worker().is_none(),
+        };
+        let meant: Vec<Address> = self.nodes().filter(is_meant).map(|(address, _)| address).collect();
+        let named = action.nodes.replace(meant.clone()).unwrap_or_default();
+        match named.iter().find(|address| !meant.contains(address)) {
+            Some(unknown) => Err(format!("there is no node `{unknown}`; add nodes before their actions")),
+            None => self.check_action(&action, &meant),
+        }
+        .map_err(|problem| SystemError::Action { action: format!("{:?}", action.value()), problem })?;
+        for (_, node) in self.nodes.iter_mut().filter(|(address, _)| meant.contains(address)) {
+            *node = with_action(node.as_ref(), &action);
+        }
+        Ok(())
+    }
+
+    fn check_action(&self, action: &Action, meant: &[Address]) -> Result<(), String> {
+        if meant.is_empty() {
+            return Err(
+                "it applies to no node; add nodes first, and check the type that its guard takes".to_owned()
+            );
+        }
+        action.value().encoded().map_err(|error| error.to_string())?;
+        for (address, node) in self.nodes() {
+            let ([_, (timer_type, name)], is_meant) = (node.speaks(), meant.contains(&address));
+            if timer_type != action.value_type {
+                return Err(format!(
+                    "it is a `{}`, but the nodes' timer type is `{name}`",
+                    action.value().type_name()
+                ));
+            }
+            if let Some(expected) = action.misfit(node.as_any()).filter(|_| is_meant) {
+                return Err(format!(
+                    "its guard takes a `{expected}`, but `{address}` is a `{}`",
+                    node.type_name()
+                ));
+            }
+            // A shared budget is identified by the action's value.
+            let equal = actions_of(node).iter().find(|other| other.value() == action.value());
+            if equal
+                .is_some_and(|other| is_meant || other.shared_budget().or(action.shared_budget()).is_some())
+            {
+                return Err(format!("`{address}` already has an equal action"));
+            }
+        }
         Ok(())
     }
 

@@ -11,7 +11,7 @@ use crate::context::Durable;
 use crate::node::Data;
 use crate::testing::any_node::AnyNode;
 use crate::testing::event::Envelope;
-use crate::testing::local::Local;
+use crate::testing::local::{Local, Stimulus};
 use crate::testing::workload::Worker;
 use crate::timer::PendingTimer;
 
@@ -68,13 +68,15 @@ impl<L: Locals> Source for L {
         self.local(i).node.as_ref()
     }
     fn timers(&self, i: usize) -> &[PendingTimer] {
-        self.local(i).timers.as_slice()
+        self.local(i).timers.timers()
     }
     fn durable(&self, i: usize) -> Option<&Durable> {
         self.local(i).durable.as_ref()
     }
     fn is_up(&self, i: usize) -> bool {
-        self.local(i).up
+        // A node whose `init` or `recover` waits for a choice still has the fields of one that is down.
+        let local = self.local(i);
+        local.up && !matches!(local.suspended(), Some(Stimulus::Init | Stimulus::Restart))
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
         Locals::messages(self, visit);

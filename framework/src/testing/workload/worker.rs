@@ -166,6 +166,9 @@ impl<C: Client> AnyNode for ClientWorker<C> {
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         Some(self)
     }
+    fn may_choose(&self) -> bool {
+        C::CHOOSES
+    }
     fn init(&mut self, address: Address) -> Effects {
         self.with_client(address, |client, ctx| Node::init(client, ctx))
     }
