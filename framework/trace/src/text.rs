@@ -7,7 +7,7 @@ use framework::testing::{Event, Payload};
 use rustix::termios::tcgetwinsize;
 
 use crate::file::EXPLORED;
-use crate::file::{Happening, NodeState, Step, TraceFile};
+use crate::file::{Happening, NodeState, Step, Timer, TraceFile};
 use crate::model::diff::{Part, smallest, timers};
 use crate::model::field::Found;
 use crate::model::why::{Blamed, narrowed, substitutes};
@@ -462,8 +462,8 @@ pub fn event(event: &Event, width: usize) -> String {
             received(&pool, (value, &kind), &envelope.from, &envelope.to)
         }
         Event::Fire { node, timer } => {
-            let (value, kind) = text(&timer.timer, &mut pool);
-            fired(&pool, (value, &kind), node)
+            let (value, _) = text(&timer.timer, &mut pool);
+            fired(&pool, &Timer::of(timer, value), node)
         }
         other => Headline::plain(other.to_string()),
     };
@@ -477,7 +477,7 @@ fn headline(trace: &TraceFile, number: usize, event: &Happening) -> Headline {
             let message = &trace.messages[*message as usize];
             received(&trace.pool, (message.value, &message.kind), &message.from, &message.to)
         }
-        Happening::Timer { node, timer } => fired(&trace.pool, (timer.value, &timer.kind), node),
+        Happening::Timer { node, timer } => fired(&trace.pool, timer, node),
         Happening::Crash { node, during: None } => Headline::plain(format!("{node} crashes")),
         Happening::Crash { during: Some(interrupted), .. } => {
             return headline(trace, number, &interrupted.event)
@@ -493,9 +493,9 @@ fn received(pool: &Values, message: (ValueId, &str), from: &dyn Display, to: &dy
     Headline { start, value: Some(values(pool, message)), end }
 }
 
-fn fired(pool: &Values, timer: (ValueId, &str), node: &dyn Display) -> Headline {
-    let (start, end) = (format!("{node}'s timer "), " fires".to_owned());
-    Headline { start, value: Some(values(pool, timer)), end }
+fn fired(pool: &Values, timer: &Timer, node: &dyn Display) -> Headline {
+    let ((start, end), value) = (timer.verbs(), values(pool, (timer.value, &timer.kind)));
+    Headline { start: format!("{node}{start}"), value: Some(value), end: end.to_owned() }
 }
 
 /// A message or timer of a kind in full, unless it is very long, and in brief.
@@ -621,14 +621,25 @@ fn sent(trace: &TraceFile, step: &Step) -> Option<String> {
     Some(format!("sends {}", texts.join(", ")))
 }
 
-/// `sets Retry`: the timers that became pending in this step.
+/// `sets Retry`: the timers that became pending in this step, and those that it cancelled.
 fn timers_set(before: &NodeState, step: &Step, after: &NodeState) -> Option<String> {
+    if after.timers.last().is_some_and(Timer::is_choice) {
+        return Some("reaches a choice".to_owned());
+    }
     let fired = step.event.timer().and_then(|fired| before.timers.iter().position(|timer| timer == fired));
     let left = before.timers.iter().enumerate().filter(|(place, _)| Some(*place) != fired);
-    let (new, _) = timers(left.map(|(_, timer)| timer), &after.timers);
-    let mut new: Vec<&str> = new.into_iter().map(|timer| timer.kind.as_str()).collect();
-    new.dedup();
-    if new.is_empty() { None } else { Some(format!("sets timer {}", new.join(", "))) }
+    let (new, mut gone) = timers(left.map(|(_, timer)| timer), &after.timers);
+    // The timer whose handler made a choice leaves the queue only with that choice.
+    if !after.up || step.event.timer().is_some_and(Timer::is_choice) {
+        gone.clear();
+    }
+    let texts = [("sets", new), ("cancels", gone)].into_iter().filter_map(|(verb, timers)| {
+        let mut kinds: Vec<&str> =
+            timers.into_iter().filter(|timer| !timer.is_action()).map(|timer| timer.kind.as_str()).collect();
+        kinds.dedup();
+        (!kinds.is_empty()).then(|| format!("{verb} timer {}", kinds.join(", ")))
+    });
+    texts.reduce(|set, cancelled| format!("{set}; {cancelled}"))
 }
 
 /// The blamed fields with their last values and the events that set them.

@@ -100,7 +100,8 @@ fn read(root: &Path, lab: &str, seen: &BTreeSet<String>) -> BTreeMap<String, Str
     let of_labs = labs.iter().filter(is_used).map(|lab| format!("labs/{lab}/src"));
     let of_effects =
         seen.iter().filter_map(|file| Some(format!("{}/src", normal(file)?.split_once("/src/")?.0)));
-    let mut open = Vec::from_iter(of_labs.chain(of_effects).collect::<BTreeSet<_>>());
+    let mut open =
+        Vec::from_iter(of_labs.chain(of_effects).chain(["src".to_owned()]).collect::<BTreeSet<_>>());
     let mut paths = seen.clone();
     while let Some(path) = open.pop() {
         open.extend(list(&path).iter().map(|name| format!("{path}/{name}")));

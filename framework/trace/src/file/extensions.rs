@@ -1,15 +1,17 @@
-//! The optional top-level fields `test` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
+//! The optional top-level fields `test`, `links` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
 //! malformed one counts as missing.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use framework::testing::Links;
 use serde::{Deserialize, Serialize};
 
 use super::TraceFile;
 
 const TEST: &str = "test";
+const LINKS: &str = "links";
 const CODE: &str = "code";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
 const CODE_MAX: usize = 640 << 10;
@@ -121,6 +123,19 @@ pub(super) struct Code {
 }
 
 impl TraceFile {
+    /// The guarantees of the system's links.
+    pub fn links(&self) -> Links {
+        self.unknown.get(LINKS).and_then(|links| links.as_str()?.parse().ok()).unwrap_or_default()
+    }
+
+    /// Records the guarantees of the system's links.
+    pub fn set_links(&mut self, links: Links) {
+        match links {
+            Links::Duplicating => self.unknown.remove(LINKS),
+            _ => self.unknown.insert(LINKS.to_owned(), links.name().into()),
+        };
+    }
+
     /// The test that saved the trace, if one did.
     pub fn test(&self) -> Option<TestOrigin> {
         TestOrigin::deserialize(self.unknown.get(TEST)?).ok()

@@ -17,6 +17,7 @@ mod schema;
 
 use std::collections::BTreeMap;
 
+use framework::testing::PendingTimer;
 use serde::{Deserialize, Serialize};
 
 use crate::values::{ValueId, Values};
@@ -303,7 +304,7 @@ pub struct Message {
     pub kind: String,
 }
 
-/// A timer, pending or fired.
+/// A timer, pending or fired. The duration from 0 to 2^64 - 2 marks an action, and that from 0 to 2^64 - 3 an option of a choice.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Timer {
@@ -315,6 +316,42 @@ pub struct Timer {
     pub min_ns: u64,
     /// The longest duration in nanoseconds.
     pub max_ns: u64,
+}
+
+impl Timer {
+    const ACTION: (u64, u64) = (0, u64::MAX - 1);
+    const CHOICE: (u64, u64) = (0, u64::MAX - 2);
+
+    /// A pending timer with the number of its value.
+    pub fn of(pending: &PendingTimer, value: ValueId) -> Self {
+        // A length of more than 584 years is practically endless.
+        let nanos = |length: std::time::Duration| u64::try_from(length.as_nanos()).unwrap_or(u64::MAX);
+        let (min_ns, max_ns) = match pending.length {
+            _ if pending.is_action() => Self::ACTION,
+            _ if pending.is_choice() => Self::CHOICE,
+            length => (nanos(length.at_least()), nanos(length.at_most())),
+        };
+        Self { value, kind: pending.timer.kind(), min_ns, max_ns }
+    }
+
+    /// Whether this is an action of the environment.
+    pub fn is_action(&self) -> bool {
+        (self.min_ns, self.max_ns) == Self::ACTION
+    }
+
+    /// Whether this is an option of a choice in a handler.
+    pub fn is_choice(&self) -> bool {
+        (self.min_ns, self.max_ns) == Self::CHOICE
+    }
+
+    /// The words between the node and the value in the sentence for its event, and those after the value.
+    pub(crate) fn verbs(&self) -> (&'static str, &'static str) {
+        match (self.min_ns, self.max_ns) {
+            Self::ACTION => (" performs ", ""),
+            Self::CHOICE => (" chooses ", ""),
+            _ => ("'s timer ", " fires"),
+        }
+    }
 }
 
 /// The state of one node.

@@ -3,6 +3,8 @@
 //! There are two kinds of edges: from a step to the next step at the same node, and from the sending of a message to its
 //! delivery.
 
+use std::collections::{BTreeMap, VecDeque};
+
 use super::Model;
 use crate::file::{Happening, Timer};
 
@@ -51,8 +53,11 @@ impl Model {
     }
 
     /// The step that sent the message that arrives in a step; 0 if it was there at the start. Of a message that was sent more
-    /// than once, the first sending counts.
+    /// than once, the first sending counts on duplicating links.
     pub fn sending_step(&self, step: usize) -> Option<usize> {
+        if self.flights.links.consume() {
+            return self.flights.senders.get(&step).copied();
+        }
         let message = self.step(step)?.event.message()?;
         // A file may deliver a message that was not sent before.
         self.first_sent(message).filter(|sent| *sent < step)
@@ -104,13 +109,17 @@ impl Model {
             {
                 old.remove(place);
             }
-            // The timers that stay are in front and in their order; the new ones follow.
-            let mut old = old.into_iter().peekable();
+            // Of equal timers, those that stay come before the new ones.
+            let mut old = old.into_iter().fold(BTreeMap::<_, VecDeque<_>>::new(), |mut all, (timer, set)| {
+                all.entry(timer).or_default().push_back(set);
+                all
+            });
             timers = after
                 .timers
                 .iter()
                 .map(|timer| {
-                    old.next_if(|(kept, _)| *kept == timer).map_or((timer, *s), |(_, set)| (timer, set))
+                    let kept = old.get_mut(timer).and_then(VecDeque::pop_front);
+                    (timer, kept.unwrap_or(*s))
                 })
                 .collect();
             all[*s] = timers.iter().map(|(_, set)| *set).collect();

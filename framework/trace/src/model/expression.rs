@@ -135,6 +135,10 @@ fn evaluate(expression: &Term, model: &Model, step: usize) -> Datum {
             let up = nodes(model, name).into_iter().map(|node| Datum::Bool(model.state(node, step).up));
             one_or_many(name, up.collect())
         }
+        Term::Pending(kind) if model.flights.links.consume() => {
+            let copies = model.flights.after(step).filter(|flight| model.message(flight.id).kind == *kind);
+            Datum::Int(i128::try_from(copies.count()).unwrap_or(i128::MAX))
+        }
         Term::Pending(kind) => {
             let network = model.file().messages.iter().enumerate().filter(|(id, message)| {
                 let id = u32::try_from(*id).unwrap_or(u32::MAX);

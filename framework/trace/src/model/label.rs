@@ -195,7 +195,11 @@ pub fn nanoseconds(ns: u64) -> String {
 
 /// The duration of a timer: `150ms` or `10ms–20ms`; `at any time` if it has no limits, as before the next command of a client.
 pub fn timer_length(timer: &Timer) -> String {
-    if (timer.min_ns, timer.max_ns) == (0, u64::MAX) {
+    if timer.is_action() {
+        "(action)".to_owned()
+    } else if timer.is_choice() {
+        "(option)".to_owned()
+    } else if (timer.min_ns, timer.max_ns) == (0, u64::MAX) {
         "at any time".to_owned()
     } else if timer.min_ns == timer.max_ns {
         nanoseconds(timer.min_ns)
@@ -240,7 +244,8 @@ impl Model {
                 format!("{} receives {} from {}", message.to, self.full(message.value, max), message.from)
             }
             Happening::Timer { node, timer } => {
-                format!("{node}'s timer {} fires", self.full(timer.value, max))
+                let (start, end) = timer.verbs();
+                format!("{node}{start}{}{end}", self.full(timer.value, max))
             }
             Happening::Crash { node, during: None } => format!("{node} crashes"),
             Happening::Crash { node, during: Some(interrupted) } => {

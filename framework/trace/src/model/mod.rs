@@ -22,6 +22,7 @@ pub mod cause;
 pub mod diff;
 pub mod expression;
 pub mod field;
+mod flights;
 pub mod label;
 pub mod line;
 pub mod pending;
@@ -33,6 +34,7 @@ pub mod why;
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
+use flights::Flights;
 use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
@@ -58,6 +60,7 @@ pub struct Model {
     arrivals: Vec<Vec<usize>>,
     /// For each message the numbers of its sender and its receiver, if they are nodes.
     ends: Vec<(Option<usize>, Option<usize>)>,
+    flights: Flights,
     predicates: Vec<PredicateRow>,
     first_violation: usize,
     /// For each event, also of the history, its source locations.
@@ -109,6 +112,7 @@ impl Model {
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
         let (sites, timers_set) = Default::default();
         Self {
+            flights: Flights::of(&file),
             file,
             branch,
             lanes,
@@ -259,8 +263,16 @@ impl Model {
         &self.arrivals[id as usize]
     }
 
-    /// The first step after one that delivers a message.
+    /// Each copy of a message, with the step that sends it and the one that delivers or drops it. Empty on duplicating links.
+    pub fn flights(&self) -> impl Iterator<Item = (MessageId, usize, Option<usize>)> {
+        self.flights.all().iter().map(|flight| (flight.id, flight.sent, flight.ends))
+    }
+
+    /// The first step after one that delivers a message; on links that consume messages, the copy that the step sends.
     pub fn next_arrival(&self, id: MessageId, step: usize) -> Option<usize> {
+        if self.flights.links.consume() {
+            return self.flights.sent_at(step).find(|flight| flight.id == id)?.arrives;
+        }
         let arrivals = self.arrivals(id);
         arrivals.get(arrivals.partition_point(|arrival| *arrival <= step)).copied()
     }

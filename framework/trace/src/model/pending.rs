@@ -1,6 +1,10 @@
 //! The events that are possible after a step: the messages in the network and the pending timers, each with the reason why it
 //! cannot happen, if there is one.
 
+use std::collections::BTreeSet;
+
+use framework::testing::Links;
+
 use super::Model;
 use super::label;
 use crate::file::{MessageId, Timer};
@@ -33,6 +37,9 @@ pub struct PendingTimer<'a> {
 
 /// The messages to a node that are in the network after a step, in the order in which they were sent.
 pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
+    if model.flights.links.consume() {
+        return copies(model, node, step);
+    }
     let ids = 0..MessageId::try_from(model.file().messages.len()).unwrap_or(MessageId::MAX);
     let mut pending: Vec<PendingMessage> = ids
         .filter(|id| model.ends(*id).1 == Some(node))
@@ -53,13 +60,38 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
     pending
 }
 
+/// The same on links that consume messages, with one entry for each copy.
+fn copies(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
+    let mut senders = BTreeSet::new();
+    let own = model.flights.after(step).filter(|flight| model.ends(flight.id).1 == Some(node));
+    own.map(|flight| {
+        let from = &model.message(flight.id).from;
+        let waits = !senders.insert(from) && model.flights.links == Links::ReliableFifo;
+        let blocked = blocked(model, flight.id, node, step)
+            .or_else(|| waits.then(|| format!("an earlier message from {from} must arrive first")));
+        PendingMessage {
+            id: flight.id,
+            sent: flight.sent,
+            arrived: Vec::new(),
+            arrives: flight.arrives,
+            blocked,
+        }
+    })
+    .collect()
+}
+
+fn is_choosing(model: &Model, node: usize, step: usize) -> Option<String> {
+    let last = model.state(node, step).timers.last();
+    last.is_some_and(Timer::is_choice).then(|| format!("{} must choose first", model.address(node)))
+}
+
 fn blocked(model: &Model, id: MessageId, node: usize, step: usize) -> Option<String> {
     let message = model.message(id);
     let is_off = |(from, to): &(String, String)| *from == message.from && *to == message.to;
     if model.file().network.links_off.iter().any(is_off) {
         return Some(format!("the search let no message from {} to {} through", message.from, message.to));
     }
-    is_down(model, node, step)
+    is_down(model, node, step).or_else(|| is_choosing(model, node, step))
 }
 
 fn is_down(model: &Model, node: usize, step: usize) -> Option<String> {
@@ -75,10 +107,12 @@ pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> 
     // The earlier timer that is certain to fire first.
     let mut first: Option<&Timer> = None;
     let timers = all.iter().map(|(timer, set)| {
-        let blocked = if off {
+        let blocked = if let Some(reason) = is_choosing(model, node, step) {
+            (!timer.is_choice()).then_some(reason)
+        } else if off {
             Some(format!("the search let no timer of {} fire", model.address(node)))
         } else {
-            first.filter(|first| timer.min_ns >= first.max_ns).map(|first| {
+            first.filter(|first| timer.min_ns >= first.max_ns && !timer.is_action()).map(|first| {
                 format!("{} {} is certain to fire before it", first.kind, label::timer_length(first))
             })
         };

@@ -333,7 +333,8 @@ impl<'a> Diagram<'a> {
 /// Whether the message of a step had arrived before.
 pub fn is_duplicate(model: &Model, step: usize) -> bool {
     let message = model.step(step).and_then(|step| step.event.message());
-    message.is_some_and(|id| model.arrivals(id).first().is_some_and(|first| *first < step))
+    !model.flights.links.consume()
+        && message.is_some_and(|id| model.arrivals(id).first().is_some_and(|first| *first < step))
 }
 
 /// Whether a step had no effect: no change and no message.
@@ -369,7 +370,7 @@ pub fn sent_text(model: &Model, step: usize, max: usize) -> String {
             Some((_, to)) => to.push(&message.to),
             None => groups.push((text, vec![&message.to])),
         }
-        lost += usize::from(!model.arrivals(*id).iter().any(|arrival| *arrival > step));
+        lost += usize::from(model.next_arrival(*id, step).is_none());
     }
     if groups.is_empty() {
         return String::new();

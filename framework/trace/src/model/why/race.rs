@@ -35,7 +35,7 @@ pub(super) fn races(model: &Model, steps: &[bool]) -> Vec<Race> {
         for (i, second) in deliveries.iter().enumerate() {
             let Cause::Sent(sent) = model.cause(*second) else { continue };
             for first in &deliveries[i + 1..] {
-                if sent < *first && !same_message(model, *first, *second) {
+                if sent < *first && !cannot_swap(model, *first, *second) {
                     races.push(Race { node, first: *first, second: *second, sent });
                 }
             }
@@ -55,7 +55,9 @@ pub(super) fn races(model: &Model, steps: &[bool]) -> Vec<Race> {
     races
 }
 
-fn same_message(model: &Model, a: usize, b: usize) -> bool {
+/// Whether two steps deliver the same message, or messages of one ordered link.
+fn cannot_swap(model: &Model, a: usize, b: usize) -> bool {
     let message = |step: usize| model.step(step).and_then(|step| step.event.message());
-    message(a) == message(b)
+    let link = |step| message(step).map(|id| model.ends(id));
+    message(a) == message(b) || model.flights.links.keep_order() && link(a) == link(b)
 }
