@@ -28,6 +28,11 @@ impl<T> Agenda<T> {
         self.added += 1;
     }
 
+    /// Removes the matching events, and returns their number.
+    pub(crate) fn cancel(&mut self, matches: impl Fn(&T) -> bool) -> usize {
+        self.events.extract_if(.., |_, event| matches(event)).count()
+    }
+
     /// Removes the next event and advances the clock to it.
     pub(crate) fn pop(&mut self) -> Option<T> {
         let ((time, _), event) = self.events.pop_first()?;

@@ -179,8 +179,8 @@ impl<'s> BreadthFirst<'s> {
         if let Err(results) = Engine::new(starts, self.settings) {
             return Ok(Searched::of(*results));
         }
-        let mut files = Files::open(disk, starts, self.settings, self.first_plan())?;
-        if let (Mode::Reduced, Some(reason)) = (&files.plan.mode, reduce::obstacle(self.settings)) {
+        let mut files = Files::open(disk, starts, self.settings, self.first_plan(starts))?;
+        if let (Mode::Reduced, Some(reason)) = (&files.plan.mode, reduce::obstacle(starts, self.settings)) {
             let difference = format!("it is reduced, and {reason}");
             return Err(DiskError::Different { folder: disk.folder.clone(), difference });
         }
@@ -190,18 +190,18 @@ impl<'s> BreadthFirst<'s> {
         })
     }
 
-    fn first_plan(self) -> Plan {
-        let mode = if self.reduce { self.unless_obstacle(Mode::UntilReducible) } else { Mode::Plain };
+    fn first_plan(self, starts: &[State]) -> Plan {
+        let mode = if self.reduce { self.unless_obstacle(starts, Mode::UntilReducible) } else { Mode::Plain };
         Plan { mode, difference: None }
     }
 
-    fn unless_obstacle(self, mode: Mode) -> Mode {
-        reduce::obstacle(self.settings).map_or(mode, |reason| Mode::Unreduced(reason.to_owned()))
+    fn unless_obstacle(self, starts: &[State], mode: Mode) -> Mode {
+        reduce::obstacle(starts, self.settings).map_or(mode, |reason| Mode::Unreduced(reason.to_owned()))
     }
 
     /// Searches, and begins again whenever the plan changes.
     fn search(self, starts: &[State], peers: &Peers, mut files: Option<&mut Files>) -> Fallible<Searched> {
-        let mut plan = files.as_ref().map_or_else(|| self.first_plan(), |files| files.plan.clone());
+        let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let begun = std::time::Instant::now();
         loop {
             let symmetry = self.settings.symmetry && plan.difference.is_none();
@@ -240,7 +240,7 @@ impl<'s> BreadthFirst<'s> {
             return Ok(None);
         }
         if bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
-            plan.mode = self.unless_obstacle(Mode::Reduced);
+            plan.mode = self.unless_obstacle(starts, Mode::Reduced);
             return Ok(None);
         }
         let shares = bfs.storage.peers.shares(bfs.storage.owned(), bfs.engine.begun.elapsed())?;

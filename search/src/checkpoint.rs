@@ -344,7 +344,7 @@ fn hash_of_steps(space: &Space) -> u64 {
             });
         }
     }
-    space.residual_hashes().for_each(|residual| hash.update(&residual.to_le_bytes()));
+    space.residual_hashes().chain(space.sends_hashes()).for_each(|part| hash.update(&part.to_le_bytes()));
     hash.digest()
 }
 
@@ -360,8 +360,9 @@ fn replay(engine: &mut Engine<'_>, learned: Learned) -> Option<usize> {
         }
         Learned::Shown(ids, node, event, successor) => {
             let has = |component| space.has_step(Miss { node: node as u32, component, event });
-            (has(ids[node]) && has(successor) && space.has_residuals(&ids)).then_some(())?;
-            space.show_monitors(&ids, node, event, successor).ok().map(|()| 0)
+            (has(ids[node]) && has(successor) && space.has_residuals(&ids) && space.has_outboxes(&ids))
+                .then_some(())?;
+            space.learn_step(&ids, node, event, successor).ok().map(|()| 0)
         }
         Learned::Bare(node, component) => {
             ((component as usize) < space.nodes[node].components.len()).then_some(())?;

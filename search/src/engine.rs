@@ -16,7 +16,7 @@ use crate::properties::Properties;
 use crate::results::{Budget, Coverage, HandlerFault, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::shorten::shorten;
-use crate::space::{ComponentId, EventId, Fault, FaultKind, MessageSource, Miss, Space, SpaceError};
+use crate::space::{ComponentId, EventId, Fault, FaultKind, Miss, Space, SpaceError};
 use crate::state::State;
 use crate::stuck;
 use crate::tally::Tally;
@@ -39,7 +39,7 @@ pub(crate) const RESOLVE_MAX: usize = 1 << 15;
 pub(crate) enum Learned {
     /// Steps that were computed together.
     Steps(Vec<Miss>),
-    /// A step that the monitors were shown: state, node, event, successor.
+    /// A step whose outboxes and monitors were computed: state, node, event, successor.
     Shown(Vec<ComponentId>, usize, EventId, ComponentId),
     /// A component of a node that was interned again without its messages.
     Bare(usize, ComponentId),
@@ -121,7 +121,8 @@ impl<'s> Engine<'s> {
         let no_symmetry =
             settings.symmetry.then(|| space.find_symmetry(starts, &ids, settings).err()).flatten();
         // The other order of two events may lead to a state for which another one stands. That one was reached in another way.
-        let commutation = settings.commutation_off().is_none() && space.symmetry.is_none();
+        let commutation =
+            settings.commutation_off().is_none() && space.symmetry.is_none() && space.coupling.is_none();
         let threads = settings.threads.unwrap_or_else(default_threads).max(1);
         // With one thread, the fatal code is always the same, and nothing after it has run.
         let threads = if settings.supervision.thorough { 1 } else { threads };
@@ -162,8 +163,8 @@ impl<'s> Engine<'s> {
         }
     }
 
-    /// Shows a step to the monitors, as [`Space::show_monitors`].
-    pub(crate) fn show_monitors(
+    /// Computes the outboxes and monitors after a step, as [`Space::learn_step`].
+    pub(crate) fn learn_step(
         &mut self,
         ids: &[ComponentId],
         node: usize,
@@ -173,7 +174,7 @@ impl<'s> Engine<'s> {
         if let Some(learned) = &mut self.learned {
             learned.push(Learned::Shown(ids.to_vec(), node, event, successor));
         }
-        self.space.show_monitors(ids, node, event, successor)
+        self.space.learn_step(ids, node, event, successor)
     }
 
     /// Returns a component without its messages, as [`Space::bare`].
@@ -237,33 +238,6 @@ impl<'s> Engine<'s> {
         if let Some(callback) = callback {
             callback(&progress);
         }
-    }
-
-    /// Returns the first possible event at `node` that leads from state `from` to the component `to` there.
-    pub(crate) fn event_between(&self, from: &[ComponentId], node: usize, to: ComponentId) -> EventId {
-        let space = &self.space;
-        let (layout, components) = (&space.layouts[node], &space.nodes[node].components);
-        let mut found = None;
-        components.for_each_successor(layout, from[node], |event, successor| {
-            if found.is_none() && successor == to && self.is_enabled(from, node, event) {
-                found = Some(event);
-            }
-        });
-        found.expect("the step to a visited state is known")
-    }
-
-    /// Returns whether an event may happen at `node` in a state.
-    pub(crate) fn is_enabled(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
-        let space = &self.space;
-        let word = event.bit() % 64;
-        let same = |source: &&MessageSource| {
-            source.first.group() == event.group() && source.first.bit() / 64 == event.bit() / 64
-        };
-        space.sources[node].iter().filter(same).any(|source| {
-            let sender = source.sender;
-            let record = space.nodes[sender].components.record(&space.layouts[sender], ids[sender]);
-            record[source.set] & (1 << word) & space.within_budget(source.faults, ids) != 0
-        })
     }
 
     /// Reports how the search ended.
@@ -395,6 +369,7 @@ impl<'s> Engine<'s> {
         Coverage {
             commutation: match self.settings.commutation_off() {
                 None if self.commutation => "on",
+                None if space.coupling.is_some() => "off because a step can disable an event of another node",
                 None => "off because a state stands for others",
                 Some(reason) => reason,
             }

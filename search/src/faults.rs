@@ -1,6 +1,7 @@
 //! The nodes that may crash and restart in a search, and the limits for both.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
 use framework::Address;
 use framework::testing::AnyNode;
@@ -18,11 +19,47 @@ use framework::testing::AnyNode;
 /// faults.crashes(1).restarts(1).node(Address::server(3), false);
 /// assert!(!faults.is_off());
 /// ```
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq)]
 pub struct Faults {
     crashes: u16,
     restarts: u16,
     nodes: BTreeMap<Address, bool>,
+    /// Kept here because a new field of `Settings` would break programs that list its fields.
+    pub(crate) ignored: Ignored,
+}
+
+/// The failures that [`keep_going`](fn@crate::keep_going) has already reported.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Ignored {
+    panics: BTreeSet<String>,
+    pub(crate) liveness: bool,
+}
+
+impl Ignored {
+    /// Adds a panic by its text. Returns whether its location is new.
+    pub(crate) fn add_panic(&mut self, text: &str) -> bool {
+        self.panics.insert(Self::location(text).to_owned())
+    }
+
+    pub(crate) fn has_panic(&self, text: &str) -> bool {
+        self.panics.contains(Self::location(text))
+    }
+
+    fn location(text: &str) -> &str {
+        text.rsplit_once(", at ").map_or(text, |(_, location)| location)
+    }
+}
+
+// Checkpoints store this text.
+impl fmt::Debug for Faults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut text = f.debug_struct("Faults");
+        text.field("crashes", &self.crashes).field("restarts", &self.restarts).field("nodes", &self.nodes);
+        if self.ignored != Ignored::default() {
+            text.field("ignored", &self.ignored);
+        }
+        text.finish()
+    }
 }
 
 impl Faults {

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::testing::{EncodeError, Event, Local, Payload, Value};
+use framework::testing::{EncodeError, Event, Local, Payload, PendingTimer, Stimulus, Value};
 use supervisor::{Activity, Supervision};
 
 use crate::digest::{self, HandlerName};
@@ -19,10 +19,12 @@ pub(crate) enum Effect {
     Change {
         /// The node afterwards with its bytes, unless they are unchanged.
         local: Option<(Arc<Local>, Arc<[u8]>)>,
-        /// The messages that were sent, in order, without repetitions.
+        /// The messages that were sent, in order.
         sent: Vec<(Address, Payload)>,
         /// The number of calls of persist, from the first, before which a crash has to be considered.
         interruptions: usize,
+        /// The pending timers that were cancelled. A reset may leave the bytes as they are, but it moves a deadline.
+        cancelled: Vec<PendingTimer>,
     },
     /// The handler panicked.
     Panicked(String),
@@ -179,26 +181,19 @@ impl Subject {
                 if first.bytes != second.bytes || first.sent != second.sent {
                     return Err(difference(&first, &second));
                 }
-                let Run { local, bytes, mut sent, interruptions } = first;
+                let Run { local, bytes, sent, interruptions } = first;
                 let changed = bytes[..] != self.bytes[..];
-                let mut seen = 0;
-                while seen < sent.len() {
-                    if sent[..seen].contains(&sent[seen]) {
-                        sent.remove(seen);
-                    } else {
-                        seen += 1;
-                    }
-                }
+                let cancelled = self.cancelled(event, &local);
                 let effect = if changed {
                     let local = Some((Arc::new(local), bytes[..].into()));
-                    Effect::Change { local, sent, interruptions }
+                    Effect::Change { local, sent, interruptions, cancelled }
                 } else {
                     lent.unchanged = Some(local);
                     // A handler that saves two values and ends with the one saved before can be interrupted in between.
-                    if sent.is_empty() && interruptions == 0 {
+                    if sent.is_empty() && interruptions == 0 && cancelled.is_empty() {
                         Effect::None
                     } else {
-                        Effect::Change { local: None, sent, interruptions }
+                        Effect::Change { local: None, sent, interruptions, cancelled }
                     }
                 };
                 lent.bytes = (bytes, second.bytes);
@@ -213,6 +208,25 @@ impl Subject {
                 Err(format!("it panicked in one of two runs on the same input: `{}`; {CAUSES}", panic.text))
             }
         }
+    }
+
+    /// Returns those of the node's timers that an event cancelled.
+    fn cancelled(&self, event: &Event, after: &Local) -> Vec<PendingTimer> {
+        if after.cancelled().is_empty() || matches!(event, Event::Crash { .. }) {
+            return Vec::new();
+        }
+        let mut queue = self.local.timers.clone();
+        if let (Some(Stimulus::Timer(timer)), _) | (_, Event::Fire { timer, .. }) =
+            (self.local.suspended(), event)
+        {
+            queue.remove(timer);
+        }
+        let (mut timers, mut cancelled) = (queue.timers().to_vec(), Vec::new());
+        for &place in after.cancelled() {
+            // Later places are those of timers that the same handler set.
+            cancelled.extend((place < timers.len()).then(|| timers.remove(place)));
+        }
+        cancelled
     }
 
     /// Returns a copy of the node made from its bytes, or the problem with it.

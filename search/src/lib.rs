@@ -1,7 +1,7 @@
 //! The engine: explores every order of events of a system, and reports what it found and what it covered.
 //!
 //! A **state** of a system consists of the fields of every node, its pending timers, the data it persisted, and the
-//! messages it has sent. The network never forgets: delivering a message removes nothing, so a search covers loss,
+//! messages it has sent. By default, the network never forgets: delivering a message removes nothing, so a search covers loss,
 //! duplication, delay and reordering without separate events for them. A [search](fn@bfs) visits states, checks
 //! [`Settings::invariants`] in each, and ends with a [`Verdict`]: every state was visited, a goal was found, something
 //! is violated, or a budget is spent.
@@ -83,11 +83,13 @@ mod failure;
 mod faults;
 mod finish;
 mod handler;
+mod keep_going;
 mod livelock;
 mod minimize;
 mod missed;
 mod near_miss;
 mod observe;
+mod outbox;
 mod peers;
 mod plan;
 mod pool;
@@ -128,6 +130,7 @@ pub use faults::Faults;
 pub use finish::{
     CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from, can_always_finish_within,
 };
+pub use keep_going::{Findings, keep_going};
 pub use livelock::livelock;
 pub use minimize::{Target, is_one_minimal, minimize};
 pub use near_miss::{GoalPart, Held, Missed, NearMiss, Obstacles};

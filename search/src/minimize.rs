@@ -217,7 +217,7 @@ impl<'a> Target<'a> {
     }
 
     /// Returns whether exactly these events lead to the target, and no fewer.
-    fn is_reached_by(&self, start: &State, events: &[Event]) -> bool {
+    pub fn is_reached_by(&self, start: &State, events: &[Event]) -> bool {
         self.reach(start, events.iter()).is_some_and(|happened| happened.len() == events.len())
     }
 }
@@ -488,7 +488,7 @@ fn causes(start: &State, events: &[Event], settings: &Settings) -> Option<Vec<Ve
         if let Event::Deliver(e) = event {
             let by = sent
                 .iter()
-                .find(|(from, to, message, _)| *from == e.from && *to == e.to && *message == e.message);
+                .rfind(|(from, to, message, _)| *from == e.from && *to == e.to && *message == e.message);
             own.extend(by.map(|(.., by)| *by));
         }
         causes.push(own);

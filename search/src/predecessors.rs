@@ -82,11 +82,12 @@ pub(crate) struct Predecessors {
 
 impl Predecessors {
     /// Collects them, and shows each step to `note` once. `more` is the number of bytes that the analysis itself needs for a
-    /// state.
+    /// state. Steps that drop messages count only if `lossy`.
     pub(crate) fn of(
         bfs: &Bfs<'_>,
         numbers: &Numbers,
         more: u64,
+        lossy: bool,
         note: impl Fn(u32, &Step) + Sync,
     ) -> Result<Self, Problem> {
         let fits = |steps: u64| {
@@ -97,7 +98,7 @@ impl Predecessors {
         fits(0)?;
         let mut places: Vec<AtomicU32> = (0..=numbers.count).map(|_| AtomicU32::new(0)).collect();
         let steps = AtomicU64::new(0);
-        for_each_step(bfs, numbers, |from, to| {
+        for_each_step(bfs, numbers, lossy, |from, to| {
             if let Step::To(to) = to {
                 places[to as usize].fetch_add(1, Ordering::Relaxed);
                 steps.fetch_add(1, Ordering::Relaxed);
@@ -113,7 +114,7 @@ impl Predecessors {
             *place.get_mut() = u32::try_from(end).map_err(|_| Problem::Memory(steps * 4))?;
         }
         let all: Vec<AtomicU32> = (0..steps).map(|_| AtomicU32::new(0)).collect();
-        for_each_step(bfs, numbers, |from, to| {
+        for_each_step(bfs, numbers, lossy, |from, to| {
             if let Step::To(to) = to {
                 let place = places[to as usize].fetch_sub(1, Ordering::Relaxed) - 1;
                 all[place as usize].store(from, Ordering::Relaxed);
@@ -161,12 +162,15 @@ pub(crate) fn for_each_where(
 }
 
 /// Calls `visit` with every step of every state, on all threads.
-fn for_each_step(bfs: &Bfs<'_>, numbers: &Numbers, visit: impl Fn(u32, Step) + Sync) {
+fn for_each_step(bfs: &Bfs<'_>, numbers: &Numbers, lossy: bool, visit: impl Fn(u32, Step) + Sync) {
     bfs.for_each_shard(Vec::new, |after: &mut Vec<ComponentId>, shard| {
         bfs.for_each_state_of(shard, |here| {
             let from = numbers.of(here.state);
             let mut steps = false;
             bfs.engine.space.for_each_step(here.ids, |node, event, successor| {
+                if !lossy && bfs.engine.space.loses_messages(here.ids, node, event) {
+                    return true;
+                }
                 steps = true;
                 let to =
                     successor.and_then(|successor| bfs.state_after(here.ids, node, event, successor, after));

@@ -103,8 +103,8 @@ impl<'a> Resolver<'a> {
         let pending = state.local(place).timers.as_slice();
         let same = |pending: &&PendingTimer| self.file.pool.find(&pending.timer.value()) == Some(timer.value);
         let length = |pending: &PendingTimer| {
-            let nanos = |time: std::time::Duration| u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-            (nanos(pending.length.at_least()), nanos(pending.length.at_most()))
+            let Timer { min_ns, max_ns, .. } = Timer::of(pending, timer.value);
+            (min_ns, max_ns)
         };
         let fits = |pending: &&PendingTimer| length(pending) == (timer.min_ns, timer.max_ns);
         if let Some(found) = pending.iter().filter(same).find(fits) {

@@ -51,7 +51,7 @@ pub(super) struct Output {
     /// Memory for the hashes of its images.
     hashes: Vec<u64>,
     pub(super) waiting: Vec<Waiting>,
-    /// Steps that a monitor has to be shown before they can be taken.
+    /// Steps whose outboxes or monitors have to be computed before they can be taken.
     pub(super) observing: Vec<Waiting>,
     /// The states from which no step was known except perhaps a crash, if stuck states are looked for.
     pub(super) still: Vec<StateIndex>,
@@ -150,6 +150,7 @@ impl Expander<'_> {
             && space.symmetry.is_none()
             && self.engine.settings.step_invariants.is_empty();
         let expand_block = match space.len() {
+            _ if space.coupling.is_some() => Self::expand_coupled,
             3 if is_plain => Self::expand_block::<3>,
             4 if is_plain => Self::expand_block::<4>,
             5 if is_plain => Self::expand_block::<5>,
@@ -203,6 +204,35 @@ impl Expander<'_> {
             }
         }
         self.take_steps::<N>(tables, output);
+    }
+
+    /// Expands some states of a shard event by event, because the masks of components do not say which events are enabled.
+    fn expand_coupled(
+        &self,
+        _: &[NodeTables<'_>],
+        part: &LevelPart,
+        (shard, range): (usize, Range<u32>),
+        output: &mut Output,
+    ) {
+        let (space, states) = (&self.engine.space, &self.storage.shards[shard]);
+        for record in range.filter(|record| states.moved_in(part, *record).node != Moved::SKIP) {
+            let (ids, state) = (states.components(record), state_index(shard, record));
+            let hash = space.hash_of(ids);
+            space.for_each_step(ids, |node, event, successor| {
+                let (components, component) = (&space.nodes[node].components, ids[node]);
+                if let Some(id) = successor {
+                    let others = hash.wrapping_sub(components.hash(component));
+                    let successor = Successor { hash: components.hash(id), id };
+                    self.reach(ids, (state, others), (node, event), successor, output);
+                } else {
+                    output
+                        .waiting
+                        .push(Waiting { state, miss: Miss { node: node as u32, component, event } });
+                }
+                true
+            });
+            output.still.extend(self.engine.settings.stuck.is_some().then_some(state));
+        }
     }
 
     /// Takes the known steps that were found.
@@ -327,6 +357,9 @@ impl Expander<'_> {
             if !space.advance(after, node, event, successor) {
                 let miss = Miss { node: node as u32, component: before, event };
                 observing.push(Waiting { state, miss });
+                return;
+            }
+            if successor == before && after == ids {
                 return;
             }
             hash = hash.wrapping_sub(space.rest_hash(ids)).wrapping_add(space.rest_hash(after));

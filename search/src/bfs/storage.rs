@@ -210,8 +210,7 @@ impl<'s> Storage<'s> {
         let (mut to, mut before) = self.record(here)?;
         while before != NO_PREDECESSOR {
             let (from, earlier) = self.record(before)?;
-            let node = from.iter().zip(&to).position(|(a, b)| a != b).expect("a step changes one component");
-            path.push((node, engine.event_between(&from, node, to[node])));
+            path.push(engine.space.step_between(&from, &to));
             (here, to, before) = (before, from, earlier);
         }
         path.reverse();

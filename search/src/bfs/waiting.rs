@@ -90,10 +90,10 @@ impl Bfs<'_> {
         Ok(None)
     }
 
-    /// Shows the monitors the steps that wait for it. Returns the monitor that cannot judge one, with the reason and the way
-    /// to that step.
+    /// Computes the outboxes and monitors after the steps that wait for it. Returns the monitor that cannot judge one, with the
+    /// reason and the way to that step.
     fn observe(&mut self, outputs: &[Output]) -> Fallible<Option<(String, String, Path)>> {
-        if self.engine.settings.monitors.is_empty() {
+        if self.engine.settings.monitors.is_empty() && !self.engine.space.links.consume() {
             return Ok(None);
         }
         let space = &self.engine.space;
@@ -117,7 +117,7 @@ impl Bfs<'_> {
         steps.sort_by_key(|(block, ..)| *block);
         for (_, state, ids, miss, successor) in steps {
             let node = miss.node as usize;
-            let shown = self.engine.show_monitors(&ids, node, miss.event, successor);
+            let shown = self.engine.learn_step(&ids, node, miss.event, successor);
             if let Err((monitor, reason)) = shown {
                 let (start, mut path) = self.path(state)?;
                 path.push((node, miss.event));

@@ -49,7 +49,7 @@ impl Graph {
         };
         for_each_where(bfs, std::slice::from_ref(goal), |here| mark(numbers.of(here.state), GOAL))?;
         // Each state has marks.
-        let predecessors = Predecessors::of(bfs, &numbers, 1, |from, step| match step {
+        let predecessors = Predecessors::of(bfs, &numbers, 1, true, |from, step| match step {
             Step::To(_) => {}
             Step::Out => mark(from, OPEN),
             Step::None => mark(from, AT_REST),

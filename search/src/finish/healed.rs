@@ -13,7 +13,9 @@ use super::Probe;
 use crate::agenda::Agenda;
 use crate::guard;
 use crate::handler::{Effect, Subject};
+use crate::outbox;
 use crate::pool::{Pool, Trial};
+use crate::random_dfs::random::Random;
 use crate::settings::Settings;
 use crate::state::State;
 
@@ -31,6 +33,8 @@ struct Run {
     state: State,
     bytes: Vec<Arc<[u8]>>,
     agenda: Agenda<Upcoming>,
+    /// For each node, the number of its timers on the agenda: the first of its queue.
+    scheduled: Vec<usize>,
     over: Option<Over>,
 }
 
@@ -48,10 +52,11 @@ pub(super) fn probe(states: &[State], settings: &Settings, goal: &Predicate, eve
     let threads = settings.threads.unwrap_or_else(crate::engine::default_threads).max(1);
     let mut pool = Pool::take(threads, settings.supervision);
     let mut runs: Vec<Run> = states.iter().map(|state| Run::new(state, goal)).collect();
+    let mut random = Random::new(0);
     for _ in 0..events_max {
         let mut next: Vec<(usize, Upcoming)> = Vec::new();
         for (number, run) in runs.iter_mut().enumerate().filter(|(_, run)| run.over.is_none()) {
-            match run.agenda.pop() {
+            match run.open_choice(&mut random).or_else(|| run.agenda.pop()) {
                 Some(upcoming) => next.push((number, upcoming)),
                 None => run.over = Some(Over::AtRest),
             }
@@ -87,14 +92,20 @@ impl Run {
     fn new(state: &State, goal: &Predicate) -> Self {
         let bytes: Result<Vec<Arc<[u8]>>, _> =
             state.locals.iter().map(|local| local.encode().map(Arc::from)).collect();
-        let mut run = Self { state: state.clone(), bytes: Vec::new(), agenda: Agenda::new(), over: None };
+        let mut run = Self {
+            state: state.clone(),
+            bytes: Vec::new(),
+            agenda: Agenda::new(),
+            scheduled: vec![0; state.locals.len()],
+            over: None,
+        };
         match bytes {
             Ok(bytes) => run.bytes = bytes,
             Err(_) => run.over = Some(Over::Failed),
         }
         for node in 0..state.locals.len() {
             if state.locals[node].up {
-                run.set_timers(node, 0);
+                run.set_timers(node);
             } else {
                 run.add(Duration::ZERO, node, Event::Restart { node: state.addresses[node] });
             }
@@ -116,10 +127,19 @@ impl Run {
         }
     }
 
-    /// Schedules the pending timers of a node from place `first` on.
-    fn set_timers(&mut self, node: usize, first: usize) {
+    /// Draws an option of a handler that waits for one.
+    fn open_choice(&self, random: &mut Random) -> Option<Upcoming> {
+        let node = self.state.locals.iter().position(|local| local.is_choosing())?;
+        let timer = random.choose(self.state.locals[node].timers.offers().iter())?.clone();
+        Some(Upcoming { node, event: Event::Fire { node: self.state.addresses[node], timer } })
+    }
+
+    /// Schedules the new timers of a node, once its handler has finished.
+    fn set_timers(&mut self, node: usize) {
         let local: Arc<Local> = Arc::clone(&self.state.locals[node]);
-        for timer in local.timers.as_slice().iter().skip(first) {
+        for timer in local.timers.timers().iter().skip(self.scheduled[node]).filter(|_| !local.is_choosing())
+        {
+            self.scheduled[node] += 1;
             let event = Event::Fire { node: self.state.addresses[node], timer: timer.clone() };
             self.add(timer.length.at_most(), node, event);
         }
@@ -127,19 +147,28 @@ impl Run {
 
     fn apply(&mut self, upcoming: &Upcoming, effect: Effect) {
         let node = upcoming.node;
-        // The timer that fires leaves the queue, and new timers are added at its end.
-        let before = self.state.locals[node].timers.as_slice().len();
-        let kept = before - usize::from(matches!(upcoming.event, Event::Fire { .. }) && before > 0);
+        self.scheduled[node] -=
+            usize::from(matches!(&upcoming.event, Event::Fire { timer, .. } if !timer.is_offer()));
+        self.state.consume(&upcoming.event);
         match effect {
             Effect::None => {}
-            Effect::Change { local, sent, .. } => {
+            Effect::Change { local, mut sent, cancelled, .. } => {
+                if !cancelled.is_empty() {
+                    self.scheduled[node] -= self.agenda.cancel(|other| {
+                        other.node == node
+                            && matches!(&other.event, Event::Fire { timer, .. } if cancelled.contains(timer))
+                    });
+                }
+                if !self.state.links().consume() {
+                    outbox::dedup(&mut sent);
+                }
+                self.state.send(node, sent.clone());
                 if let Some((local, bytes)) = local {
                     self.state.locals[node] = local;
                     self.bytes[node] = bytes;
                 }
                 let from = self.state.addresses[node];
                 for (to, message) in sent {
-                    self.state.sent[node].insert((to, message.clone()));
                     self.send(from, to, message);
                 }
             }
@@ -148,7 +177,7 @@ impl Run {
                 return;
             }
         }
-        self.set_timers(node, kept);
+        self.set_timers(node);
     }
 
     /// Ends the run if the goal holds.

@@ -28,6 +28,9 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
     if guard::catch(|| goal.check(&start.view()).is_ok()).unwrap_or(false) {
         return crate::bfs(start, &settings.goal(goal.clone()));
     }
+    if settings.faults.ignored.liveness {
+        return crate::bfs(start, &settings);
+    }
     // Runs end where they reach the goal.
     let settings = settings.prune(goal.clone()).stuck_unless(goal.clone());
     let starts = std::slice::from_ref(start);
@@ -65,7 +68,8 @@ fn least_round(bfs: &Bfs<'_>) -> Result<Option<Round>, Problem> {
         left[numbers.of(here.state) as usize].store(!is_first, Ordering::Relaxed);
     })?;
     let left: Vec<bool> = left.into_iter().map(AtomicBool::into_inner).collect();
-    let predecessors = Predecessors::of(bfs, &numbers, components::BYTES, |_, _| ())?;
+    // A link that drops a message in every round is not fair.
+    let predecessors = Predecessors::of(bfs, &numbers, components::BYTES, false, |_, _| ())?;
     let components = components::of(&predecessors, &left);
     drop(predecessors);
     Ok(Region::least_fair(bfs, &numbers, &components).map(|region| region.round()))

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use ahash::AHashMap;
+use framework::testing::Locals;
 
 use super::components::ALONE;
 use crate::bfs::Bfs;
@@ -37,6 +38,8 @@ struct Summary {
     begin: (u32, u64, StateIndex),
     /// The events that lead out of the component from every state that was seen so far.
     leaving: Vec<Place>,
+    /// The nodes that have an open choice in all those states.
+    choosing: Vec<usize>,
 }
 
 impl<'a> Region<'a> {
@@ -58,13 +61,21 @@ impl<'a> Region<'a> {
                     let steps = of(component, here.state).steps(here.ids).into_iter();
                     steps.filter(|(_, to)| to.is_none()).map(|(event, _)| event)
                 };
-                let known = summaries
-                    .entry(component)
-                    .or_insert_with(|| Summary { begin, leaving: leaving().collect() });
+                let state = bfs.engine.space.state_ref(here.ids);
+                let is_choosing = |node: &usize| state.local(*node).is_choosing();
+                let known = summaries.entry(component).or_insert_with(|| Summary {
+                    begin,
+                    leaving: leaving().collect(),
+                    choosing: (0..state.len()).filter(is_choosing).collect(),
+                });
                 known.begin = known.begin.min(begin);
+                // An open choice is the middle of a handler: the events that wait for its end have not had their turn.
+                for node in known.choosing.extract_if(.., |node| !is_choosing(node)) {
+                    known.leaving.extend(leaving().filter(|event| event.0 == node));
+                }
                 if !known.leaving.is_empty() {
                     let own: Vec<Place> = leaving().collect();
-                    known.leaving.retain(|event| own.contains(event));
+                    known.leaving.retain(|event| own.contains(event) || is_choosing(&event.0));
                 }
             });
         }
@@ -73,11 +84,13 @@ impl<'a> Region<'a> {
         least.map(|(component, summary)| of(component, summary.begin.2))
     }
 
-    /// Returns the events that change a state, except crashes, each with the state after it if that is in the region.
+    /// Returns the events that change a state, except crashes and losses, each with the state after it if that is in the region.
     fn steps(self, ids: &[ComponentId]) -> Vec<(Place, Option<StateIndex>)> {
         let (mut steps, mut after) = (Vec::new(), Vec::new());
         self.bfs.engine.space.for_each_step(ids, |node, event, successor| {
-            if self.bfs.engine.space.faults_of(event) != Used::CRASH {
+            if self.bfs.engine.space.faults_of(event) != Used::CRASH
+                && !self.bfs.engine.space.loses_messages(ids, node, event)
+            {
                 let to = successor
                     .and_then(|successor| self.bfs.state_after(ids, node, event, successor, &mut after))
                     .filter(|to| self.components[self.numbers.of(*to) as usize] == self.component);

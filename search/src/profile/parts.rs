@@ -119,7 +119,7 @@ impl<'a> Catalog<'a> {
                     sent.iter_mut().zip(&record[words.clone()]).for_each(|(sent, word)| *sent |= word);
                 }
                 for (number, envelope) in space.messages.between(from, to).iter().enumerate() {
-                    if sent[number / 64] & (1 << (number % 64)) != 0 {
+                    if space.links.consume() || sent[number / 64] & (1 << (number % 64)) != 0 {
                         *kinds.entry(envelope.message.kind()).or_default() += 1;
                     }
                 }
@@ -155,6 +155,7 @@ impl<'a> Catalog<'a> {
                     (Local::node_bytes(encoded).to_vec(), kept, local.durable.clone(), local.up)
                 })
             }
+            ProfileItem::Message { kind } if self.space.links.consume() => self.outbox_classes(kind),
             ProfileItem::Message { kind } => self.message_classes(kind),
         }
     }
@@ -191,6 +192,21 @@ impl<'a> Catalog<'a> {
                     .collect()
             })
             .collect()
+    }
+
+    fn outbox_classes(&self, kind: &str) -> Classes {
+        let space = self.space;
+        let of_node = |from: usize| {
+            let is_kept =
+                |to| space.messages.between(from, to).iter().map(|e| e.message.kind() != kind).collect();
+            let kept: Vec<Vec<bool>> = (0..space.len()).map(is_kept).collect();
+            let mut classes = Interner::<Vec<_>>::new();
+            let rests = space.outboxes_of(from).map(|outbox| {
+                outbox.iter().filter(|(to, bit)| kept[usize::from(*to)][*bit as usize]).collect()
+            });
+            rests.map(|rest| classes.number(rest)).collect()
+        };
+        std::iter::repeat_n(Vec::new(), space.outbox_word(0)).chain((0..space.len()).map(of_node)).collect()
     }
 
     fn message_classes(&self, kind: &str) -> Classes {

@@ -28,6 +28,9 @@ struct Example {
 
 /// Returns the handlers for which some second delivery changes something, by type of node and kind of message.
 pub(super) fn repeats(space: &Space, start: &State, states: &States) -> Vec<Repeat> {
+    if space.links.consume() {
+        return Vec::new();
+    }
     let mut seen: BTreeMap<(String, String), Seen> = BTreeMap::new();
     for (node, occurs) in states.occurs.iter().enumerate() {
         let node_type = start.local(node).node.type_name();

@@ -622,6 +622,9 @@ impl Evaluator {
                 Some(holds) => holds,
                 None => {
                     let mut ids_after = before.to_vec();
+                    if space.links.consume() {
+                        space.advance(&mut ids_after, node, event, after);
+                    }
                     ids_after[node] = after;
                     let happened: Event = space.event(node, event);
                     let (state_before, state_after) = (space.state_ref(before), space.state_ref(&ids_after));

@@ -35,6 +35,12 @@ impl<T> Choices<T> {
         self.fresh += 1;
     }
 
+    /// Adds a stale item.
+    pub(super) fn add_stale(&mut self, item: T) {
+        self.add(item);
+        self.fresh -= 1;
+    }
+
     /// Returns the sum of the weights of all open items.
     pub(super) fn weight(&self) -> usize {
         self.fresh * (FRESH - 1) + self.open

@@ -11,7 +11,7 @@ use super::answers::{Answers, Changed, Questions, ask};
 use super::counts::Counts;
 use super::random::Random;
 use super::rules::Rules;
-use super::tables::{Cause, Known, Outcome as Effects, Tables};
+use super::tables::{Cause, Known, Outcome as Effects, Sent, Tables};
 use super::walked::{End, Found, Walked};
 use super::world::{Scene, World};
 use crate::digest;
@@ -19,6 +19,7 @@ use crate::engine::predicate_failed;
 use crate::guard;
 use crate::handler::{Effect, Lent, Subject};
 use crate::observe;
+use crate::outbox;
 use crate::pool::Running;
 use crate::properties::{Finding, Role, guarded};
 use crate::results::{Budget, Verdict};
@@ -117,11 +118,15 @@ pub(super) fn begin(
     let nodes = nodes.iter().enumerate();
     let nodes: Vec<_> = nodes.map(|(i, node)| tables.node(i, node.clone(), rules, counts)).collect();
     let mut world = World::new(nodes, residuals.to_vec());
-    for (i, sent) in start.sent.iter().enumerate() {
+    for i in 0..start.locals.len() {
         counts.timers_set(i, &world.nodes[i], 0, rules.fires[i]);
-        for (to, message) in sent.iter() {
+        for (to, message) in start.in_flight(i) {
             let sent = tables.message(i, *to, message, rules, counts);
-            world.send(&sent, rules);
+            if rules.links.consume() {
+                world.exchange(i, None, std::slice::from_ref(&sent), rules);
+            } else {
+                world.send(&sent, rules);
+            }
             counts.message_sent(&sent);
         }
     }
@@ -307,6 +312,9 @@ impl<'p> Walker<'p> {
 
     /// Returns the effects of an event on a node, and counts its handler for the coverage report.
     pub(super) fn counted_effects(&mut self, node: usize, cause: &Cause) -> Result<Effects, End> {
+        if self.plan.rules.coupled && !self.world.allows(node, cause, &self.plan.rules) {
+            return Ok(Effects::default());
+        }
         let effects = self.effects(node, cause)?;
         match cause {
             Cause::Message(sent) => {
@@ -329,24 +337,36 @@ impl<'p> Walker<'p> {
             return Ok(effects.clone());
         }
         let effects = match self.handle(node, &known, cause)? {
-            Effect::Change { local, sent, interruptions } => {
+            Some(Effect::Change { local, mut sent, interruptions, cancelled }) => {
                 let Self { plan, tables, counts, .. } = self;
+                if !plan.rules.links.consume() {
+                    outbox::dedup(&mut sent);
+                }
                 let address = known.subject.address;
                 let local = local.map(|(local, bytes)| {
                     tables.node(node, Subject { address, local, bytes }, &plan.rules, counts)
                 });
                 let sent = sent.iter().map(|(to, m)| tables.message(node, *to, m, &plan.rules, counts));
                 let sent: Vec<_> = sent.collect();
-                Effects { local, sent: (!sent.is_empty()).then(|| sent.into()), interruptions }
+                let cancelled = (!cancelled.is_empty()).then(|| cancelled.into());
+                Effects {
+                    happens: true,
+                    cancelled,
+                    local,
+                    sent: (!sent.is_empty()).then(|| sent.into()),
+                    interruptions,
+                }
             }
-            _ => Effects { local: None, sent: None, interruptions: 0 },
+            // A crash in a handler happens only where it makes a difference.
+            Some(_) => Effects { happens: !matches!(cause, Cause::Interrupted(..)), ..Effects::default() },
+            None => Effects::default(),
         };
         self.tables.remember(&known, cause, effects.clone());
         Ok(effects)
     }
 
-    /// Runs the handler of an event, with all checks.
-    fn handle(&mut self, node: usize, known: &Known, cause: &Cause) -> Result<Effect, End> {
+    /// Runs the handler of an event, with all checks. Returns `None` if its failure is to be skipped.
+    fn handle(&mut self, node: usize, known: &Known, cause: &Cause) -> Result<Option<Effect>, End> {
         let (subject, supervision) = (&known.subject, self.plan.settings.supervision);
         let event = cause.event(subject.address);
         self.note_way(&event);
@@ -357,7 +377,7 @@ impl<'p> Walker<'p> {
                 Some(fatal) if supervision.pass_over_fatal => {
                     let passed = format!("{} of {}: {}", event.handler(), subject.address, fatal.problem);
                     self.walked.passed_over.insert(passed);
-                    return Ok(Effect::None);
+                    return Ok(None);
                 }
                 Some(fatal) => {
                     let kind = if fatal.hangs { FaultKind::Hung } else { FaultKind::Died };
@@ -380,9 +400,10 @@ impl<'p> Walker<'p> {
         };
         self.running.store(0, Ordering::Relaxed);
         match effect {
+            Effect::Panicked(problem) if self.plan.settings.faults.ignored.has_panic(&problem) => Ok(None),
             Effect::Panicked(problem) => Err(self.fault(FaultKind::Panicked, problem)),
             Effect::Unsound(problem) => Err(self.fault(FaultKind::Unsound, problem)),
-            effect => Ok(effect),
+            effect => Ok(Some(effect)),
         }
     }
 
@@ -411,7 +432,9 @@ impl<'p> Walker<'p> {
         if effects.interruptions == 0 || !self.world.may_crash(node, &self.plan.rules) {
             return Ok(None);
         }
-        let changes = effects.local.is_some() || effects.sent().iter().any(|sent| !self.world.was_sent(sent));
+        let changes = effects.local.is_some()
+            || self.plan.rules.links.consume()
+            || effects.sent().iter().any(|sent| !self.world.was_sent(sent));
         let persist = self.random.below(effects.interruptions + usize::from(changes));
         if persist == effects.interruptions {
             return Ok(None);
@@ -430,12 +453,15 @@ impl<'p> Walker<'p> {
     ) -> Result<Option<Changed>, End> {
         let rules = &self.plan.rules;
         let messages = self.world.messages.len();
+        let replaced = (rules.links.consume() && effects.happens)
+            .then(|| self.world.exchange(node, cause.message(), effects.sent(), rules))
+            .flatten();
         for sent in effects.sent() {
-            if self.world.send(sent, rules) {
+            if rules.links.consume() || self.world.send(sent, rules) {
                 self.counts.message_sent(sent);
             }
         }
-        let network = self.world.messages.len() > messages;
+        let network = replaced.is_some() || self.world.messages.len() > messages;
         let changed = Changed { node, local: effects.local.is_some() };
         let before = match effects.local {
             Some(after) => {
@@ -444,7 +470,9 @@ impl<'p> Walker<'p> {
                     self.walked.keep_largest(node, &after.subject);
                 }
                 let before = self.world.replace(node, after);
-                let kept = cause.timers_kept(&before);
+                let kept = cause
+                    .timers_kept(&before)
+                    .saturating_sub(effects.cancelled.map_or(0, |timers| timers.len()));
                 self.counts.timers_set(node, &self.world.nodes[node], kept, rules.fires[node]);
                 before
             }
@@ -455,18 +483,16 @@ impl<'p> Walker<'p> {
         self.path.push((node, cause));
         let settings = &self.plan.settings;
         if !settings.monitors.is_empty() || !settings.step_invariants.is_empty() {
-            self.check_step(node, &before, messages)?;
+            let (_, cause) = self.path.last().expect("a step was taken");
+            let event = cause.event(before.subject.address);
+            let violated = self.show_monitors(node, &event, &before)?;
+            let messages = replaced.as_deref().unwrap_or_else(|| &self.world.messages[..messages]);
+            self.check_steps(node, &event, &before, messages)?;
+            if let Some(monitor) = violated {
+                return Err(self.violated(monitor));
+            }
         }
         Ok(Some(changed))
-    }
-
-    /// Shows a step to the monitors and checks the properties of steps; `messages` is the number of messages before it.
-    fn check_step(&mut self, node: usize, before: &Known, messages: usize) -> Result<(), End> {
-        let (_, cause) = self.path.last().expect("a step was taken");
-        let event = cause.event(before.subject.address);
-        let violated = self.show_monitors(node, &event, before)?;
-        self.check_steps(node, &event, before, messages)?;
-        violated.map_or(Ok(()), |monitor| Err(self.violated(monitor)))
     }
 
     /// Shows a step of a client to the monitors. Returns the first that cannot explain the results any more, as the number
@@ -499,8 +525,14 @@ impl<'p> Walker<'p> {
         Ok(violated)
     }
 
-    /// Checks the properties of steps; `messages` is the number of messages before the event.
-    fn check_steps(&self, node: usize, event: &Event, before: &Known, messages: usize) -> Result<(), End> {
+    /// Checks the properties of steps; `messages` is the network before the event.
+    fn check_steps(
+        &self,
+        node: usize,
+        event: &Event,
+        before: &Known,
+        messages: &[Rc<Sent>],
+    ) -> Result<(), End> {
         let settings = &self.plan.settings;
         let (was, is) =
             (Scene { world: &self.world, before: Some((node, before)), messages }, Scene::now(&self.world));

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use framework::Address;
+use framework::testing::Links;
 
 use crate::faults::Used;
 use crate::settings::Settings;
@@ -11,6 +12,11 @@ use crate::state::State;
 /// The rules.
 pub(super) struct Rules {
     pub(super) addresses: Arc<[Address]>,
+    pub(super) links: Links,
+    /// See [`State::coupling`].
+    pub(super) coupled: bool,
+    /// Whether progress may be demanded at all.
+    pub(super) liveness: bool,
     /// By sender and then by receiver, whether messages arrive.
     pub(super) delivers: Vec<Vec<bool>>,
     /// For each node whether its timers fire.
@@ -27,6 +33,9 @@ impl Rules {
         let delivers = |from: &Address| addresses.iter().map(|to| delivery.may_deliver(*from, *to)).collect();
         let nodes = addresses.iter().zip(&start.locals);
         Self {
+            links: start.links(),
+            coupled: start.coupling().is_some(),
+            liveness: !settings.faults.ignored.liveness,
             delivers: addresses.iter().map(delivers).collect(),
             fires: addresses.iter().map(|address| delivery.may_fire(*address)).collect(),
             crashes: nodes.map(|(a, local)| settings.faults.may_crash(*a, local.node.as_ref())).collect(),

@@ -54,6 +54,12 @@ pub(super) struct Sent {
     pub(super) probe: Cell<u64>,
 }
 
+impl Sent {
+    pub(super) fn link(&self) -> (usize, usize) {
+        (self.from, self.receiver)
+    }
+}
+
 /// A pending timer.
 pub(super) struct Timer {
     id: u64,
@@ -87,11 +93,20 @@ impl Cause {
         }
     }
 
+    /// Returns the message that arrives, even if a crash interrupts its handler.
+    pub(super) fn message(&self) -> Option<&Rc<Sent>> {
+        match self {
+            Self::Message(sent) => Some(sent),
+            Self::Interrupted(cause, _) => cause.message(),
+            _ => None,
+        }
+    }
+
     /// Returns how many timers of the node stay in its queue; those that the event sets follow them.
     pub(super) fn timers_kept(&self, before: &Known) -> usize {
         match self {
             Self::Message(_) => before.pending.len(),
-            Self::Timer(_) => before.pending.len().saturating_sub(1),
+            Self::Timer(fired) => before.pending.len().saturating_sub((!fired.timer.is_offer()).into()),
             Self::Crash | Self::Restart | Self::Interrupted(..) => 0,
         }
     }
@@ -109,19 +124,22 @@ impl Cause {
 }
 
 /// The effect of an event on a node.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(super) struct Outcome {
+    /// Whether the event can happen. If so, it consumes its message even without another effect.
+    pub(super) happens: bool,
     /// The node afterwards, if it is another one.
     pub(super) local: Option<Rc<Known>>,
     pub(super) sent: Option<Rc<[Rc<Sent>]>>,
     /// The number of calls of persist, from the first, before which a crash has to be considered.
     pub(super) interruptions: usize,
+    pub(super) cancelled: Option<Rc<[PendingTimer]>>,
 }
 
 impl Outcome {
     /// Returns whether the handler did anything.
     pub(super) fn is_effective(&self) -> bool {
-        self.local.is_some() || self.sent.is_some() || self.interruptions > 0
+        self.local.is_some() || self.sent.is_some() || self.interruptions > 0 || self.cancelled.is_some()
     }
 
     /// Returns the messages that were sent.
@@ -197,9 +215,10 @@ impl Tables {
             return Rc::clone(known);
         }
         let local = Arc::clone(&subject.local);
-        let fireable = if rules.fires[i] { local.timers.fireable() } else { Vec::new() };
+        let fireable =
+            if rules.fires[i] || local.is_choosing() { local.timers.fireable() } else { Vec::new() };
         let timers = fireable.into_iter().map(|timer| self.timer(i, timer, counts)).collect();
-        let pending = local.timers.as_slice().iter().map(|timer| self.timer(i, timer, counts)).collect();
+        let pending = local.timers.timers().iter().map(|timer| self.timer(i, timer, counts)).collect();
         self.bytes += 600 + subject.bytes.len() * 4;
         let id = self.number();
         let mark = observe::mark(&local);

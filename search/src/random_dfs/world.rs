@@ -5,15 +5,15 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use framework::Address;
-use framework::testing::{Envelope, Event, Local, Locals};
+use framework::testing::{Envelope, Event, Links, Local, Locals, within_budget};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::choices::{Choices, FRESH};
-use super::random::Random;
+use super::random::{Random, mix};
 use super::rules::Rules;
 use super::tables::{Cause, Known, Sent, Timer};
 use crate::faults::Used;
-use crate::state::{self, State};
+use crate::state::State;
 
 /// The place of an event that may happen, in the lists of a [`World`].
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ pub(super) struct Open {
 #[derive(Clone)]
 pub(super) struct World {
     pub(super) nodes: Vec<Rc<Known>>,
-    /// Every message ever sent, in the order of sending, without repetitions.
+    /// The messages in the network, in the order of sending; on duplicating links, without repetitions.
     pub(super) messages: Vec<Rc<Sent>>,
     /// For each node the messages that may arrive.
     inboxes: Vec<Choices<Rc<Sent>>>,
@@ -181,8 +181,79 @@ impl World {
             self.inboxes[sent.receiver].add(Rc::clone(sent));
         }
         self.sum = self.sum.wrapping_add(sent.hash);
-        self.bytes += 300 + sent.envelope.message.bytes().len() * 2;
+        self.bytes += bytes_of_message(sent);
         true
+    }
+
+    /// Returns whether an event can happen now in a [coupled](Rules::coupled) system.
+    pub(super) fn allows(&self, node: usize, cause: &Cause, rules: &Rules) -> bool {
+        match cause {
+            Cause::Message(sent) if rules.links.consume() => {
+                let reach = if rules.links == Links::ReliableFifo { 1 } else { usize::MAX };
+                let mut link = self.messages.iter().filter(|other| other.link() == sent.link()).take(reach);
+                link.any(|other| Rc::ptr_eq(other, sent)) && !self.nodes[node].subject.local.is_choosing()
+            }
+            Cause::Timer(timer) => self.can_afford(timer),
+            _ => true,
+        }
+    }
+
+    pub(super) fn can_afford(&self, timer: &Timer) -> bool {
+        within_budget(&timer.timer, self.nodes.iter().map(|node| &*node.subject.local))
+    }
+
+    /// Consumes a message and sends others, by the rules of [`Outbox`](crate::outbox::Outbox). Returns the messages before, if
+    /// the network has changed.
+    pub(super) fn exchange(
+        &mut self,
+        node: usize,
+        delivered: Option<&Rc<Sent>>,
+        sent: &[Rc<Sent>],
+        rules: &Rules,
+    ) -> Option<Vec<Rc<Sent>>> {
+        let (ordered, nodes) = (rules.links.keep_order(), self.nodes.len());
+        let mut awaited = delivered;
+        let stays = |other: &&Rc<Sent>| {
+            let is_lost = ordered && awaited.is_some_and(|message| message.link() == other.link());
+            awaited.take_if(|message| Rc::ptr_eq(message, other)).is_none() && !is_lost
+        };
+        let sent = sent.iter().filter(|sent| sent.receiver < nodes);
+        let after: Vec<Rc<Sent>> =
+            self.messages.iter().filter(stays).cloned().chain(sent.clone().cloned()).collect();
+        let hash = |messages: &[Rc<Sent>]| {
+            let mut links = vec![0_u64; nodes * nodes];
+            for sent in messages {
+                let link = &mut links[sent.from * nodes + sent.receiver];
+                *link = if ordered { mix(*link, sent.hash) } else { link.wrapping_add(sent.hash) };
+            }
+            links.into_iter().fold(0, u64::wrapping_add)
+        };
+        let difference = hash(&after).wrapping_sub(hash(&self.messages));
+        if difference == 0 {
+            return None;
+        }
+        let bytes = |messages: &[Rc<Sent>]| messages.iter().map(|sent| bytes_of_message(sent)).sum::<usize>();
+        self.bytes = self.bytes + bytes(&after) - bytes(&self.messages);
+        self.sum = self.sum.wrapping_add(difference);
+        let before = std::mem::replace(&mut self.messages, after);
+        sent.map(|sent| sent.receiver).chain([node]).for_each(|receiver| self.fill_inbox(receiver, rules));
+        self.refresh(node);
+        Some(before)
+    }
+
+    /// Lists the messages in flight that can arrive at a node. One that would drop earlier ones is less likely.
+    fn fill_inbox(&mut self, node: usize, rules: &Rules) {
+        let (inbox, mut has_head) = (&mut self.inboxes[node], vec![false; self.nodes.len()]);
+        inbox.clear();
+        for sent in
+            self.messages.iter().filter(|sent| sent.receiver == node && rules.delivers[sent.from][node])
+        {
+            if !(std::mem::replace(&mut has_head[sent.from], true) && rules.links.keep_order()) {
+                inbox.add(Rc::clone(sent));
+            } else if rules.links == Links::Fifo {
+                inbox.add_stale(Rc::clone(sent));
+            }
+        }
     }
 
     /// Replaces a node by what an event made of it, and returns the node as it was.
@@ -219,9 +290,9 @@ impl World {
 
     /// Returns the whole state, in the form that callers get, reached from `start` by `events`.
     pub(super) fn to_state(&self, start: &State, events: &[Event]) -> State {
-        let mut sent = vec![state::Sent::new(); self.nodes.len()];
+        let mut sent = vec![Vec::new(); self.nodes.len()];
         for message in &self.messages {
-            sent[message.from].insert((message.envelope.to, message.envelope.message.clone()));
+            sent[message.from].push((message.envelope.to, message.envelope.message.clone()));
         }
         let locals = self.nodes.iter().map(|node| Arc::clone(&node.subject.local)).collect();
         start.assemble(locals, sent, events)
@@ -233,6 +304,10 @@ fn weight(may_happen: bool) -> usize {
     if may_happen { FRESH } else { 0 }
 }
 
+fn bytes_of_message(sent: &Sent) -> usize {
+    300 + sent.envelope.message.bytes().len() * 2
+}
+
 fn bytes_of(node: &Known) -> usize {
     600 + node.subject.bytes.len() * 4
 }
@@ -242,14 +317,14 @@ pub(super) struct Scene<'a> {
     pub(super) world: &'a World,
     /// The node that changed, as it was.
     pub(super) before: Option<(usize, &'a Known)>,
-    /// The number of messages in the network.
-    pub(super) messages: usize,
+    /// The messages in the network.
+    pub(super) messages: &'a [Rc<Sent>],
 }
 
 impl<'a> Scene<'a> {
     /// Returns the present state.
     pub(super) fn now(world: &'a World) -> Self {
-        Self { world, before: None, messages: world.messages.len() }
+        Self { world, before: None, messages: &world.messages }
     }
 }
 
@@ -267,7 +342,7 @@ impl Locals for Scene<'_> {
         }
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
-        for sent in &self.world.messages[..self.messages] {
+        for sent in self.messages {
             if visit(&sent.envelope).is_break() {
                 return;
             }

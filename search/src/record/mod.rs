@@ -16,7 +16,6 @@ use trace::file::{
     BlamedField, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo, NodeState,
     Origin, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
 };
-use trace::values::ValueId;
 
 use crate::observe::Follower;
 use crate::results::{HandlerFault, Results, Trace, Verdict};
@@ -144,6 +143,7 @@ impl<'a> Recorder<'a> {
             let state = self.node_state(local);
             self.file.start.nodes.push(state);
         }
+        self.file.set_links(start.links());
         for event in start.history() {
             let event = self.happening(&event);
             self.file.history.push(event);
@@ -317,19 +317,7 @@ impl<'a> Recorder<'a> {
 
     fn timer(&mut self, pending: &PendingTimer) -> Timer {
         let value = self.file.pool.add(&pending.timer.value());
-        timer(pending, value)
-    }
-}
-
-/// Returns a pending timer with the number of its value.
-fn timer(pending: &PendingTimer, value: ValueId) -> Timer {
-    // A length of more than 584 years is practically endless.
-    let nanos = |length: std::time::Duration| u64::try_from(length.as_nanos()).unwrap_or(u64::MAX);
-    Timer {
-        value,
-        kind: pending.timer.kind(),
-        min_ns: nanos(pending.length.at_least()),
-        max_ns: nanos(pending.length.at_most()),
+        Timer::of(pending, value)
     }
 }
 
@@ -342,7 +330,7 @@ pub fn snapshot(view: &View<'_>) -> TraceFile {
         let fields = file.pool.add(&node.value());
         let timers = view.timers(address).iter().map(|pending| {
             let value = file.pool.add(&pending.timer.value());
-            timer(pending, value)
+            Timer::of(pending, value)
         });
         let timers = timers.collect();
         let durable = view.durable(address).map(|durable| file.pool.add(&durable.value()));
@@ -392,6 +380,7 @@ pub fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Addres
 /// Returns the system to which a state belongs, with its nodes as they were first made.
 pub fn system_of(state: &State) -> System {
     let mut system = System::new();
+    system.set_links(state.links());
     for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
         let mut local = Local::clone(initial);
         local.handle(*address, Stimulus::Crash(None)).expect("a crash encodes nothing");

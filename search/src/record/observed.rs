@@ -39,7 +39,7 @@ fn sites(calls: &Calls, sent: Option<&[Sent]>, after: &Local) -> Vec<Site> {
     let sends = calls.iter().filter(|(call, _)| matches!(call, Call::Send(_))).count();
     let sent = sent.filter(|sent| sent.len() == sends);
     let mut messages = sent.into_iter().flatten().map(|(_, message)| message);
-    let timers = after.timers.as_slice().iter().map(|pending| &pending.timer);
+    let timers = after.timers.timers().iter().map(|pending| &pending.timer);
     let mut timers = timers.filter(|timer| sent.is_some() && timer.get::<NextCommand>().is_none());
     // New timers are at the end of the queue, so both are matched from the back.
     let site = |(call, at): &(Call, &std::panic::Location<'_>)| {
@@ -71,5 +71,5 @@ fn panic_site(text: &str) -> Option<Site> {
 pub(super) fn workspace() -> PathBuf {
     let here = env::current_dir().unwrap_or_default();
     let root = here.ancestors().find(|dir| dir.join("Cargo.toml").is_file() && dir.join("labs").is_dir());
-    root.unwrap_or(&here).to_owned()
+    root.or_else(|| here.ancestors().find(|dir| dir.join("Cargo.lock").is_file())).unwrap_or(&here).to_owned()
 }

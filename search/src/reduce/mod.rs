@@ -45,14 +45,14 @@ const BLOCK: usize = 256;
 /// A phase with fewer states than this runs on one thread.
 const SMALL: usize = 128;
 
-/// Returns the reason why these settings need every state, if they do.
-pub(crate) fn obstacle(settings: &Settings) -> Option<&'static str> {
+/// Returns the reason why a search needs every state, if it does.
+pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
     if settings.stuck.is_some() {
         Some("a dominated state may be deadlocked")
     } else if settings.max_depth.is_some() {
         Some("a depth limit counts every event")
     } else {
-        None
+        starts.first()?.coupling()
     }
 }
 
@@ -158,7 +158,7 @@ impl<'s> Reduced<'s> {
             }
             unseen.sort_unstable_by_key(|(origin, ..)| *origin);
             for (origin, ids, node, event, to) in unseen {
-                if let Err((monitor, reason)) = self.engine.show_monitors(&ids, node, event, to) {
+                if let Err((monitor, reason)) = self.engine.learn_step(&ids, node, event, to) {
                     return self.judge(vec![(Hit::Panic(monitor, reason), origin)]);
                 }
             }

@@ -94,7 +94,7 @@ impl Reduced<'_> {
                 engine.resolve(&[miss], self.peers)?;
             }
             let next = successor(&engine.space, miss)
-                .filter(|next| engine.show_monitors(&ids, node, event, *next).is_ok());
+                .filter(|next| engine.learn_step(&ids, node, event, *next).is_ok());
             let next =
                 next.ok_or_else(|| Stop::Unsound("a handler does not repeat what it did before".to_owned()))?;
             engine.space.advance(&mut ids, node, event, next);

@@ -12,6 +12,7 @@
 mod components;
 mod messages;
 mod monitors;
+mod outboxes;
 mod resolve;
 mod steps;
 mod symmetry;
@@ -24,21 +25,24 @@ use ahash::AHashMap;
 use components::LocalPart;
 use framework::Address;
 use framework::testing::Delivery;
-use framework::testing::{EncodeError, Envelope, Event, Interrupted, Local, Locals, Payload, PendingTimer};
+use framework::testing::{
+    EncodeError, Envelope, Event, Interrupted, Links, Local, Locals, Payload, PendingTimer,
+};
 use hashbrown::HashTable;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::faults::{Faults, Used};
+use crate::faults::{Faults, Ignored, Used};
 use crate::observe;
 use crate::settings::Settings;
-use crate::state::{Sent, State};
+use crate::state::State;
 pub(crate) use components::{
     ComponentId, Components, FaultyEvents, Layout, Source as MessageSource, Successor, count_ones, hash_in,
     row_start,
 };
 use messages::Messages;
-use monitors::MonitorTable;
+use monitors::{MonitorFault, MonitorTable};
+use outboxes::Outboxes;
 pub(crate) use resolve::{Fault, FaultKind, Miss};
 pub(crate) use symmetry::Symmetry;
 
@@ -152,6 +156,12 @@ pub(crate) struct NodeSpace {
 pub(crate) struct Space {
     pub(crate) addresses: Arc<[Address]>,
     pub(crate) delivery: Delivery,
+    pub(crate) links: Links,
+    /// For each node, if links consume messages; else empty.
+    outboxes: Vec<Outboxes>,
+    /// See [`State::coupling`].
+    pub(crate) coupling: Option<&'static str>,
+    ignored: Ignored,
     /// `None` if nothing may crash or restart.
     pub(crate) faults: Option<FaultRules>,
     /// The layers of events: one, and one more for each call of persist before which a crash made a difference.
@@ -219,6 +229,14 @@ impl Space {
             .collect();
         let mut space = Self {
             messages: Messages::new(addresses.len()),
+            links: start.links(),
+            outboxes: addresses
+                .iter()
+                .filter(|_| start.links().consume())
+                .map(|_| Outboxes::default())
+                .collect(),
+            coupling: start.coupling(),
+            ignored: faults.ignored.clone(),
             layouts: Vec::new(),
             sources: Vec::new(),
             problems: AHashMap::new(),
@@ -250,9 +268,9 @@ impl Space {
     }
 
     /// Returns the number of words of a state: a component for each node, then the faults used if there may be any,
-    /// then what each monitor knows.
+    /// then the outboxes if there are any, then what each monitor knows.
     pub(crate) fn width(&self) -> usize {
-        self.len() + usize::from(self.faults.is_some()) + self.monitors.len()
+        self.monitors_start() + self.monitors.len()
     }
 
     /// Returns the group of a node's own events in event numbers: one past the senders.
@@ -315,7 +333,7 @@ impl Space {
         }
     }
 
-    /// Turns a state into the one after an event at a node. Returns `false` if a monitor has to see the step first.
+    /// Turns a state into the one after an event at a node. Returns `false` if the step has to be [learned](Self::learn_step) first.
     #[inline]
     pub(crate) fn advance(
         &self,
@@ -325,11 +343,24 @@ impl Space {
         successor: ComponentId,
     ) -> bool {
         let known = self.monitors.is_empty() || self.advance_monitors(ids, node, event, successor);
+        let known = known && (self.outboxes.is_empty() || self.advance_outboxes(ids, node, event));
         ids[node] = successor;
         if self.faults.is_some() {
             ids[self.len()] += self.faults_of(event);
         }
         known
+    }
+
+    /// Computes what a step does to the outboxes and the monitors of a state.
+    pub(crate) fn learn_step(
+        &mut self,
+        ids: &[ComponentId],
+        node: usize,
+        event: EventId,
+        successor: ComponentId,
+    ) -> Result<(), MonitorFault> {
+        self.learn_outboxes(ids, node, event);
+        self.show_monitors(ids, node, event, successor)
     }
 
     /// Returns whether an event of the first layer is a crash.
@@ -355,7 +386,9 @@ impl Space {
     #[inline]
     pub(crate) fn rest_hash(&self, ids: &[ComponentId]) -> u64 {
         let faults = if self.faults.is_some() { Used::from_word(ids[self.len()]).hash() } else { 0 };
-        if self.monitors.is_empty() { faults } else { faults.wrapping_add(self.monitors_hash(ids)) }
+        let rest =
+            if self.outboxes.is_empty() { faults } else { faults.wrapping_add(self.outboxes_hash(ids)) };
+        if self.monitors.is_empty() { rest } else { rest.wrapping_add(self.monitors_hash(ids)) }
     }
 
     /// Returns the hash of a state: the sum of the hashes of its components, each salted with its node's address, and
@@ -406,15 +439,19 @@ impl Space {
             let bytes = local.encode().map_err(|error| SpaceError::Encode(self.addresses[i], error))?;
             let local = self.intern_local(i, local, &bytes);
             let sent: Vec<(u16, u32)> =
-                state.sent[i].iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();
+                state.in_flight(i).map(|(to, message)| self.intern_message(i, *to, message)).collect();
             parts.push((local, sent));
         }
         self.widen();
-        let components = parts.into_iter().enumerate().map(|(i, (local, sent))| {
-            self.intern_component(i, local, None, &sent).expect("without a base there is always a component")
-        });
-        let mut ids: Vec<ComponentId> = components.collect();
-        ids.resize(self.width(), 0);
+        let mut ids = vec![0; self.width()];
+        for (i, (local, mut sent)) in parts.into_iter().enumerate() {
+            if self.links.consume() {
+                ids[self.outbox_word(i)] = self.outbox_with(i, &std::mem::take(&mut sent));
+            }
+            ids[i] = self
+                .intern_component(i, local, None, &sent)
+                .expect("without a base there is always a component");
+        }
         Ok(ids)
     }
 
@@ -434,7 +471,7 @@ impl Space {
             Some(_) if !local.up => own_events.push(RESTART_BIT as u32),
             _ => {}
         }
-        if may_fire {
+        if may_fire || local.is_choosing() {
             own_events.extend(local.timers.fireable().into_iter().map(|timer| node.intern_timer(timer)));
         }
         let id = LocalId::try_from(node.locals.len()).expect("fewer than 2^32 locals");
@@ -563,14 +600,13 @@ impl Space {
 
     /// Returns the whole state, in the form that callers get, reached from `start` by `events`.
     pub(crate) fn to_state(&self, ids: &[ComponentId], start: &State, events: &[Event]) -> State {
-        let ids = &ids[..self.len()];
-        let locals = ids.iter().enumerate().map(|(i, component)| {
+        let locals = ids[..self.len()].iter().enumerate().map(|(i, component)| {
             Arc::clone(&self.nodes[i].locals[self.local_of(i, *component) as usize].local)
         });
-        let sent = ids.iter().enumerate().map(|(i, component)| {
-            let mut sent = Sent::new();
-            self.for_each_sent(i, *component, &mut |envelope| {
-                sent.insert((envelope.to, envelope.message.clone()));
+        let sent = (0..self.len()).map(|i| {
+            let mut sent = Vec::new();
+            self.for_each_sent(i, ids, &mut |envelope| {
+                sent.push((envelope.to, envelope.message.clone()));
                 ControlFlow::Continue(())
             });
             sent
@@ -581,11 +617,16 @@ impl Space {
     fn for_each_sent(
         &self,
         i: usize,
-        component: ComponentId,
+        ids: &[ComponentId],
         visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>,
     ) -> bool {
+        if self.links.consume() {
+            let mut messages = self.in_flight(ids, i).iter();
+            return messages
+                .any(|(to, bit)| visit(self.messages.envelope(i, (*to).into(), *bit as usize)).is_break());
+        }
         let layout = &self.layouts[i];
-        let record = self.nodes[i].components.record(layout, component);
+        let record = self.nodes[i].components.record(layout, ids[i]);
         for receiver in 0..=self.len() {
             for (w, word) in record[layout.out(receiver)].iter().enumerate() {
                 let mut bits = *word;
@@ -607,10 +648,13 @@ impl Space {
         let tables: Vec<&[u64]> =
             self.nodes.iter().map(|node| node.components.hashes()).chain(self.messages.hashes()).collect();
         seen.resize(tables.len(), 0);
-        tables.iter().zip(seen).fold(0, |digest, (hashes, seen)| {
-            let new = &hashes[std::mem::replace(seen, hashes.len())..];
-            new.iter().fold(digest, |digest, hash| xxh3_64_with_seed(&hash.to_le_bytes(), digest))
-        })
+        tables.iter().zip(seen).fold(
+            self.sends_hashes().fold(0, u64::wrapping_add),
+            |digest, (hashes, seen)| {
+                let new = &hashes[std::mem::replace(seen, hashes.len())..];
+                new.iter().fold(digest, |digest, hash| xxh3_64_with_seed(&hash.to_le_bytes(), digest))
+            },
+        )
     }
 
     /// Returns the approximate bytes in use.
@@ -626,7 +670,7 @@ impl Space {
             })
             .sum();
         let images = self.symmetry.as_ref().map_or(0, |symmetry| symmetry.bytes());
-        (nodes + self.monitor_bytes() + images) as u64 + self.messages.bytes()
+        (nodes + self.monitor_bytes() + self.outbox_bytes() + images) as u64 + self.messages.bytes()
     }
 }
 
@@ -696,8 +740,8 @@ impl Locals for StateRef<'_> {
         &self.space.nodes[i].locals[self.space.local_of(i, self.ids[i]) as usize].local
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
-        for (i, component) in self.ids.iter().take(self.space.len()).enumerate() {
-            if self.space.for_each_sent(i, *component, visit) {
+        for i in 0..self.space.len() {
+            if self.space.for_each_sent(i, self.ids, visit) {
                 return;
             }
         }

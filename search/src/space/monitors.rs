@@ -74,8 +74,8 @@ impl MonitorTable {
 
 impl Space {
     /// Returns the place at which the words of the monitors begin in a state.
-    fn monitors_start(&self) -> usize {
-        self.len() + usize::from(self.faults.is_some())
+    pub(super) fn monitors_start(&self) -> usize {
+        self.outbox_word(self.outboxes.len())
     }
 
     /// Notes the knowledge of the monitors at a state from which a search starts.
@@ -152,7 +152,7 @@ impl Space {
     }
 
     /// Shows a step to the monitors that have not seen it.
-    pub(crate) fn show_monitors(
+    pub(super) fn show_monitors(
         &mut self,
         ids: &[ComponentId],
         node: usize,

@@ -9,6 +9,7 @@ use super::components::{FaultyEvents, Source};
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::digest;
 use crate::handler::{Effect, Subject};
+use crate::outbox;
 use crate::pool::{Pool, Trial, not_returned};
 use crate::results::{HandlerFault, Verdict};
 
@@ -94,6 +95,12 @@ impl Space {
                     Err(_) => self.nodes[i].transitions.get(&(local, miss.event)).cloned(),
                 };
                 let successor = match transition.expect("every missing transition was worked out") {
+                    Transition::Change { local, sent } if self.links.consume() => {
+                        let sends = self.note_sends(i, (component, miss.event), &sent);
+                        let changes_network = sends || self.consumed(i, miss.event).is_some();
+                        self.intern_component(i, local, Some(component), &[])
+                            .or(changes_network.then_some(component))
+                    }
                     Transition::Change { local, sent } => {
                         let successor = self.intern_component(i, local, Some(component), &sent);
                         successor.inspect(|successor| self.include_successor(i, *successor))
@@ -212,21 +219,26 @@ impl Space {
                     self.nodes[i].note_run(*event, !matches!(effect, Effect::None));
                 }
                 let transition = match effect {
-                    Effect::None => {
-                        let layout = &self.layouts[i];
-                        let (word, bit) = layout.mask_bit(*event);
-                        self.nodes[i].no_ops[local as usize * layout.masks() + word] |= bit;
-                        None
+                    // A message that its handler ignores still leaves the network.
+                    Effect::None if event.group() < self.outboxes.len() => {
+                        Some(Transition::Change { local, sent: Box::default() })
                     }
-                    Effect::Change { local: changed, sent, interruptions } => {
+                    Effect::None => self.no_op(i, local, *event),
+                    Effect::Panicked(problem) if self.ignored.has_panic(&problem) => {
+                        self.no_op(i, local, *event)
+                    }
+                    Effect::Change { local: changed, sent, interruptions, .. } => {
                         if self.may_crash(i) {
                             self.add_layers(interruptions);
                         }
                         let local =
                             changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));
-                        let sent =
+                        let mut sent: Vec<_> =
                             sent.iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();
-                        Some(Transition::Change { local, sent })
+                        if !self.links.consume() {
+                            outbox::dedup(&mut sent);
+                        }
+                        Some(Transition::Change { local, sent: sent.into() })
                     }
                     Effect::Panicked(problem) => {
                         self.problems.insert((i, local, *event), (FaultKind::Panicked, problem));
@@ -241,6 +253,14 @@ impl Space {
             }
         }
         Ok(worked_out)
+    }
+
+    /// Records that an event changes nothing at a local, and returns that effect.
+    fn no_op(&mut self, i: usize, local: LocalId, event: EventId) -> Option<Transition> {
+        let layout = &self.layouts[i];
+        let (word, bit) = layout.mask_bit(event);
+        self.nodes[i].no_ops[local as usize * layout.masks() + word] |= bit;
+        None
     }
 
     /// Adds layers for crashes before the first `interruptions` calls of persist. If there are not enough numbers, a
@@ -288,11 +308,8 @@ impl Space {
                 let kind = if fatal.hangs { FaultKind::Hung } else { FaultKind::Died };
                 return Err(Fault { miss, kind, problem: fatal.problem.clone() });
             }
-            let (layout, words) = (&self.layouts[i], &mut self.nodes[i].no_ops);
-            let (word, bit) = layout.mask_bit(event);
-            words[local as usize * layout.masks() + word] |= bit;
             self.passed_over.insert((i, happening.handler(), fatal.problem.clone()));
-            passed_over.push((node, local, event, None));
+            passed_over.push((node, local, event, self.no_op(i, local, event)));
         }
         *wanted = left;
         Ok(passed_over)

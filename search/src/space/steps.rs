@@ -1,8 +1,10 @@
-//! The steps of one state, one after the other, for the analyses of a finished search.
+//! The steps of one state, one after the other, for the analyses of a finished search and for coupled systems.
 //!
-//! The search itself expands states word by word (`bfs`) and may leave events out that commute; here every event counts.
+//! Otherwise the search expands states word by word (`bfs`) and may leave events out that commute; here every event counts.
 
-use super::{ComponentId, EventId, Space};
+use framework::testing::within_budget;
+
+use super::{ComponentId, EventId, OwnEvent, Space};
 use crate::faults::Used;
 
 impl Space {
@@ -18,12 +20,20 @@ impl Space {
         for (i, sources) in self.sources.iter().enumerate() {
             let own = record(i);
             for source in sources {
-                let mut enabled = record(source.sender)[source.set] & !own[source.no_op];
+                let possible = match self.consumed(i, source.first) {
+                    Some(_) => self.deliverable(ids, i, source.first),
+                    None => record(source.sender)[source.set],
+                };
+                let mut enabled = possible & !own[source.no_op];
                 enabled &= self.within_budget(source.faults, ids);
                 while enabled != 0 {
                     let event = source.first.plus(enabled.trailing_zeros() as usize);
                     enabled &= enabled - 1;
                     let successor = self.nodes[i].components.successor(&self.layouts[i], ids[i], event);
+                    let is_idle = successor == Some(ids[i]) && self.restores_outbox(ids, i, event);
+                    if is_idle || self.coupling.is_some() && self.is_blocked(ids, i, event) {
+                        continue;
+                    }
                     if !visit(i, event, successor) {
                         return false;
                     }
@@ -31,6 +41,30 @@ impl Space {
             }
         }
         true
+    }
+
+    /// Returns whether an event is an action whose shared budget is spent, or a delivery that waits for a choice.
+    fn is_blocked(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
+        let local = |i: usize| &*self.nodes[i].locals[self.local_of(i, ids[i]) as usize].local;
+        if self.base_group(event) != self.own_group() {
+            return local(node).is_choosing();
+        }
+        let OwnEvent::Timer(timer) = &self.nodes[node].own_events[event.bit()] else { return false };
+        !within_budget(timer, (0..self.len()).map(local))
+    }
+
+    /// Returns the first step that leads from one state to another.
+    pub(crate) fn step_between(&self, from: &[ComponentId], to: &[ComponentId]) -> (usize, EventId) {
+        let mut found = None;
+        self.for_each_step(from, |node, event, successor| {
+            if successor == Some(to[node]) {
+                let mut after = from.to_vec();
+                found =
+                    (self.advance(&mut after, node, event, to[node]) && after == to).then_some((node, event));
+            }
+            found.is_none()
+        });
+        found.expect("the step to a visited state is known")
     }
 
     /// Returns whether a state can change: some event other than a crash may happen and is not known to change nothing.

@@ -338,6 +338,9 @@ impl Space {
         ids: &[Vec<ComponentId>],
         settings: &Settings,
     ) -> Result<(), String> {
+        if self.links.consume() {
+            return Err("it needs duplicating links".to_owned());
+        }
         if !settings.step_invariants.is_empty() {
             return Err("properties of steps may tell servers apart".to_owned());
         }

@@ -14,8 +14,8 @@ use std::time::Duration;
 use crossbeam::channel::{self, RecvTimeoutError};
 use framework::Address;
 use framework::testing::{
-    Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload, PendingTimer,
-    Stimulus, System, View, within_budget,
+    Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload,
+    PendingTimer, Stimulus, System, View, within_budget,
 };
 use supervisor::{Activity, FatalInput, Noted, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
@@ -267,25 +267,44 @@ impl State {
         network: impl IntoIterator<Item = Envelope>,
         supervision: &'static Supervision,
     ) -> Self {
+        Self::of_run_over(Links::Duplicating, nodes, network, supervision)
+    }
+
+    /// As [`of_run`](Self::of_run), with other links. The messages of each link are in the order of sending.
+    pub fn of_run_over(
+        links: Links,
+        nodes: Vec<(Address, Local)>,
+        network: impl IntoIterator<Item = Envelope>,
+        supervision: &'static Supervision,
+    ) -> Self {
         let (addresses, locals): (Vec<Address>, Vec<Arc<Local>>) =
             nodes.into_iter().map(|(address, local)| (address, Arc::new(local))).unzip();
-        let mut sent = vec![Sent::default(); addresses.len()];
+        let mut state = Self {
+            initial: Arc::new(locals.clone()),
+            locals,
+            ..Self::empty(addresses.into(), links, supervision)
+        };
         for Envelope { from, to, message } in network {
-            if let Some(i) = addresses.iter().position(|address| *address == from) {
-                sent[i].insert((to, message));
+            if let Some(i) = state.addresses.iter().position(|address| *address == from) {
+                state.send(i, vec![(to, message)]);
             }
         }
+        state
+    }
+
+    /// Returns a state that has no locals and no messages yet.
+    fn empty(addresses: Arc<[Address]>, links: Links, supervision: &'static Supervision) -> Self {
         Self {
-            initial: Arc::new(locals.clone()),
-            addresses: addresses.into(),
-            locals,
-            sent,
-            links: Links::Duplicating,
-            outboxes: Vec::new(),
+            initial: Arc::default(),
+            locals: Vec::new(),
+            sent: vec![Sent::default(); addresses.len()],
+            links,
+            outboxes: addresses.iter().filter(|_| links.consume()).map(|_| Arc::default()).collect(),
             dropped: Arc::default(),
             history: None,
             depth: 0,
             supervision,
+            addresses,
         }
     }
 
@@ -295,19 +314,7 @@ impl State {
         supervision: &'static Supervision,
     ) -> Result<Self, StepError> {
         let addresses: Arc<[Address]> = system.nodes().map(|(address, _)| address).collect();
-        let nodes = system.len();
-        let mut state = Self {
-            initial: Arc::default(),
-            addresses,
-            locals: Vec::with_capacity(nodes),
-            sent: vec![Sent::default(); nodes],
-            links: system.links(),
-            outboxes: system.nodes().filter(|_| system.links().consume()).map(|_| Arc::default()).collect(),
-            dropped: Arc::default(),
-            history: None,
-            depth: 0,
-            supervision,
-        };
+        let mut state = Self::empty(addresses, system.links(), supervision);
         for (i, (address, node)) in system.nodes().enumerate() {
             started.store(i, Ordering::Relaxed);
             let _noted = note_init(supervision, address);
@@ -402,7 +409,10 @@ impl State {
         if self.links.consume() {
             Some("a delivery takes its message out of the network")
         } else {
-            self.locals.iter().any(|local| local.shares_budget()).then_some("nodes share the budget of an action")
+            self.locals
+                .iter()
+                .any(|local| local.shares_budget())
+                .then_some("nodes share the budget of an action")
         }
     }
 
@@ -422,12 +432,13 @@ impl State {
                 if !delivery.may_deliver(*from, *node) || self.locals[i].is_choosing() {
                     continue;
                 }
-                let ready = self.sent[j].iter().filter(|sent| sent.0 == *node && self.blocker(j, sent).is_none());
- events.extend(ready.map(|(to, message)| {
+                let ready =
+                    self.sent[j].iter().filter(|sent| sent.0 == *node && self.blocker(j, sent).is_none());
+                events.extend(ready.map(|(to, message)| {
                     Event::Deliver(Envelope { from: *from, to: *to, message: message.clone() })
                 }));
             }
-            if delivery.may_fire(*node) {
+            if delivery.may_fire(*node) || self.locals[i].is_choosing() {
                 let fireable = self.locals[i].timers.fireable().into_iter().filter(|t| self.can_afford(t));
                 events.extend(fireable.map(|t| Event::Fire { node: *node, timer: t.clone() }));
             }
@@ -558,7 +569,11 @@ impl State {
                     return Err(StepError::Blocked { from: e.from, to: e.to });
                 }
                 if let Some(first) = self.blocker(from, &sent) {
-                    return Err(StepError::OutOfOrder { from: e.from, to: e.to, first: format!("{first:?}") });
+                    return Err(StepError::OutOfOrder {
+                        from: e.from,
+                        to: e.to,
+                        first: format!("{first:?}"),
+                    });
                 }
                 if self.locals[i].is_choosing() { Err(StepError::Choosing(e.to)) } else { Ok(i) }
             }
@@ -569,8 +584,18 @@ impl State {
                 let Some(position) = timers.as_slice().iter().position(|t| t == timer) else {
                     return Err(StepError::NotPending { node: *node, timer: text(timer) });
                 };
+                if self.locals[i].is_choosing() {
+                    return if timer.is_choice() { Ok(i) } else { Err(StepError::Choosing(*node)) };
+                }
                 if !delivery.may_fire(*node) {
                     return Err(StepError::TimersOff(*node));
+                }
+                if timer.is_action() {
+                    return if self.can_afford(timer) {
+                        Ok(i)
+                    } else {
+                        Err(StepError::OverBudget(text(timer)))
+                    };
                 }
                 let before = &timers.as_slice()[..position];
                 if let Some(first) = before.iter().find(|e| timer.length.at_least() >= e.length.at_most()) {
@@ -635,7 +660,12 @@ impl State {
     }
 
     /// Returns a state of the same system with these nodes and messages, reached from this one by `events`.
-    pub(crate) fn assemble(&self, locals: Vec<Arc<Local>>, sent: Vec<Vec<(Address, Payload)>>, events: &[Event]) -> Self {
+    pub(crate) fn assemble(
+        &self,
+        locals: Vec<Arc<Local>>,
+        sent: Vec<Vec<(Address, Payload)>>,
+        events: &[Event],
+    ) -> Self {
         let history = events.iter().fold(self.history.clone(), |before, event| {
             Some(Arc::new(Link { event: event.clone(), before }))
         });

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use framework::testing::{
-    AnyNode, Event, Outcome, Payload, PendingTimer, Predicate, StepPredicate, System, View,
+    AnyNode, Envelope, Event, Links, Outcome, Payload, PendingTimer, Predicate, StepPredicate, System, View,
 };
 use framework::{Address, Context, Durable, Node};
 use search::{Delivery, Faults, State};
@@ -63,6 +63,8 @@ pub(crate) struct Table {
     pub(crate) careful: bool,
     /// The nodes that have not started, as bits.
     pub(crate) asleep: u8,
+    /// An index into [`Links::ALL`].
+    pub(crate) links: u8,
 }
 
 /// An event of a node.
@@ -113,10 +115,15 @@ pub(crate) fn table(seed: u64) -> Table {
         mixed: dice.once_in(2),
         careful: false,
         asleep: 0,
+        links: 0,
     }
 }
 
 impl Table {
+    pub(crate) fn links(&self) -> Links {
+        Links::ALL[usize::from(self.links)]
+    }
+
     /// The effect of an event on the node `me` in `state` with `fuel` left.
     pub(crate) fn rule(&self, me: u8, state: u8, fuel: u8, input: Input) -> Rule {
         let number = match input {
@@ -166,6 +173,7 @@ impl Table {
     /// The system for the engine.
     pub(crate) fn system(&self) -> System {
         let mut system = System::new();
+        system.set_links(self.links());
         for me in 0..self.nodes {
             let (table, state, fuel) = (*self, 0, self.fuel);
             let node: Box<dyn AnyNode> = match self.kind(me) {
@@ -287,7 +295,8 @@ pub(crate) struct One {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct World {
     nodes: Vec<One>,
-    network: BTreeSet<Message>,
+    /// Sorted; on ordered links only by sender and receiver.
+    network: Vec<Message>,
     /// The numbers of crashes and restarts so far.
     used: (u16, u16),
 }
@@ -418,7 +427,7 @@ impl World {
     pub(crate) fn initial(table: &Table) -> Self {
         let one = One { state: 0, fuel: table.fuel, durable: None, timers: Vec::new(), up: true };
         let nodes = vec![one; usize::from(table.nodes)];
-        let mut world = Self { nodes, network: BTreeSet::new(), used: (0, 0) };
+        let mut world = Self { nodes, network: Vec::new(), used: (0, 0) };
         for me in 0..table.nodes {
             let Rule::Do(act) = table.rule(me, 0, table.fuel, Input::Init) else {
                 panic!("an init does something")
@@ -426,13 +435,13 @@ impl World {
             if table.is_asleep(me) {
                 world.nodes[usize::from(me)].up = false;
             } else {
-                world.apply(me, &act);
+                world.apply(table, me, &act);
             }
         }
         world
     }
 
-    fn apply(&mut self, me: u8, act: &Act) {
+    fn apply(&mut self, table: &Table, me: u8, act: &Act) {
         let one = &mut self.nodes[usize::from(me)];
         one.state = act.state;
         for timer in &act.timers {
@@ -441,8 +450,34 @@ impl World {
         }
         one.durable = act.persists.or(act.persists_early).or(one.durable);
         for (to, value) in &act.sends {
-            self.network.insert((me, *to, *value));
+            self.send(table, (me, *to, *value));
         }
+    }
+
+    fn send(&mut self, table: &Table, message: Message) {
+        let is_void = match table.links() {
+            Links::Duplicating => self.network.contains(&message),
+            _ => message.1 == table.nodes,
+        };
+        self.network.extend((!is_void).then_some(message));
+        match table.links() {
+            Links::Duplicating | Links::AtMostOnce => self.network.sort_unstable(),
+            _ => self.network.sort_by_key(|(from, to, _)| (*from, *to)),
+        }
+    }
+
+    fn receive(&mut self, table: &Table, happening: Happening) {
+        let (Happening::Message(message) | Happening::CrashInMessage(message, _)) = happening else { return };
+        match table.links() {
+            Links::Duplicating => {}
+            Links::Fifo => while self.network.remove(self.head(message)) != message {},
+            _ => _ = self.network.remove(self.network.iter().position(|other| *other == message).unwrap()),
+        }
+    }
+
+    /// The place of the oldest message on the link of `message`.
+    fn head(&self, message: Message) -> usize {
+        self.network.iter().position(|other| (other.0, other.1) == (message.0, message.1)).unwrap()
     }
 
     /// Whether no possible event changes anything. A handler that panics is a change, a crash is not.
@@ -455,7 +490,7 @@ impl World {
 
     /// Every event that may happen.
     pub(crate) fn happenings(&self, table: &Table, switches: &Switches, mishaps: &Mishaps) -> Vec<Happening> {
-        let mut happenings = self.plain_happenings(switches);
+        let mut happenings = self.plain_happenings(table, switches);
         for (node, one) in (0..).zip(&self.nodes) {
             if !one.up {
                 happenings.extend((self.used.1 < mishaps.restarts).then_some(Happening::Restart(node)));
@@ -465,7 +500,7 @@ impl World {
                 continue;
             }
             happenings.push(Happening::Crash(node));
-            for plain in self.plain_happenings(switches) {
+            for plain in self.plain_happenings(table, switches) {
                 for call in 0..2 {
                     let crash = match plain {
                         Happening::Message(message) if message.1 == node => {
@@ -484,12 +519,13 @@ impl World {
     }
 
     /// Every delivery and every timer that may happen.
-    fn plain_happenings(&self, switches: &Switches) -> Vec<Happening> {
+    fn plain_happenings(&self, table: &Table, switches: &Switches) -> Vec<Happening> {
         let mut happenings = Vec::new();
         for message in &self.network {
             let (from, to, _) = *message;
             let up = self.nodes.get(usize::from(to)).is_some_and(|one| one.up);
-            if up && switches.lets_through(from, to) {
+            let waits = table.links() == Links::ReliableFifo && self.network[self.head(*message)] != *message;
+            if up && !waits && switches.lets_through(from, to) {
                 happenings.push(Happening::Message(*message));
             }
         }
@@ -530,11 +566,12 @@ impl World {
                 (node, Input::Recover)
             }
         };
+        world.receive(table, happening);
         let one = &world.nodes[usize::from(me)];
         match table.rule(me, one.state, one.fuel, input) {
             Rule::Panic => return None,
             Rule::Nothing => {}
-            Rule::Do(act) => world.apply(me, &act),
+            Rule::Do(act) => world.apply(table, me, &act),
         }
         if let Happening::Timer(_, timer) = happening {
             let timers = &mut world.nodes[usize::from(me)].timers;
@@ -570,8 +607,9 @@ impl World {
             return None;
         }
         world.nodes[usize::from(me)].durable = after_early;
+        world.receive(table, happening);
         for (to, value) in &act.sends {
-            world.network.insert((me, *to, *value));
+            world.send(table, (me, *to, *value));
         }
         world.crash(table, me);
         Some(world)
@@ -585,7 +623,7 @@ impl World {
 
     /// Converts a state of the engine.
     pub(crate) fn of(state: &State) -> Self {
-        Self::of_view(&state.view())
+        Self { network: state.network().iter().map(message_of).collect(), ..Self::of_nodes(&state.view()) }
     }
 
     /// Converts a view without reading its network.
@@ -596,13 +634,12 @@ impl World {
             let timers = view.timers(address).iter().map(timer_of).collect();
             One { state, fuel, durable, timers, up: view.is_up(address) }
         });
-        Self { nodes: nodes.collect(), network: BTreeSet::new(), used: (0, 0) }
+        Self { nodes: nodes.collect(), network: Vec::new(), used: (0, 0) }
     }
 
     /// Converts a view.
     pub(crate) fn of_view(view: &View<'_>) -> Self {
-        let network = view.envelopes();
-        let network = network.iter().map(|e| (number(e.from), number(e.to), value_of(&e.message))).collect();
+        let network = view.envelopes().iter().map(message_of).collect();
         Self { network, ..Self::of_nodes(view) }
     }
 
@@ -661,13 +698,19 @@ impl World {
 
     /// Removes all messages from the network and returns them.
     pub(crate) fn drop_all(&mut self) -> BTreeSet<Message> {
-        std::mem::take(&mut self.network)
+        self.network.drain(..).collect()
     }
 
     /// Returns those messages of `dropped` to the network that `node` sent.
     pub(crate) fn undrop_from(&mut self, dropped: &BTreeSet<Message>, node: u8) {
         self.network.extend(dropped.iter().filter(|(from, ..)| *from == node));
+        self.network.sort_unstable();
+        self.network.dedup();
     }
+}
+
+fn message_of(envelope: &Envelope) -> Message {
+    (number(envelope.from), number(envelope.to), value_of(&envelope.message))
 }
 
 fn value_of(message: &Payload) -> u8 {

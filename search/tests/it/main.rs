@@ -8,8 +8,11 @@
 
 mod analyses;
 mod brute_force;
+mod fairness;
 mod guided;
+mod keep_going;
 mod limits;
+mod links;
 mod livelocks;
 mod monitors;
 mod on_disk;

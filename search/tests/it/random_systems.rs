@@ -178,7 +178,7 @@ fn check(table: &Table, question: &Question, answer: &Answer, settings: &Setting
 }
 
 /// Compares the engine's results under many options with those of brute force.
-fn compare(seed: u64, table: &Table, starts: &[State], question: &Question, answer: &Answer) {
+pub(crate) fn compare(seed: u64, table: &Table, starts: &[State], question: &Question, answer: &Answer) {
     let mut texts: [Option<String>; 2] = [None, None];
     let mut digests = None;
     for (threads, commutation) in matrix(seed) {
@@ -220,7 +220,7 @@ pub(crate) fn initial(table: &Table) -> (State, [(World, u32); 1]) {
 }
 
 /// Counts the ends of each kind, because a test that only ever sees one proves little.
-fn tally(ends: &mut [u32; 7], end: &End) {
+pub(crate) fn tally(ends: &mut [u32; 7], end: &End) {
     let kind = match end {
         End::Exhausted => 0,
         End::Depth => 1,

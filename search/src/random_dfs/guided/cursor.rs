@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use framework::testing::{Guidance, Shape, View};
+use framework::testing::{Guidance, Links, Shape, View};
 
 use super::archive::{Archive, Extent, Level, feature};
 use crate::properties::guarded;
@@ -173,8 +173,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
             self.launch_from(messages);
             self.arrive(changed)?;
         } else {
+            let changed = self.walker.apply(node, cause, effects.clone())?;
             self.launch(effects.sent());
-            if let Some(changed) = self.walker.apply(node, cause, effects.clone())? {
+            if let Some(changed) = changed {
                 self.arrive(changed)?;
             }
         }
@@ -211,6 +212,8 @@ impl<'c, 'p> Cursor<'c, 'p> {
     }
 
     fn launch_from(&mut self, first: usize) {
+        // A network that shrinks does not show which messages are new, so all count as in flight.
+        let first = if self.walker.plan.rules.links.consume() { 0 } else { first };
         let new = self.walker.world.messages[first..].to_vec();
         self.launch(&new);
     }
@@ -222,6 +225,25 @@ impl<'c, 'p> Cursor<'c, 'p> {
             if !self.in_flight.iter().any(|other| Rc::ptr_eq(other, sent)) {
                 self.in_flight.push(Rc::clone(sent));
             }
+        }
+        self.follow_network();
+    }
+
+    /// Loses all messages in flight, if links can.
+    pub(super) fn lose_messages(&mut self) {
+        self.in_flight.clear();
+        self.follow_network();
+    }
+
+    /// Gives the messages in flight the order and the repetitions that they have on links that consume them.
+    fn follow_network(&mut self) {
+        let rules = &self.walker.plan.rules;
+        if rules.links.consume() {
+            let flies = |sent: &&Rc<Sent>| match rules.links {
+                Links::ReliableFifo => rules.lets_through(sent.from, sent.receiver),
+                _ => self.in_flight.iter().any(|other| Rc::ptr_eq(other, sent)),
+            };
+            self.in_flight = self.walker.world.messages.iter().filter(flies).cloned().collect();
         }
     }
 

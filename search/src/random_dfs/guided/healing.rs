@@ -1,12 +1,12 @@
 //! Checks progress after healing: connects some nodes, and runs them fairly in virtual time without new commands.
 //!
-//! Messages in flight are lost, so a run depends on nothing but the state and its [`Trial`].
+//! Messages in flight are lost unless links are reliable, and no action happens. A run depends on nothing but the state and its [`Trial`].
 
 use std::rc::Rc;
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::{Guidance, Healing, Outcome};
+use framework::testing::{Guidance, Healing, Links, Outcome};
 
 use super::cursor::{Cursor, Stop};
 use super::phase::partition;
@@ -14,7 +14,7 @@ use crate::agenda::Agenda;
 use crate::random_dfs::random::Random;
 use crate::random_dfs::rules::Rules;
 use crate::random_dfs::survey::Trial;
-use crate::random_dfs::tables::Cause;
+use crate::random_dfs::tables::{Cause, Sent};
 use crate::results::Verdict;
 
 /// The bounds of a message's latency.
@@ -37,7 +37,7 @@ pub(super) struct Taken {
     pub(super) cause: Cause,
     /// The hashes of the node's local state before and after.
     pub(super) locals: (u64, u64),
-    /// Whether it sent a message that was never sent before.
+    /// Whether it may have changed the network.
     pub(super) sent_new: bool,
 }
 
@@ -50,7 +50,9 @@ pub(super) struct Stall {
 
 /// Returns the property to check. Where the settings cut links or stop timers, no progress can be demanded.
 pub(super) fn property<'g>(guidance: &'g Guidance, rules: &Rules) -> Option<&'g Healing> {
-    guidance.healing().filter(|_| rules.delivers.iter().flatten().chain(&rules.fires).all(|on| *on))
+    guidance
+        .healing()
+        .filter(|_| rules.liveness && rules.delivers.iter().flatten().chain(&rules.fires).all(|on| *on))
 }
 
 /// Heals the current state in a drawn way. The trace of a finding ends where the healing begins.
@@ -138,6 +140,8 @@ struct Run {
     /// For each connected client, the number of its outstanding command.
     awaited: Vec<Option<usize>>,
     agenda: Agenda<(usize, Cause)>,
+    /// For each node, the number of its timers on the agenda: the first of its queue.
+    scheduled: Vec<usize>,
     random: Random,
     events: Vec<Taken>,
 }
@@ -155,15 +159,17 @@ impl Run {
             connected: trial.connected.clone(),
             awaited: awaited.collect(),
             agenda: Agenda::new(),
+            scheduled: vec![0; trial.connected.len()],
             random: Random::of_probe(trial.seed, 0),
             events: Vec::new(),
         };
-        cursor.in_flight.clear();
+        cursor.lose_messages();
+        cursor.in_flight.iter().for_each(|sent| run.send(sent, cursor.walker.plan.rules.links));
         for node in (0..trial.connected.len()).filter(|node| trial.connected[*node]) {
             if cursor.is_client(node) && run.awaited[node].is_none() {
                 run.connected[node] = false;
             } else if cursor.is_up(node) {
-                run.schedule_timers(cursor, node, 0);
+                run.settle(cursor, node)?;
             } else if cursor.walker.world.may_restart(&cursor.walker.plan.rules) {
                 run.take(cursor, node, Cause::Restart)?;
             } else {
@@ -173,11 +179,29 @@ impl Run {
         Ok(run)
     }
 
-    /// Schedules the timers of a node from place `first` of its queue.
-    fn schedule_timers(&mut self, cursor: &Cursor<'_, '_>, node: usize, first: usize) {
-        for timer in cursor.walker.world.nodes[node].pending.iter().skip(first) {
+    /// Decides a node's open choice at once, or else schedules its new timers.
+    fn settle(&mut self, cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> {
+        let known = &cursor.walker.world.nodes[node];
+        if known.subject.local.is_choosing() {
+            let option = Rc::clone(&known.timers[self.random.below(known.timers.len())]);
+            return self.take(cursor, node, Cause::Timer(option));
+        }
+        for timer in known.pending.iter().skip(self.scheduled[node]) {
             let length = self.random.between(timer.timer.length.at_least(), timer.timer.length.at_most());
             self.agenda.add(length, (node, Cause::Timer(Rc::clone(timer))));
+        }
+        self.scheduled[node] = known.pending.len();
+        Ok(())
+    }
+
+    fn send(&mut self, sent: &Rc<Sent>, links: Links) {
+        let is_copy =
+            |(_, cause): &(usize, Cause)| cause.message().is_some_and(|other| Rc::ptr_eq(other, sent));
+        let is_storm = || self.events.len() > STORM && !links.consume() && self.agenda.events().any(is_copy);
+        if self.connected.get(sent.receiver) == Some(&true) && !is_storm() {
+            let latency =
+                if links.keep_order() { LATENCY.0 } else { self.random.between(LATENCY.0, LATENCY.1) };
+            self.agenda.add(latency, (sent.receiver, Cause::Message(Rc::clone(sent))));
         }
     }
 
@@ -187,7 +211,19 @@ impl Run {
         // Archived states of this run need only what its latest events sent.
         cursor.in_flight.drain(..cursor.in_flight.len().saturating_sub(self.connected.len()));
         let effects = cursor.perform(node, cause.clone(), false)?;
-        let after = &cursor.walker.world.nodes[node];
+        let (after, links) = (&cursor.walker.world.nodes[node], cursor.walker.plan.rules.links);
+        if !effects.happens && (links.consume() || after.subject.local.is_choosing()) {
+            // A handler that is passed over blocks its link or its node.
+            return Err(Stop::Walk);
+        }
+        self.scheduled[node] -= usize::from(matches!(&cause, Cause::Timer(fired) if !fired.timer.is_offer()));
+        if let Some(cancelled) = &effects.cancelled {
+            self.scheduled[node] -= self.agenda.cancel(|(at, cause)| {
+                *at == node && matches!(cause, Cause::Timer(timer) if cancelled.contains(&timer.timer))
+            });
+        }
+        let sent_new = links.consume() || cursor.walker.world.messages.len() > messages;
+        self.events.push(Taken { node, cause, locals: (before.hash, after.hash), sent_new });
         if after
             .subject
             .local
@@ -197,20 +233,9 @@ impl Run {
         {
             // Its next command could repair what this run is meant to expose.
             (self.connected[node], self.awaited[node]) = (false, None);
-        } else {
-            for sent in effects.sent().iter().filter(|sent| self.connected.get(sent.receiver) == Some(&true))
-            {
-                let is_copy = |(_, cause): &(usize, Cause)| matches!(cause, Cause::Message(other) if Rc::ptr_eq(other, sent));
-                if self.events.len() > STORM && self.agenda.events().any(is_copy) {
-                    continue;
-                }
-                let latency = self.random.between(LATENCY.0, LATENCY.1);
-                self.agenda.add(latency, (sent.receiver, Cause::Message(Rc::clone(sent))));
-            }
-            self.schedule_timers(cursor, node, cause.timers_kept(&before));
+            return Ok(());
         }
-        let sent_new = cursor.walker.world.messages.len() > messages;
-        self.events.push(Taken { node, cause, locals: (before.hash, after.hash), sent_new });
-        Ok(())
+        effects.sent().iter().for_each(|sent| self.send(sent, links));
+        self.settle(cursor, node)
     }
 }

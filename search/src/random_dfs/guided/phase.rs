@@ -5,6 +5,8 @@
 
 use std::rc::Rc;
 
+use framework::testing::Links;
+
 use super::cursor::{Cursor, Impact, Stop};
 use super::sweep;
 use crate::random_dfs::random::mix;
@@ -59,7 +61,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
         }
     }
     if cursor.walker.random.percent(LOSS_PERCENT) {
-        cursor.in_flight.clear();
+        cursor.lose_messages();
     }
     if cursor.walker.random.percent(10) {
         sweep::run(cursor, focus)?;
@@ -199,6 +201,11 @@ impl Phase {
         let walker = &mut *cursor.walker;
         let (world, random) = (&walker.world, &mut walker.random);
         let is_up = |node: usize| world.nodes[node].subject.local.up;
+        if let Some(node) = world.nodes.iter().position(|node| node.subject.local.is_choosing())
+            && let Some(option) = random.choose(world.nodes[node].timers.iter())
+        {
+            return Some((node, Cause::Timer(Rc::clone(option))));
+        }
         if random.percent(self.old_message)
             && let Some(sent) = world.messages.get(random.below(world.messages.len()))
             && walker.plan.rules.lets_through(sent.from, sent.receiver)
@@ -210,12 +217,20 @@ impl Phase {
         let in_flight = &cursor.in_flight;
         let mut ready =
             (0..in_flight.len()).filter(|at| self.passes(&in_flight[*at]) && is_up(in_flight[*at].receiver));
-        let message = if self.in_order { ready.next() } else { random.choose(ready) };
+        let mut message = if self.in_order { ready.next() } else { random.choose(ready) };
+        if let Some(at) = message.filter(|_| walker.plan.rules.links.keep_order()) {
+            // Overtaking drops messages, which is only meant for the kinds that are held back.
+            let is_lossy = walker.plan.rules.links == Links::Fifo;
+            let is_next =
+                |sent: &Rc<Sent>| sent.link() == in_flight[at].link() && (!is_lossy || self.passes(sent));
+            message = in_flight.iter().position(is_next);
+        }
         if message.is_none() || random.percent(self.early_timer) {
             let timers = self
                 .ticking
                 .iter()
-                .flat_map(|node| world.nodes[*node].timers.iter().map(|timer| (*node, timer)));
+                .flat_map(|node| world.nodes[*node].timers.iter().map(|timer| (*node, timer)))
+                .filter(|(_, timer)| world.can_afford(timer));
             if let Some((node, timer)) = random.choose(timers) {
                 return Some((node, Cause::Timer(Rc::clone(timer))));
             }

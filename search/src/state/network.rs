@@ -1,0 +1,113 @@
+//! The network of a [`State`]: sending, consuming and dropping messages.
+
+use std::sync::Arc;
+
+use framework::Address;
+use framework::testing::{Envelope, Event, Links, Payload};
+
+use super::{Sent, State};
+
+impl State {
+    /// Returns the guarantees of the system's links.
+    pub fn links(&self) -> Links {
+        self.links
+    }
+
+    /// Returns the messages in the network, sorted; those of a link that keeps their order are in that order.
+    pub fn network(&self) -> Vec<Envelope> {
+        let of_sender = |(i, &from)| {
+            self.in_flight(i).map(move |(to, message)| Envelope { from, to: *to, message: message.clone() })
+        };
+        let mut network: Vec<Envelope> = self.addresses.iter().enumerate().flat_map(of_sender).collect();
+        network.sort_by_key(|envelope| envelope.from);
+        network
+    }
+
+    /// Returns the messages from node `i`, in canonical order.
+    pub(crate) fn in_flight(&self, i: usize) -> Box<dyn Iterator<Item = &(Address, Payload)> + '_> {
+        match self.outboxes.get(i) {
+            Some(outbox) => Box::new(outbox.as_slice().iter()),
+            None => Box::new(self.sent[i].iter()),
+        }
+    }
+
+    /// Returns the message that has to arrive before one from node `i`.
+    pub(super) fn blocker(&self, i: usize, (to, message): &(Address, Payload)) -> Option<&Payload> {
+        let outbox = self.outboxes.get(i).filter(|_| self.links == Links::ReliableFifo)?;
+        outbox.head(to).filter(|first| *first != message)
+    }
+
+    /// Adds messages from node `i`.
+    pub(crate) fn send(&mut self, i: usize, mut sent: Vec<(Address, Payload)>) {
+        if let Some(outbox) = self.outboxes.get_mut(i).filter(|_| !sent.is_empty()) {
+            // Messages to unknown addresses would pile up forever.
+            sent.retain(|(to, _)| self.addresses.contains(to));
+            Arc::make_mut(outbox).send(self.links, sent.iter().cloned());
+        }
+        if sent.iter().any(|message| !self.sent[i].contains(message)) {
+            self.sent[i].extend(sent);
+        }
+    }
+
+    /// Removes the message of an event, if links consume messages.
+    pub(crate) fn consume(&mut self, event: &Event) {
+        match event {
+            Event::Crash { during: Some(interrupted), .. } => self.consume(&interrupted.event),
+            Event::Deliver(Envelope { from, to, message }) if self.links.consume() => {
+                let Some(i) = self.addresses.iter().position(|address| address == from) else { return };
+                Arc::make_mut(&mut self.outboxes[i]).deliver(self.links, &(*to, message.clone()));
+                self.sent[i] = self.in_flight(i).cloned().collect();
+            }
+            _ => {}
+        }
+    }
+
+    pub(super) fn clear_network(&mut self) {
+        self.sent.fill(Sent::default());
+        self.outboxes.fill(Arc::default());
+    }
+
+    /// Takes every message out of the network. A message that is sent again afterwards is in the network again.
+    /// (DSLabs `dropPendingMessages`)
+    pub fn drop_pending_messages(&mut self) {
+        let pending = self.network();
+        let dropped = Arc::make_mut(&mut self.dropped);
+        dropped.extend(pending);
+        if !self.links.consume() {
+            dropped.sort();
+            dropped.dedup();
+        }
+        self.clear_network();
+    }
+
+    /// Returns the messages that were dropped and not put back.
+    pub(crate) fn dropped(&self) -> impl Iterator<Item = &Envelope> {
+        self.dropped.iter()
+    }
+
+    /// Puts back the dropped messages for which `which` is true, as if they were sent again. Returns their number.
+    pub fn undrop(&mut self, which: impl Fn(&Envelope) -> bool) -> usize {
+        let back: Vec<Envelope> = Arc::make_mut(&mut self.dropped).extract_if(.., |e| which(e)).collect();
+        for envelope in &back {
+            if let Some(i) = self.addresses.iter().position(|a| *a == envelope.from) {
+                self.send(i, vec![(envelope.to, envelope.message.clone())]);
+            }
+        }
+        back.len()
+    }
+
+    /// Puts back all dropped messages and returns their number. (DSLabs `undropMessages`)
+    pub fn undrop_messages(&mut self) -> usize {
+        self.undrop(|_| true)
+    }
+
+    /// Puts back the dropped messages of one sender and returns their number. (DSLabs `undropMessagesFrom`)
+    pub fn undrop_messages_from(&mut self, from: Address) -> usize {
+        self.undrop(|envelope| envelope.from == from)
+    }
+
+    /// Puts back the dropped messages to one receiver and returns their number. (DSLabs `undropMessagesTo`)
+    pub fn undrop_messages_to(&mut self, to: Address) -> usize {
+        self.undrop(|envelope| envelope.to == to)
+    }
+}
