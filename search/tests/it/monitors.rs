@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use framework::linearizability::{Monitor, Specification};
-use framework::testing::{ContextOf, Event, System, Workload};
+use framework::testing::{ContextOf, Event, Links, System, Workload};
 use framework::{Address, Client, Node};
 use search::{Delivery, Faults, RandomDfs, Settings, State, Target, Verdict};
 use serde::{Deserialize, Serialize};
@@ -250,6 +250,29 @@ fn workloads() -> Vec<Vec<Command>> {
         vec![READ, write(2)],
         vec![write(1), write(2)],
     ]
+}
+
+#[test]
+fn agrees_on_links_that_consume_messages() {
+    let (mut verdicts, reads) = (BTreeSet::new(), vec![READ, READ]);
+    for (&links, writes) in
+        Links::ALL[1..].iter().flat_map(|links| workloads().into_iter().map(move |w| (links, w)))
+    {
+        for (servers, crashes) in [(1, 0), (2, 0), (1, 1)] {
+            let mut system = system(servers, &[(1, &writes), (servers, &reads)]);
+            system.set_links(links);
+            let commands = [(Address::client(1), writes.clone()), (Address::client(2), reads.clone())].into();
+            let settings = Settings::default()
+                .monitor(Monitor::linearizable(Register))
+                .crashes(crashes)
+                .restarts(crashes);
+            let (expected, _) = enumerate(&system, &commands, &settings.faults, crashes.into());
+            let results = search::bfs(&State::initial(&system).unwrap(), &settings);
+            assert_eq!(results.trace.map(|trace| trace.found_len as u32), expected, "{links} {writes:?}");
+            verdicts.insert(results.verdict.word());
+        }
+    }
+    assert_eq!(verdicts, ["exhausted", "violated"].into());
 }
 
 #[test]
