@@ -20,6 +20,8 @@ pub(crate) enum Purpose {
     HoldBackTime,
     TimerLength,
     Nemesis,
+    Option,
+    ActionDelay,
 }
 
 /// The source of all choices of one run.

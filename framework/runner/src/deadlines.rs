@@ -56,9 +56,17 @@ impl Deadlines {
         timer
     }
 
+    /// Removes the timer at `place`, unless it is too new to have a deadline.
+    pub(crate) fn cancel(&mut self, place: usize) {
+        if place < self.pending.len() {
+            let gone = self.pending.remove(place);
+            self.by_time.remove(&(gone.reading, gone.number));
+        }
+    }
+
     /// Sets deadlines for new timers; `reading` returns the reading at which a timer is due.
     pub(crate) fn set(&mut self, queue: &TimerQueue, mut reading: impl FnMut(&PendingTimer, u64) -> u64) {
-        for timer in &queue.as_slice()[self.pending.len()..] {
+        for timer in &queue.timers()[self.pending.len()..] {
             let number = self.next_number;
             self.next_number += 1;
             let deadline = Deadline { reading: reading(timer, number), number };

@@ -84,6 +84,7 @@ mod failure;
 mod interactive;
 mod job;
 mod latency;
+mod links;
 mod memo;
 mod nemesis;
 mod network;

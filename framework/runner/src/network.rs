@@ -5,7 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::Delivery;
+use framework::testing::{Delivery, Links};
 use serde::{Deserialize, Serialize};
 
 use crate::chance::{Chance, Purpose, Rate, nanos};
@@ -105,7 +105,7 @@ impl<T: Copy> Scoped<T> {
 ///
 /// A message to oneself always arrives, at once. For any other message the most special setting of each kind applies:
 /// that of the link, of the sender, of the receiver, of the network. A message is lost if its link is off when it is
-/// sent or when it would arrive.
+/// sent or when it would arrive. The [`Links`] of the system come first: a fault that they rule out does not happen.
 ///
 /// ```
 /// use framework::Address;
@@ -277,20 +277,20 @@ impl Network {
         to: Address,
         number: u64,
     ) -> impl Iterator<Item = Duration> {
-        let copies = self.fate(Chance::new(seed), Link::new(from, to), number);
+        let copies = self.fate(Chance::new(seed), Link::new(from, to, Links::Duplicating), number);
         copies.first.into_iter().chain(copies.second).map(Duration::from_nanos)
     }
 
     /// The fate of message `number` from one node to another: how many nanoseconds each copy of it takes.
     pub(crate) fn fate(&self, chance: Chance, link: Link, number: u64) -> Copies {
-        let Link { from, to, id } = link;
+        let Link { from, to, id, kind } = link;
         if from == to {
             return Copies { first: Some(TO_ONESELF), second: None };
         }
         let draw = |purpose, copy: u64| chance.draw(purpose, [id, number, copy]);
         let lost = !self.delivery.may_deliver(from, to)
             || !draw(Purpose::Delivery, 0).happens(self.deliver.get(from, to));
-        if lost {
+        if lost && kind != Links::ReliableFifo {
             return Copies { first: None, second: None };
         }
         let latency = |copy| {
@@ -305,7 +305,7 @@ impl Network {
                 latency
             }
         };
-        let twice = draw(Purpose::Duplication, 0).happens(self.duplicate.get(from, to));
+        let twice = !kind.consume() && draw(Purpose::Duplication, 0).happens(self.duplicate.get(from, to));
         Copies { first: Some(latency(0)), second: twice.then(|| latency(1)) }
     }
 }
@@ -316,11 +316,12 @@ pub(crate) struct Link {
     pub(crate) from: Address,
     pub(crate) to: Address,
     pub(crate) id: u64,
+    pub(crate) kind: Links,
 }
 
 impl Link {
-    pub(crate) fn new(from: Address, to: Address) -> Self {
-        Self { from, to, id: timers::id(from).rotate_left(1) ^ timers::id(to) }
+    pub(crate) fn new(from: Address, to: Address, kind: Links) -> Self {
+        Self { from, to, kind, id: timers::id(from).rotate_left(1) ^ timers::id(to) }
     }
 }
 
@@ -342,7 +343,7 @@ mod tests {
     fn messages_are_lost_doubled_and_held_back_at_their_rates() {
         let mut network = Network::default();
         network.unreliable().latency(Scope::Network, Latency::fixed(Duration::from_nanos(5)));
-        let link = Link { from: A, to: B, id: 9 };
+        let link = Link { from: A, to: B, id: 9, kind: Links::Duplicating };
         let fates: Vec<Copies> = (0..10_000).map(|i| network.fate(Chance::new(1), link, i)).collect();
         let count = |which: fn(&Copies) -> bool| fates.iter().filter(|copies| which(copies)).count();
         // Five standard deviations are at most 200.

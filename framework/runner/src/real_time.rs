@@ -274,17 +274,23 @@ fn live(node: usize, shared: &Shared, mail: &Receiver<Mail>) {
         } else {
             state.world.fire(node)
         };
-        let Some(job) = job else { continue };
+        let Some(mut job) = job else { continue };
         state.busy += 1;
         let running = state.world.running.clone();
-        drop(state);
-        let done = job.run(&running);
-        let mut state = shared.lock();
-        if state.world.nodes[node].fate == Fate::Hung {
-            return;
-        }
-        state.tick();
-        let parcels = state.world.finish(done);
+        let parcels = loop {
+            drop(state);
+            let done = job.run(&running);
+            state = shared.lock();
+            if state.world.nodes[node].fate == Fate::Hung {
+                return;
+            }
+            state.tick();
+            let parcels = state.world.finish(done);
+            match state.world.choose(node) {
+                Some(next) => job = next,
+                None => break parcels,
+            }
+        };
         state.busy -= 1;
         if state.world.failure.is_some() && matches!(state.phase, Phase::Running { .. }) {
             state.phase = Phase::Paused;

@@ -338,10 +338,11 @@ impl Run {
 
     /// Changes the network, from now on.
     pub fn network(&mut self, change: impl FnOnce(&mut Network) -> &mut Network) {
-        self.engine.with(|world| {
+        let parcels = self.engine.with(|world| {
             change(&mut world.network);
+            world.unblocked()
         });
-        self.engine.update(Vec::new());
+        self.engine.update(parcels);
     }
 
     /// Performs an action of a schedule, now.

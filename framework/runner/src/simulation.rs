@@ -154,13 +154,14 @@ impl Simulation {
             Task::Arrive(parcel) => self.world.receive(parcel),
             Task::Wake(node) => {
                 self.wakes[node] = None;
-                self.world.fire(node)
+                // Another node may have spent the budget of the action that was due.
+                let Some(job) = self.world.fire(node) else { return self.refresh(node) };
+                Some(job)
             }
         };
         let Some(job) = job else { return };
         let node = job.node;
-        let done = job.run(&self.world.running);
-        let parcels = self.world.finish(done);
+        let parcels = self.world.complete(job);
         self.dispatch(parcels);
         self.refresh(node);
     }

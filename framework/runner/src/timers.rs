@@ -1,10 +1,10 @@
-//! The timers of one node that runs: when each is due, by the node's own clock.
+//! The timers and actions of one node that runs: when each is due, by the node's own clock. Also draws its choices.
 
 use framework::Address;
-use framework::testing::{PendingTimer, TimerQueue};
+use framework::testing::{Local, Payload, PendingTimer, TimerQueue};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::chance::{Chance, Purpose, nanos};
+use crate::chance::{Chance, Draw, Purpose, nanos};
 use crate::clock::{Clock, ClockRate};
 use crate::deadlines::{Deadlines, NEVER};
 use crate::interactive;
@@ -19,15 +19,79 @@ pub struct Timers {
     id: u64,
     clock: Clock,
     deadlines: Deadlines,
+    actions: Vec<Planned>,
+    retired: Vec<Payload>,
+    /// The number of options and delays of actions that were drawn.
+    draws: u64,
+}
+
+/// An enabled action, with the reading at which it is due and its place in the queue.
+#[derive(Debug)]
+struct Planned {
+    action: Payload,
+    reading: u64,
+    place: usize,
 }
 
 impl Timers {
     /// The timers of a node that has none yet.
     pub fn new(node: Address, now: u64) -> Self {
-        Self { id: id(node), clock: Clock::new(now), deadlines: Deadlines::default() }
+        Self {
+            id: id(node),
+            clock: Clock::new(now),
+            deadlines: Deadlines::default(),
+            actions: Vec::new(),
+            retired: Vec::new(),
+            draws: 0,
+        }
     }
 
-    /// Draws the lengths of the timers that were set since the last call, which are the last ones of the queue.
+    /// Follows an event of the node, once: forgets cancelled timers and disabled actions, and draws the times of new ones.
+    pub fn update(&mut self, seed: u64, local: &Local, now: u64) {
+        if local.is_choosing() {
+            // The handler has had no effect yet.
+            return;
+        }
+        local.cancelled().iter().for_each(|place| self.deadlines.cancel(*place));
+        self.set(seed, &local.timers, now);
+        let before = std::mem::take(&mut self.actions);
+        for (place, offer) in (local.timers.timers().len()..).zip(local.timers.offers()) {
+            let Some(action) = local.action(&offer.timer).filter(|_| !self.retired.contains(&offer.timer))
+            else {
+                continue;
+            };
+            let known = before.iter().find(|planned| planned.action == offer.timer);
+            let reading = known.map(|planned| planned.reading).unwrap_or_else(|| {
+                let (least, most) = (nanos(action.delay().at_least()), nanos(action.delay().at_most()));
+                self.clock
+                    .reading(now)
+                    .saturating_add(self.draw(seed, Purpose::ActionDelay).between(least, most))
+            });
+            self.actions.push(Planned { action: offer.timer.clone(), reading, place });
+        }
+    }
+
+    /// Draws an option if the node waits for a choice, and returns its place in the queue. It must be the node's next event.
+    pub fn choose(&mut self, seed: u64, local: &Local) -> Option<usize> {
+        local.is_choosing().then(|| {
+            let option = self.draw(seed, Purpose::Option).below(local.timers.offers().len() as u64);
+            local.timers.timers().len() + option as usize
+        })
+    }
+
+    fn draw(&mut self, seed: u64, purpose: Purpose) -> Draw {
+        self.draws += 1;
+        Chance::new(seed).draw(purpose, [self.id, self.draws, 0])
+    }
+
+    /// Never plans this action again, even while the node offers it.
+    pub fn retire(&mut self, action: &Payload) {
+        self.actions.retain(|planned| planned.action != *action);
+        self.retired.push(action.clone());
+    }
+
+    /// Draws the lengths of the timers that were set since the last call, which are the last ones of the queue. A node that
+    /// cancels timers or has actions needs [`update`](Self::update) instead.
     pub fn set(&mut self, seed: u64, queue: &TimerQueue, now: u64) {
         let (id, chance, reading) = (self.id, Chance::new(seed), self.clock.reading(now));
         self.deadlines.set(queue, |timer, number| {
@@ -40,14 +104,20 @@ impl Timers {
         });
     }
 
-    /// The time at which the next timer is due, which may have passed, and its place in the queue.
+    /// The time at which the next timer or action is due, which may have passed, and its place in the queue.
     pub fn next(&self) -> Option<(u64, usize)> {
-        let (reading, place) = self.deadlines.next()?;
+        let actions = self.actions.iter().map(|planned| (planned.reading, planned.place));
+        let (reading, place) = actions.chain(self.deadlines.next()).min()?;
         Some((self.clock.time_of(reading), place)).filter(|(at, _)| *at != NEVER)
     }
 
-    /// Removes the timer at a place of the queue, which fires now.
+    /// Removes the entry at a place of the queue, which fires now.
     pub fn fire(&mut self, queue: &TimerQueue, place: usize) -> PendingTimer {
+        let entry = &queue.as_slice()[place];
+        if entry.is_offer() {
+            self.actions.retain(|planned| entry.is_choice() || planned.action != entry.timer);
+            return entry.clone();
+        }
         self.deadlines.fire(queue, place)
     }
 
@@ -59,6 +129,7 @@ impl Timers {
     /// Removes all timers, as a crash does.
     pub fn clear(&mut self) {
         self.deadlines.clear();
+        self.actions.clear();
     }
 
     /// Lets the clock run faster or slower from now on.

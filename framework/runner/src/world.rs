@@ -7,13 +7,14 @@ use std::time::Duration;
 use framework::Address;
 use framework::testing::guard;
 use framework::testing::{
-    AnyNode, Envelope, Event, HandlerFault, Local, Locals, Outcome, Payload, PendingTimer, Step,
+    AnyNode, Envelope, Event, HandlerFault, Links, Local, Locals, Outcome, Payload, PendingTimer, Step,
     StepPredicate, System, View,
 };
 
 use crate::chance::{Chance, nanos};
 use crate::failure::{Failure, FailureKind, Now, RunError};
 use crate::job::{Done, Job};
+use crate::links::{Queues, Undelivered};
 use crate::memo::{Memo, Versions};
 use crate::network::{Link, Network};
 use crate::node::{Cell, Fate};
@@ -52,6 +53,13 @@ pub(crate) struct World {
     taken: usize,
     /// The number of messages that were sent on each link.
     sent_on: BTreeMap<(usize, Address), u64>,
+    links: Links,
+    queues: Queues,
+    undelivered: Undelivered,
+    /// The arrivals on reliable links that wait for their link or their receiver.
+    blocked: Vec<(Envelope, Slot)>,
+    /// The number of times that each action with a shared budget has happened. The locals cannot tell while handlers run.
+    spent: BTreeMap<Payload, u32>,
     pub(crate) traffic: Traffic,
     pub(crate) operations: Operations,
     record: Record,
@@ -122,6 +130,11 @@ impl World {
             schedule: settings.schedule.clone(),
             taken: 0,
             sent_on: BTreeMap::new(),
+            links: system.links(),
+            queues: Queues::default(),
+            undelivered: Undelivered::default(),
+            blocked: Vec::new(),
+            spent: BTreeMap::new(),
             traffic: Traffic::default(),
             operations: Operations::default(),
             record,
@@ -224,7 +237,14 @@ impl World {
         let mut parcels = Vec::new();
         for i in 0..self.nodes.len() {
             if self.nodes[i].local().up && self.failure.is_none() {
-                parcels.extend(self.happen(i, None));
+                let done = self.begin(i, None).run(&self.running);
+                parcels.extend(self.finish(done));
+            }
+        }
+        // Choices are events, which come after all inits.
+        for i in 0..self.nodes.len() {
+            if let Some(job) = self.choose(i) {
+                parcels.extend(self.complete(job));
             }
         }
         if self.failure.is_none() {
@@ -236,8 +256,28 @@ impl World {
     /// Handles an event at a node, at once.
     pub(crate) fn happen(&mut self, node: usize, event: Option<Event>) -> Vec<Parcel> {
         let job = self.begin(node, event);
-        let done = job.run(&self.running);
-        self.finish(done)
+        self.complete(job)
+    }
+
+    /// Runs a handler through all its choices. It sends nothing before the last.
+    pub(crate) fn complete(&mut self, mut job: Job) -> Vec<Parcel> {
+        loop {
+            let (node, done) = (job.node, job.run(&self.running));
+            let parcels = self.finish(done);
+            match self.choose(node) {
+                Some(next) => job = next,
+                None => return parcels,
+            }
+        }
+    }
+
+    /// Draws an option, if the node waits for a choice.
+    pub(crate) fn choose(&mut self, node: usize) -> Option<Job> {
+        let cell = &mut self.nodes[node];
+        let local = cell.local.as_ref().filter(|_| self.failure.is_none())?;
+        let place = cell.timers.choose(self.record.seed, local)?;
+        let event = Event::Fire { node: cell.address, timer: cell.timers.fire(&local.timers, place) };
+        Some(self.begin(node, Some(event)))
     }
 
     /// Takes a node's local out for a handler.
@@ -249,7 +289,7 @@ impl World {
         Job { node, address: cell.address, event, local, before, crash_in_handler: cell.crash_in_handler }
     }
 
-    /// Handles the arrival of a message; `None` if it is lost.
+    /// Handles the arrival of a message; `None` if it is lost or has to wait.
     pub(crate) fn receive(&mut self, parcel: Parcel) -> Option<Job> {
         if let Some(waiting) = &mut self.nodes[parcel.to].paused {
             waiting.push(parcel);
@@ -257,7 +297,12 @@ impl World {
         }
         let Parcel { to, envelope, slot, .. } = parcel;
         self.on_their_way -= 1;
-        let arrives = self.nodes[to].local().up && self.network.may_deliver(envelope.from, envelope.to);
+        let arrives = self.may_arrive(envelope.from, to);
+        if !arrives && self.links == Links::ReliableFifo {
+            self.blocked.push((envelope, slot));
+            return None;
+        }
+        let (envelope, slot) = self.queues.pop(envelope.from, envelope.to).unwrap_or((envelope, slot));
         let count = self.traffic.at(slot);
         if !arrives {
             count.lost += 1;
@@ -267,6 +312,23 @@ impl World {
         count.delivered += 1;
         tracing::trace!(at = ?self.time(), ?envelope, "deliver");
         Some(self.begin(to, Some(Event::Deliver(envelope))))
+    }
+
+    fn may_arrive(&self, from: Address, to: usize) -> bool {
+        self.nodes[to].local().up && self.network.may_deliver(from, self.nodes[to].address)
+    }
+
+    /// Returns the arrivals that no longer have to wait, after a change of the network or of nodes.
+    pub(crate) fn unblocked(&mut self) -> Vec<Parcel> {
+        let mut parcels = Vec::new();
+        for (envelope, slot) in std::mem::take(&mut self.blocked) {
+            match self.find_any(envelope.to).filter(|to| self.may_arrive(envelope.from, *to)) {
+                Some(to) => parcels.push(Parcel { at: self.now, to, envelope, slot }),
+                None => self.blocked.push((envelope, slot)),
+            }
+        }
+        self.on_their_way += parcels.len() as u64;
+        parcels
     }
 
     /// The time of the run at which the next timer of a node fires.
@@ -288,7 +350,16 @@ impl World {
         let local = cell.local.as_ref().expect("no handler of this node is running");
         let timer = cell.timers.fire(&local.timers, place);
         tracing::trace!(at = ?Duration::from_nanos(self.now), node = %cell.address, ?timer, "timer_fired");
-        let event = Event::Fire { node: cell.address, timer };
+        if timer.is_action()
+            && let Some(budget) = local.action(&timer.timer).and_then(|action| action.shared_budget())
+        {
+            let spent = self.spent.entry(timer.timer.clone()).or_default();
+            *spent += 1;
+            if *spent == budget {
+                self.nodes.iter_mut().for_each(|cell| cell.timers.retire(&timer.timer));
+            }
+        }
+        let event = Event::Fire { node: self.nodes[node].address, timer };
         Some(self.begin(node, Some(event)))
     }
 
@@ -311,9 +382,11 @@ impl World {
         self.version += 1;
         let is_looked_at = self.checks_every_event();
         self.nodes[node].local = Some(local);
-        let is_changed = self.nodes[node].note_change(self.version, is_looked_at);
+        let mut is_changed = self.nodes[node].note_change(self.version, is_looked_at);
         self.set_timers(node);
+        let network_before = (before.is_some() && self.links.consume()).then(|| self.undelivered.clone());
         if let Some(event) = &event {
+            is_changed |= self.consume(event);
             self.events_handled += 1;
             self.keep(event.clone());
         }
@@ -344,7 +417,7 @@ impl World {
         };
         if let Some(event) = &event {
             if let Some(before) = before.filter(|_| is_changed || !first_sent.is_empty()) {
-                self.check_step(node, &before, event, &first_sent);
+                self.check_step(node, &before, event, &first_sent, network_before.as_ref());
             }
             self.check_if_due();
             let too_many =
@@ -356,11 +429,23 @@ impl World {
         parcels
     }
 
+    /// Takes the message of an event out of the network, if links do that. Returns whether it did.
+    fn consume(&mut self, event: &Event) -> bool {
+        match event {
+            Event::Deliver(envelope) if self.links.consume() => {
+                self.undelivered.deliver(envelope, self.links);
+                true
+            }
+            Event::Crash { during: Some(interrupted), .. } => self.consume(&interrupted.event),
+            _ => false,
+        }
+    }
+
     /// Draws the lengths of new timers.
     fn set_timers(&mut self, node: usize) {
         let cell = &mut self.nodes[node];
         match cell.local.as_ref().filter(|local| local.up) {
-            Some(local) => cell.timers.set(self.record.seed, &local.timers, self.now),
+            Some(local) => cell.timers.update(self.record.seed, local, self.now),
             None => {
                 cell.timers.clear();
                 cell.crash_in_handler = None;
@@ -380,29 +465,41 @@ impl World {
         self.record.left_out += 1;
     }
 
-    /// Sends messages; returns those that will arrive, and those that were never sent before.
+    /// Sends messages; returns those that will arrive, and those that change the network.
     fn send(&mut self, node: usize, sent: Vec<(Address, Payload)>) -> (Vec<Parcel>, Vec<(Address, Payload)>) {
         let (from, from_id) = (self.nodes[node].address, self.nodes[node].id);
         let (mut parcels, mut first_sent) = (Vec::with_capacity(sent.len()), Vec::new());
         for (to, message) in sent {
-            if self.nodes[node].sent.insert((to, message.clone())) {
+            if self.links.consume() || self.nodes[node].sent.insert((to, message.clone())) {
                 first_sent.push((to, message.clone()));
             }
             let envelope = Envelope { from, to, message };
             let slot = self.traffic.sent(&envelope);
+            if self.links.consume() {
+                self.undelivered.send(&envelope);
+            }
             let Some(receiver) = self.find_any(to) else {
-                self.traffic.at(slot).lost += 1;
+                if self.links == Links::ReliableFifo {
+                    // The receiver may be added later.
+                    self.queues.push(&envelope, slot, self.now);
+                    self.blocked.push((envelope, slot));
+                } else {
+                    self.traffic.at(slot).lost += 1;
+                }
                 continue;
             };
             let number = self.sent_on.entry((node, to)).or_default();
             *number += 1;
             let id = from_id.rotate_left(1) ^ self.nodes[receiver].id;
-            let copies = self.network.fate(self.chance, Link { from, to, id }, *number);
+            let copies = self.network.fate(self.chance, Link { from, to, id, kind: self.links }, *number);
             let count = self.traffic.at(slot);
             count.lost += u64::from(copies.first.is_none());
             count.duplicated += u64::from(copies.second.is_some());
             for time in copies.first.into_iter().chain(copies.second) {
-                let at = self.now.saturating_add(time);
+                let mut at = self.now.saturating_add(time);
+                if self.links.keep_order() {
+                    at = self.queues.push(&envelope, slot, at);
+                }
                 self.on_their_way += 1;
                 parcels.push(Parcel { at, to: receiver, envelope: envelope.clone(), slot });
             }
@@ -479,8 +576,14 @@ impl World {
                     return Ok(parcels);
                 }
                 self.note(action.to_string());
-                let lost = self.nodes[i].paused.take().map_or(0, |waiting| waiting.len());
-                self.on_their_way -= lost as u64;
+                for Parcel { envelope, slot, .. } in self.nodes[i].paused.take().unwrap_or_default() {
+                    self.on_their_way -= 1;
+                    if self.links == Links::ReliableFifo {
+                        self.blocked.push((envelope, slot));
+                    } else {
+                        self.queues.pop(envelope.from, envelope.to);
+                    }
+                }
                 parcels = self.happen(i, Some(Event::Crash { node: *address, during: None }));
             }
             Action::Restart(address) => {
@@ -526,6 +629,7 @@ impl World {
                 other.apply(&mut self.network);
             }
         }
+        parcels.extend(self.unblocked());
         Ok(parcels)
     }
 
@@ -614,8 +718,15 @@ impl World {
     }
 
     /// Checks all invariants of steps.
-    fn check_step(&mut self, node: usize, local: &Local, event: &Event, first_sent: &[(Address, Payload)]) {
-        let before = Before { world: self, node, local, first_sent };
+    fn check_step(
+        &mut self,
+        node: usize,
+        local: &Local,
+        event: &Event,
+        first_sent: &[(Address, Payload)],
+        network: Option<&Undelivered>,
+    ) {
+        let before = Before { world: self, node, local, first_sent, network };
         let mut failure = None;
         for invariant in &self.checks.of_steps {
             let (before, after) = (View::new(&before), View::new(self));
@@ -656,6 +767,9 @@ impl Locals for World {
         self.nodes[i].local()
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
+        if self.links.consume() {
+            return self.undelivered.visit(|to| self.find_any(to).is_some(), visit);
+        }
         for cell in &self.nodes {
             for (to, message) in &cell.sent {
                 let envelope = Envelope { from: cell.address, to: *to, message: message.clone() };
@@ -685,6 +799,8 @@ struct Before<'a> {
     node: usize,
     local: &'a Local,
     first_sent: &'a [(Address, Payload)],
+    /// The network, if deliveries consume messages.
+    network: Option<&'a Undelivered>,
 }
 
 impl Locals for Before<'_> {
@@ -698,6 +814,9 @@ impl Locals for Before<'_> {
         if i == self.node { self.local } else { self.world.nodes[i].local() }
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
+        if let Some(network) = self.network {
+            return network.visit(|to| self.world.find_any(to).is_some(), visit);
+        }
         let node = self.world.nodes[self.node].address;
         self.world.messages(&mut |envelope| {
             let is_new = envelope.from == node

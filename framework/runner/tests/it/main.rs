@@ -7,8 +7,10 @@
 
 mod chaos;
 mod counter;
+mod effects;
 mod failures;
 mod faults;
+mod gossip;
 mod histories;
 mod labs;
 mod model;

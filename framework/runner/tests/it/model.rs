@@ -36,7 +36,7 @@ fn assert_same(view: &View<'_>, state: &State) {
     assert_eq!(view.envelopes(), other.envelopes());
 }
 
-fn assert_is_path(run: &Run) -> usize {
+pub(crate) fn assert_is_path(run: &Run) -> usize {
     let trace = run.trace();
     let state = replay(&trace);
     run.inspect(|view| assert_same(view, &state));
@@ -44,7 +44,7 @@ fn assert_is_path(run: &Run) -> usize {
     trace.len()
 }
 
-fn unreliable(seed: u64) -> Settings {
+pub(crate) fn unreliable(seed: u64) -> Settings {
     let latency = Latency::long_tail(ms(1), ms(200));
     Settings::simulated(seed).network(|network| network.unreliable().latency(Scope::Network, latency))
 }
