@@ -14,7 +14,7 @@ use framework::{Address, Data};
 use runner::{Operations, Seen, Timers, Traffic};
 
 use crate::plan::{Plan, random};
-use crate::transport::{Caller, Faults, Letter, Mail, Receiver, Router};
+use crate::transport::{Caller, Faults, Letter, Mail, Order, Receiver, Router};
 
 /// The number of messages that wait for the clients; then their senders wait.
 const INBOX: usize = 10_000;
@@ -49,6 +49,7 @@ pub struct Clients {
     begun: Instant,
     mail: Inbox<Mail>,
     router: Arc<Router>,
+    order: Order,
     operations: Operations,
     /// Stays empty: what the network does to messages is not known here.
     traffic: Traffic,
@@ -82,8 +83,12 @@ impl Clients {
         let receiver = Receiver { inbox: Arc::new(inbox), node, faults };
         let router = Router::new(plan, None, Caller::Clients(names.clone()), &receiver);
         let client = |(name, worker)| {
-            let timers = Timers::new(name, 0);
-            (name, Client { local: Local::new(worker), timers, sent: 0, seen: Seen::default() })
+            let (local, mut timers) = (Local::new(worker), Timers::new(name, 0));
+            // Clients come and go, so they cannot keep a budget.
+            for action in local.actions().iter().filter(|action| action.limit().is_some()) {
+                timers.retire(action.value());
+            }
+            (name, Client { local, timers, sent: 0, seen: Seen::default() })
         };
         let mut clients = Self {
             clients: names.iter().copied().zip(workers).map(client).collect(),
@@ -91,6 +96,7 @@ impl Clients {
             begun: Instant::now(),
             mail,
             router: Arc::new(router),
+            order: Order::new(plan.links),
             operations: Operations::default(),
             traffic: Traffic::default(),
         };
@@ -112,8 +118,9 @@ impl Clients {
             let first = self.mail.recv_timeout(left.min(ROUND)).ok();
             let waiting: Vec<Mail> = first.into_iter().chain(self.mail.try_iter()).collect();
             for mail in waiting {
-                if let Mail::Message(Letter { from, to, message, .. }) = mail
+                if let Mail::Message(Letter { from, to, start, number, message, .. }) = mail
                     && self.clients.contains_key(&to)
+                    && self.order.admits(from, to, start, number)
                 {
                     self.handle(to, Stimulus::Message { from, message: &message })?;
                 }
@@ -151,7 +158,11 @@ impl Clients {
         let handled = guard::catch(|| client.local.handle(name, stimulus))
             .map_err(|panic| fault(format!("it panicked: {}", panic.text), client.local.node.as_ref()))?;
         let sent = handled.map_err(|error| fault(error.to_string(), client.local.node.as_ref()))?;
-        client.timers.set(self.seed, &client.local.timers, now);
+        if let Some(place) = client.timers.choose(self.seed, &client.local) {
+            let option = client.timers.fire(&client.local.timers, place);
+            return self.handle(name, Stimulus::Timer(&option));
+        }
+        client.timers.update(self.seed, &client.local, now);
         if let Some(worker) = client.local.node.as_worker() {
             self.operations.observe(name, worker, &mut client.seen, &self.traffic, Duration::from_nanos(now));
         }

@@ -113,7 +113,7 @@ pub enum ClusterError {
         run: PathBuf,
     },
     /// Nodes run that were started with another program.
-    #[error("{node} runs older code than this; end the cluster with `cargo lab down`, and start it again")]
+    #[error("{node} runs older code than this; end the cluster with the command `down`, and start it again")]
     OlderCode {
         /// One of the nodes.
         node: Address,

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use framework::Address;
 use framework::testing::{AnyNode, LabOption, Payload};
@@ -17,7 +17,7 @@ use crate::desk::Desk;
 use crate::plan::Plan;
 use crate::status::Status;
 use crate::transport::{
-    self, Caller, Clients, Faults, Frame, Hello, Inbox, Letter, Mail, Receiver, Responder, Router,
+    self, Caller, Clients, Faults, Frame, Hello, Inbox, Letter, Mail, Order, Receiver, Responder, Router,
 };
 
 /// A gateway to the nodes of a lab.
@@ -102,8 +102,16 @@ impl Entrance {
         // Nothing else may arrive on the connections that ask for states.
         let hello = Hello::new(&self.plan, Caller::Clients(Vec::new()));
         let of_others = Arc::clone(&receive);
-        let inbox =
-            Arc::new(Direct(move |letter: &Letter| of_others(letter.from, letter.to, &letter.message)));
+        let order = self.plan.links.keep_order().then(|| Mutex::new(Order::new(self.plan.links)));
+        let inbox = Arc::new(Direct(move |letter: &Letter| {
+            let mut order = order.as_ref().map(|order| order.lock().unwrap_or_else(PoisonError::into_inner));
+            if order
+                .as_mut()
+                .is_none_or(|order| order.admits(letter.from, letter.to, letter.start, letter.number))
+            {
+                of_others(letter.from, letter.to, &letter.message);
+            }
+        }));
         let receiver = Receiver { inbox, node: Arc::clone(&self.kind), faults: Arc::clone(&self.faults) };
         let router = Router::new(&self.plan, Some(self.node), caller, &receiver);
         self.clients.connect_here(&names, move |letter| receive(letter.from, letter.to, &letter.message));

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use framework::Address;
-use framework::testing::{AnyNode, Lab, LabOptions, encode, guard};
+use framework::testing::{AnyNode, Lab, LabOptions, Links, encode, guard};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -53,6 +53,8 @@ pub struct Plan {
     /// Whether the cluster began from a [backup](crate::Cluster::restore).
     #[serde(default)]
     pub restored: bool,
+    #[serde(default, with = "by_name")]
+    pub(crate) links: Links,
     #[serde(skip)]
     pub(crate) secret: Secret,
 }
@@ -62,7 +64,7 @@ pub struct Plan {
 #[non_exhaustive]
 pub enum PlanError {
     /// The folder has no cluster.
-    #[error("no cluster was started in `{}`; `cargo lab up <lab> --dir …` starts one", folder.display())]
+    #[error("no cluster was started in `{}`; the command `up` starts one", folder.display())]
     Missing {
         /// The folder.
         folder: PathBuf,
@@ -96,6 +98,21 @@ pub enum PlanError {
     /// The lab cannot build its nodes.
     #[error("{0}")]
     NoNodes(String),
+    /// The system needs links that lose nothing.
+    #[error(
+        "a cluster cannot provide reliable-fifo links: a broken connection or a crash loses messages; use fifo links"
+    )]
+    ReliableLinks,
+    /// The system's links have changed.
+    #[error(
+        "the cluster was created with {created} links, but the system now has {now} links; use another `--dir`"
+    )]
+    OtherLinks {
+        /// The links of the plan.
+        created: Links,
+        /// The links of the system.
+        now: Links,
+    },
 }
 
 impl Plan {
@@ -109,8 +126,9 @@ impl Plan {
         options: LabOptions,
         mut host: impl FnMut() -> String,
     ) -> Result<Self, PlanError> {
-        let hosts = nodes(lab, &options)?.into_iter().map(|(node, _)| (node, host())).collect();
-        Ok(Self::of(lab, options, random(), 0, hosts))
+        let (nodes, links) = deployed(lab, &options)?;
+        let hosts = nodes.into_iter().map(|(node, _)| (node, host())).collect();
+        Ok(Self::of(lab, options, random(), 0, hosts, links))
     }
 
     /// Makes a plan for nodes on several machines: equal arguments give the same cluster.
@@ -127,13 +145,14 @@ impl Plan {
         let names = |nodes: &mut dyn Iterator<Item = Address>| {
             nodes.map(|node| node.to_string()).collect::<Vec<_>>().join(", ")
         };
-        let nodes: BTreeSet<Address> = nodes(lab, &options)?.into_iter().map(|(node, _)| node).collect();
+        let (nodes, links) = deployed(lab, &options)?;
+        let nodes: BTreeSet<Address> = nodes.into_iter().map(|(node, _)| node).collect();
         if !nodes.iter().eq(hosts.keys()) {
             let (nodes, hosts) = (names(&mut nodes.into_iter()), names(&mut hosts.into_keys()));
             return Err(PlanError::OtherNodes { nodes, hosts });
         }
         let identity = encode(&(lab.name(), &options, &hosts)).expect("options have plain fields");
-        Ok(Self::of(lab, options, xxh3_64(&identity), program, hosts))
+        Ok(Self::of(lab, options, xxh3_64(&identity), program, hosts, links))
     }
 
     fn of(
@@ -142,6 +161,7 @@ impl Plan {
         cluster: u64,
         program: u64,
         nodes: BTreeMap<Address, String>,
+        links: Links,
     ) -> Self {
         let lab = lab.name().to_owned();
         Self {
@@ -157,6 +177,7 @@ impl Plan {
             peer_certificates: None,
             settings: BTreeMap::new(),
             restored: false,
+            links,
             secret: Secret::default(),
         }
     }
@@ -238,14 +259,37 @@ pub type NewNodes = Vec<(Address, Box<dyn AnyNode>)>;
 ///
 /// # Errors
 ///
-/// When the lab refuses the options, or its code panics.
+/// When the lab refuses the options, its code panics, or its links cannot be provided.
 pub fn nodes(lab: &dyn Lab, options: &LabOptions) -> Result<NewNodes, PlanError> {
+    deployed(lab, options).map(|(nodes, _)| nodes)
+}
+
+/// As [`nodes`], with the guarantees of their links.
+pub(crate) fn deployed(lab: &dyn Lab, options: &LabOptions) -> Result<(NewNodes, Links), PlanError> {
     let scenario = guard::catch(|| lab.scenario(options))
         .map_err(|panic| format!("the set-up of the lab `{}` panicked: {}", lab.name(), panic.text))
         .and_then(|scenario| scenario)
         .map_err(PlanError::NoNodes)?;
+    let links = scenario.system.links();
+    if links == Links::ReliableFifo {
+        return Err(PlanError::ReliableLinks);
+    }
     let servers = scenario.system.nodes().filter(|(_, node)| node.as_worker().is_none());
-    Ok(servers.map(|(address, node)| (address, node.boxed())).collect())
+    Ok((servers.map(|(address, node)| (address, node.boxed())).collect(), links))
+}
+
+/// Stores a kind of links as its name.
+mod by_name {
+    use framework::testing::Links;
+    use serde::{Deserialize, Deserializer, Serializer, de};
+
+    pub(super) fn serialize<S: Serializer>(links: &Links, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(links.name())
+    }
+
+    pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Links, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+    }
 }
 
 /// A random number. It decides nothing that a run should repeat.

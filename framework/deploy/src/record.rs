@@ -67,9 +67,10 @@ pub enum Event {
         #[serde(with = "bytes")]
         message: Vec<u8>,
     },
-    /// A timer fires.
+    /// A timer fires, an option is chosen, or an action happens.
     Fire {
-        /// Its place in the node's [queue](framework::testing::TimerQueue), from 0.
+        /// Its place in the node's [queue](framework::testing::TimerQueue), from 0. Disabled actions count too, in the order in which
+        /// they were added, because a restarted process does not know its spent budgets.
         place: u32,
     },
 }

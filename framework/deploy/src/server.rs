@@ -17,11 +17,11 @@ use crate::desk::Desk;
 use crate::disk::{self, Before, Disk, DiskError};
 use crate::gateway::{Entrance, Gateway, Observer};
 use crate::log::{LogError, Parts};
-use crate::plan::{Plan, PlanError, nodes, random};
+use crate::plan::{Plan, PlanError, deployed, random};
 use crate::record::Event;
 use crate::status::Status;
 use crate::threads::spawn;
-use crate::transport::{Caller, Faults, Inbox, Letter, Mail, Receiver, Responder, Router, listen};
+use crate::transport::{Caller, Faults, Inbox, Letter, Mail, Order, Receiver, Responder, Router, listen};
 
 /// The reason why a node does not run.
 #[derive(Debug, thiserror::Error)]
@@ -82,7 +82,13 @@ pub fn serve(
     gateway: Option<&dyn Gateway>,
 ) -> Result<(), ServerError> {
     let plan = Plan::load(run)?;
-    let made = nodes(lab, &plan.options)?.into_iter().find(|(address, _)| *address == node);
+    let (nodes, links) = deployed(lab, &plan.options)?;
+    if links != plan.links {
+        return Err(PlanError::OtherLinks { created: plan.links, now: links }.into());
+    }
+    let earlier = nodes.iter().take_while(|(address, _)| *address != node);
+    let earlier: Vec<Local> = earlier.map(|(_, other)| Local::new(other.boxed())).collect();
+    let made = nodes.into_iter().find(|(address, _)| *address == node);
     let (Some((_, made)), Some(host)) = (made, plan.nodes.get(&node)) else {
         let nodes = plan.nodes.keys().map(Address::to_string).collect::<Vec<_>>().join(", ");
         return Err(ServerError::NoSuchNode { node, nodes });
@@ -138,6 +144,7 @@ pub fn serve(
         disk,
         router: Arc::new(router),
         faults,
+        order: Order::new(links),
         events: Vec::new(),
         sent: Vec::new(),
         is_changed: false,
@@ -148,6 +155,7 @@ pub fn serve(
         asked: Vec::new(),
         observer,
     };
+    server.keep_budgets(earlier);
     server.begin(before)?;
     desk.run(server, lab)
 }
@@ -188,6 +196,7 @@ pub(crate) struct Server {
     disk: Disk,
     router: Arc<Router>,
     faults: Arc<Faults>,
+    order: Order,
     /// The events of this batch, and the messages that they sent.
     events: Vec<Event>,
     sent: Vec<(Address, Payload)>,
@@ -210,6 +219,18 @@ pub(crate) enum Next {
 }
 
 impl Server {
+    /// Keeps budgets without saving or exchanging counts: a node spends them only in its first start, and leaves a shared one to an
+    /// `earlier` node of the system.
+    fn keep_budgets(&mut self, earlier: Vec<Local>) {
+        for action in self.local.actions().iter().filter(|action| action.limit().is_some()) {
+            let is_taken = action.shared_budget().is_some()
+                && earlier.iter().any(|other| other.action(action.value()).is_some());
+            if is_taken || self.disk.start() > 1 {
+                self.timers.retire(action.value());
+            }
+        }
+    }
+
     /// Lets the node start, for the first time or again.
     fn begin(&mut self, before: Before) -> Result<(), ServerError> {
         match before {
@@ -276,6 +297,9 @@ impl Server {
     fn take(&mut self, mail: Mail) -> Result<Next, ServerError> {
         match mail {
             Mail::Message(Letter { from, start, number, saved, epoch, message, .. }) => {
+                if !self.order.admits(from, self.own, start, number) {
+                    return Ok(Next::Goes);
+                }
                 if epoch > self.disk.epoch() {
                     self.checkpoint(epoch)?;
                 }
@@ -327,11 +351,21 @@ impl Server {
             && at <= now
             && self.faults.may_fire(self.own)
         {
-            let timer = self.timers.fire(&self.local.timers, place);
-            let place = u32::try_from(place).expect("a node has fewer than four billion timers");
-            self.handle(Event::Fire { place }, Stimulus::Timer(&timer))?;
+            self.fire_at(place)?;
         }
         Ok(())
+    }
+
+    fn fire_at(&mut self, place: usize) -> Result<(), ServerError> {
+        let timer = self.timers.fire(&self.local.timers, place);
+        let action = self
+            .local
+            .actions()
+            .iter()
+            .position(|action| timer.is_action() && *action.value() == timer.timer);
+        let place = action.map_or(place, |action| self.local.timers.timers().len() + action);
+        let place = u32::try_from(place).expect("a node has fewer than four billion timers");
+        self.handle(Event::Fire { place }, Stimulus::Timer(&timer))
     }
 
     /// Runs a handler, and keeps its effects for [`commit`](Self::commit).
@@ -344,8 +378,11 @@ impl Server {
                 self.is_changed |= handled.persisted.is_some();
                 self.sent.extend(handled.sent);
                 let now = self.now();
-                self.timers.set(self.seed, &self.local.timers, now);
-                return Ok(());
+                self.timers.update(self.seed, &self.local, now);
+                return self
+                    .timers
+                    .choose(self.seed, &self.local)
+                    .map_or(Ok(()), |option| self.fire_at(option));
             }
             Ok(Err(error)) => EncodeError::to_string(&error),
             Err(panic) => format!("it panicked: {}", panic.text),
@@ -415,6 +452,7 @@ fn name(stimulus: Stimulus<'_>) -> String {
     match stimulus {
         Stimulus::Init => "init".to_owned(),
         Stimulus::Message { message, .. } => format!("on_message({})", message.kind()),
+        Stimulus::Timer(timer) if timer.is_choice() => format!("choose({})", timer.timer.kind()),
         Stimulus::Timer(timer) => format!("on_timer({})", timer.timer.kind()),
         Stimulus::Restart | Stimulus::Crash(_) => "recover".to_owned(),
     }

@@ -35,7 +35,7 @@ use framework::Address;
 use framework::testing::guard;
 use framework::testing::{
     Envelope, Event, Exchange, Interrupted, Lab, Local, Outcome, Predicate, Scenario, Sent, Step,
-    StepPredicate, Unsaved, View,
+    StepPredicate, Unsaved, View, within_budget,
 };
 
 use crate::log::{LogReader, logs};
@@ -142,7 +142,7 @@ impl<'a> Replay<'a> {
         }
         let nodes: BTreeMap<Address, _> = scenario.system.nodes().collect();
         let numbers: BTreeMap<Address, usize> = logs.keys().copied().zip(0..).collect();
-        let network = Network::expecting(&logs, &numbers)?;
+        let network = Network::expecting(&logs, &numbers, scenario.system.links())?;
         let players = logs.into_iter().map(|(address, recording)| {
             let node = nodes.get(&address).ok_or_else(|| ReplayError::NoSuchNode {
                 node: address,
@@ -261,6 +261,13 @@ impl<'a> Replay<'a> {
                 let crash = self.players[i].local.up.then_some(Event::Crash { node, during: None });
                 (crash.into_iter().chain([Event::Restart { node }]).collect(), 0)
             }
+            record::Event::Deliver { .. } | record::Event::Request { .. }
+                if self.players[i].local.is_choosing() =>
+            {
+                return Err(self.players[i]
+                    .differs("it got a message while a handler waits for a choice")
+                    .into());
+            }
             record::Event::Deliver { from, start, number, saved } => {
                 let Some(sender) = self.numbers.get(from) else {
                     let why =
@@ -270,6 +277,12 @@ impl<'a> Replay<'a> {
                 let id = MessageId { sender: *sender, start: *start, number: *number };
                 match self.network.deliver(id) {
                     Some((envelope, sent_at)) if envelope.to == node => {
+                        if let Some(how) = self.network.breach(id, &envelope) {
+                            let links = self.network.links;
+                            let why =
+                                format!("it got message {number} of {from} {how}, but links are {links}");
+                            return Err(self.players[i].differs(why).into());
+                        }
                         (vec![Event::Deliver(envelope)], sent_at)
                     }
                     Some((envelope, _)) => {
@@ -299,7 +312,12 @@ impl<'a> Replay<'a> {
                 (vec![Event::Deliver(Envelope { from: *from, to: node, message })], 0)
             }
             record::Event::Fire { place } => {
-                (vec![Event::Fire { node, timer: self.players[i].timer(*place)? }], 0)
+                let timer = self.players[i].timer(*place)?;
+                if !within_budget(&timer, self.players.iter().map(|player| &player.local)) {
+                    let why = format!("it performed {:?}, whose budget is spent", timer.timer);
+                    return Err(self.players[i].differs(why).into());
+                }
+                (vec![Event::Fire { node, timer }], 0)
             }
         }))
     }

@@ -1,17 +1,18 @@
 //! The messages that were sent, by the numbers under which the logs name them.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 
 use framework::Address;
-use framework::testing::{Envelope, Sent};
+use framework::testing::{Envelope, Links, Sent};
 
 use super::origin::Recording;
 use super::tape::Next;
 use crate::log::LogError;
 use crate::record::Event;
+use crate::transport::Order;
 
 /// The name of a message in a log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct MessageId {
     /// The number of the sender.
     pub(super) sender: usize,
@@ -30,8 +31,12 @@ pub(super) struct Awaited {
 }
 
 /// The messages that will still arrive, and some that will not.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Network {
+    pub(super) links: Links,
+    order: Order,
+    /// The messages that have arrived and will again, although the links forbid it.
+    repeated: HashSet<MessageId>,
     /// The number of times that each message still arrives. So a message is kept exactly as long as it is needed.
     expected: HashMap<MessageId, u32>,
     /// The messages on their way, and the event that sent each.
@@ -45,6 +50,7 @@ impl Network {
     pub(super) fn expecting(
         logs: &BTreeMap<Address, Recording>,
         numbers: &BTreeMap<Address, usize>,
+        links: Links,
     ) -> Result<Self, LogError> {
         let mut expected = HashMap::new();
         for recording in logs.values() {
@@ -64,7 +70,14 @@ impl Network {
                 }
             }
         }
-        Ok(Self { expected, ..Self::default() })
+        Ok(Self {
+            links,
+            order: Order::new(links),
+            repeated: HashSet::new(),
+            expected,
+            sent: HashMap::new(),
+            lost: VecDeque::new(),
+        })
     }
 
     /// Adds what a node has sent in an event. `before` is its last message before that.
@@ -89,6 +102,23 @@ impl Network {
         }
         self.expected.remove(&id);
         self.sent.remove(&id)
+    }
+
+    /// Returns how the arrival that [`deliver`](Self::deliver) just made breaks the guarantees of the links, if it does.
+    pub(super) fn breach(&mut self, id: MessageId, envelope: &Envelope) -> Option<&'static str> {
+        if self.repeated.contains(&id) {
+            return Some("twice");
+        }
+        if self.links.consume() && self.expected.contains_key(&id) {
+            self.repeated.insert(id);
+        }
+        (!self.order.admits(envelope.from, envelope.to, id.start, id.number)).then_some("after a later one")
+    }
+
+    /// The messages that were sent up to an event and will still arrive, in each sender's order.
+    pub(super) fn still_arriving(&self, event: u64) -> impl Iterator<Item = &Envelope> {
+        let sorted: BTreeMap<_, _> = self.sent.iter().filter(|(id, _)| !self.repeated.contains(id)).collect();
+        sorted.into_values().filter(move |(_, sent_at)| *sent_at <= event).map(|(envelope, _)| envelope)
     }
 
     /// Forgets lost messages that were sent before an event.

@@ -103,7 +103,7 @@ pub struct Window {
     pub before: u64,
     /// The nodes at its beginning, followed by the clients whose requests are in `network`.
     pub nodes: Vec<(Address, Local)>,
-    /// The messages that were on their way then, and the requests that arrive in it.
+    /// The messages that were on their way then, and the requests that arrive in it. Those of a FIFO link are in order.
     pub network: Vec<Envelope>,
     /// The events. The last one shows the problem; if it could not happen, it is not among them.
     pub events: Vec<Event>,

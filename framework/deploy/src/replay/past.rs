@@ -109,10 +109,15 @@ impl Past {
             .filter(|happened| happened.sent_at <= before)
             .filter_map(|happened| message(&happened.event).cloned())
             .collect();
-        let on_their_way = network.on_their_way().filter(|(_, sent_at)| *sent_at <= before);
-        messages.extend(on_their_way.map(|(envelope, _)| envelope.clone()));
-        messages.sort();
-        messages.dedup();
+        if network.links.consume() {
+            // Order and repetitions matter. Lost messages stay lost, since their places are not kept.
+            messages.extend(network.still_arriving(before).cloned());
+        } else {
+            let on_their_way = network.on_their_way().filter(|(_, sent_at)| *sent_at <= before);
+            messages.extend(on_their_way.map(|(envelope, _)| envelope.clone()));
+            messages.sort();
+            messages.dedup();
+        }
         for envelope in &messages {
             if !nodes.iter().any(|(address, _)| *address == envelope.from) {
                 let stand_in = client(nodes[0].1.node.as_ref());

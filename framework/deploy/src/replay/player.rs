@@ -144,9 +144,19 @@ impl Player {
         Err(Problem::Panicked(HandlerFault::new(address, self.local.node.type_name(), handler, problem)))
     }
 
-    /// The pending timer at a place of its queue, if it may fire.
+    /// The timer, option or action at a recorded place, if it may fire.
     pub(super) fn timer(&self, place: u32) -> Result<PendingTimer, Box<Stop>> {
-        let timers = self.local.timers.as_slice();
+        let (timers, offers) = (self.local.timers.timers(), self.local.timers.offers());
+        let beyond = (place as usize).checked_sub(timers.len());
+        if self.local.is_choosing() {
+            let option = beyond.and_then(|option| offers.get(option)).cloned();
+            return option.ok_or_else(|| self.differs("it chose none of its handler's options").into());
+        }
+        if let Some(action) = beyond.and_then(|action| self.local.actions().get(action)) {
+            let enabled = offers.iter().find(|offer| offer.timer == *action.value()).cloned();
+            let why = || format!("it performed {:?}, which its guard or budget forbids", action.value());
+            return enabled.ok_or_else(|| self.differs(why()).into());
+        }
         let Some(timer) = timers.get(place as usize) else {
             let why = format!("its timer at place {place} fired, but only {} are pending", timers.len());
             return Err(self.differs(why).into());

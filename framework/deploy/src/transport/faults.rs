@@ -1,7 +1,7 @@
 //! The faults of the network, as tests switch them: the same [`Network`] decides as in a simulated run.
 
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BTreeMap, BinaryHeap};
 use std::fmt;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{OnceLock, PoisonError, RwLock};
@@ -27,6 +27,8 @@ pub(super) type Delivery = Box<dyn FnOnce() + Send>;
 
 struct Waiting {
     at: Instant,
+    /// Its link, if that keeps order.
+    ordered: Option<(Address, Address)>,
     deliver: Delivery,
 }
 
@@ -70,11 +72,14 @@ impl Faults {
         self.read(|network| network.copies(self.seed, from, to, number).collect())
     }
 
-    /// Delivers a message later.
-    pub(crate) fn wait(&self, delay: Duration, deliver: Delivery) {
+    /// Delivers a message later; on an `ordered` link, after those that wait already.
+    pub(crate) fn wait(&self, delay: Duration, ordered: Option<(Address, Address)>, deliver: Delivery) {
         // The thread lives as long as this.
-        let _sent =
-            self.later.get_or_init(start_waiting).send(Waiting { at: Instant::now() + delay, deliver });
+        let _sent = self.later.get_or_init(start_waiting).send(Waiting {
+            at: Instant::now() + delay,
+            ordered,
+            deliver,
+        });
     }
 }
 
@@ -89,10 +94,18 @@ fn start_waiting() -> Sender<Waiting> {
     let (sender, new) = mpsc::channel::<Waiting>();
     thread::spawn(move || {
         let mut waiting: BinaryHeap<Reverse<Waiting>> = BinaryHeap::new();
+        let mut last = BTreeMap::new();
         loop {
             let next = waiting.peek().map(|Reverse(next)| next.at.saturating_duration_since(Instant::now()));
             match new.recv_timeout(next.unwrap_or(Duration::from_secs(3600))) {
-                Ok(message) => waiting.push(Reverse(message)),
+                Ok(mut message) => {
+                    if let Some(link) = message.ordered {
+                        let last = last.entry(link).or_insert(message.at);
+                        *last = message.at.max(*last + Duration::from_micros(1));
+                        message.at = *last;
+                    }
+                    waiting.push(Reverse(message));
+                }
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => return,
             }

@@ -4,6 +4,7 @@ mod faults;
 mod handshake;
 mod link;
 mod listener;
+mod order;
 mod outlet;
 mod wire;
 
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use std::sync::mpsc::SyncSender;
 
 use framework::Address;
-use framework::testing::{AnyNode, EncodeError, Payload};
+use framework::testing::{AnyNode, EncodeError, Links, Payload};
 use runner::Action;
 
 use crate::plan::Plan;
@@ -24,6 +25,7 @@ use crate::status::Status;
 pub(crate) use faults::Faults;
 pub(crate) use link::{ask, tell};
 pub(crate) use listener::{Clients, Responder, listen};
+pub(crate) use order::Order;
 pub(crate) use wire::{Caller, Frame, Hello, Letter};
 
 use link::Link;
@@ -59,6 +61,7 @@ pub(crate) struct Router {
     /// The clients that are connected to this process.
     clients: Clients,
     faults: Arc<Faults>,
+    guarantees: Links,
 }
 
 impl Router {
@@ -71,7 +74,12 @@ impl Router {
             .filter(|(address, _)| Some(**address) != own && !plan.retired.contains(address));
         let links = others
             .map(|(address, host)| (*address, Link::open(host.clone(), hello.clone(), receiver.clone())));
-        Self { links: links.collect(), clients: Clients::default(), faults: Arc::clone(&receiver.faults) }
+        Self {
+            links: links.collect(),
+            clients: Clients::default(),
+            faults: Arc::clone(&receiver.faults),
+            guarantees: plan.links,
+        }
     }
 
     /// The clients that are connected.
@@ -87,12 +95,14 @@ impl Router {
                 self.deliver(letter, &mut outlets);
                 continue;
             };
-            for delay in delays {
+            let copies = if self.guarantees.consume() { 1 } else { delays.len() };
+            let ordered = self.guarantees.keep_order().then_some((letter.from, letter.to));
+            for delay in delays.into_iter().take(copies) {
                 let (router, letter) = (Arc::clone(self), letter.clone());
-                if delay.is_zero() {
+                if delay.is_zero() && ordered.is_none() {
                     router.deliver(letter, &mut outlets);
                 } else {
-                    self.faults.wait(delay, Box::new(move || router.send_now(letter)));
+                    self.faults.wait(delay, ordered, Box::new(move || router.send_now(letter)));
                 }
             }
         }

@@ -17,7 +17,10 @@
 
 mod arena;
 mod disks;
+mod effects;
 mod faults;
+#[path = "../../../runner/tests/it/gossip.rs"]
+mod gossip;
 mod kills;
 mod labs;
 #[path = "../leaders/mod.rs"]
@@ -51,6 +54,7 @@ fn main() -> ExitCode {
     let mut known: Vec<&dyn Lab> =
         vec![&PingPong, &ClientServer, &PrimaryBackup, &Paxos, &Raft, &ShardedStore, &reference, &early];
     known.extend(variants.iter().map(|lab| lab as &dyn Lab));
+    known.extend(effects::LABS.iter().map(|lab| lab as &dyn Lab));
     if let Some(code) = deploy::enter(&known) {
         return code;
     }
@@ -59,6 +63,7 @@ fn main() -> ExitCode {
         Trial::test("labs_a_cluster_goes_on_where_it_was", || run(labs::a_cluster_goes_on_where_it_was)),
         Trial::test("labs_several_machines_run_one_cluster", || run(labs::several_machines_run_one_cluster)),
         Trial::test("labs_problems_are_sentences", || run(labs::problems_are_sentences)),
+        Trial::test("effects_and_links_replay", || run(effects::runs_replay_under_their_links)),
         Trial::test("disks_a_torn_end_is_the_state_before", || run(disks::a_torn_end_is_the_state_before)),
         Trial::test("disks_damage_is_refused", || run(disks::damage_is_refused)),
         Trial::test("disks_that_forget", || run(disks::forgotten_entries_end_a_server)),
