@@ -8,6 +8,7 @@
 
 mod analyses;
 mod brute_force;
+mod effects;
 mod fairness;
 mod guided;
 mod keep_going;
