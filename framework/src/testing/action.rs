@@ -15,7 +15,7 @@ use crate::timer::TimerLength;
 /// [`System::add_action`](crate::testing::System::add_action).
 ///
 /// It is a value of the nodes' timer type, handled by `on_timer`. It may happen whenever its node is up and its guard and
-/// budgets allow it, and it never has to. Budgets survive crashes.
+/// budgets allow it. Budgets survive crashes.
 #[derive(Clone)]
 #[must_use]
 pub struct Action {
