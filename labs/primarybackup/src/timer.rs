@@ -13,7 +13,7 @@ pub const PING_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The time that a client waits for a reply before it asks again.
 pub const CLIENT_RETRY: Duration = Duration::from_millis(100);
 
-/// The timers of this lab. A timer cannot be canceled, so one that no longer matters has to be recognized when it fires.
+/// The timers of this lab. It cancels no timer, so one that no longer matters has to be recognized when it fires.
 ///
 /// Source: DSLabs `PingCheckTimer`, `PingTimer`, `ClientTimer`.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -19,7 +19,7 @@ impl RaftServer {
 
     /// Figure 2, Rules for Servers: Followers, second rule, and Candidates, last rule.
     ///
-    /// The timer cannot be reset when the server hears from a leader. So the first timeout after that is only counted, and
+    /// The timer is not reset when the server hears from a leader. So the first timeout after that is only counted, and
     /// the next one starts an election.
     pub(crate) fn on_election_timer(&mut self, ctx: &mut Context) {
         self.set_election_timer(ctx);
