@@ -81,6 +81,71 @@ pub fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, EncodeError> {
     Ok(out)
 }
 
+/// The consumer of a value's chunks. It returns whether to continue.
+pub(crate) type Sink<'a> = &'a mut dyn FnMut(&[u8]) -> bool;
+
+/// See [`Payload::encode_chunks`](crate::testing::Payload::encode_chunks).
+pub(crate) fn encode_chunks<T: Serialize>(
+    value: &T,
+    size: usize,
+    sink: Sink<'_>,
+) -> Result<Option<Vec<u8>>, EncodeError> {
+    let mut is_stopped = false;
+    let sink = &mut |chunk: &[u8]| {
+        is_stopped = !sink(chunk);
+        !is_stopped
+    };
+    match postcard::serialize_with_flavor(value, Chunked { chunk: Vec::with_capacity(32), size, sink }) {
+        _ if is_stopped => Ok(None),
+        last => last.map(Some).map_err(|error| EncodeError::new::<T>(&error)),
+    }
+}
+
+/// An output that holds at most `size` bytes.
+struct Chunked<'a> {
+    chunk: Vec<u8>,
+    size: usize,
+    sink: Sink<'a>,
+}
+
+impl Chunked<'_> {
+    #[cold]
+    fn overflow(&mut self, mut data: &[u8]) -> postcard::Result<()> {
+        while let Some((fits, rest @ [_, ..])) = data.split_at_checked(self.size - self.chunk.len()) {
+            self.chunk.extend_from_slice(fits);
+            if !(self.sink)(&self.chunk) {
+                return Err(postcard::Error::SerializeBufferFull);
+            }
+            self.chunk.clear();
+            data = rest;
+        }
+        self.chunk.extend_from_slice(data);
+        Ok(())
+    }
+}
+
+impl Flavor for Chunked<'_> {
+    type Output = Vec<u8>;
+
+    #[inline]
+    fn try_extend(&mut self, data: &[u8]) -> postcard::Result<()> {
+        if self.chunk.len() + data.len() > self.size {
+            return self.overflow(data);
+        }
+        self.chunk.extend_from_slice(data);
+        Ok(())
+    }
+
+    #[inline]
+    fn try_push(&mut self, data: u8) -> postcard::Result<()> {
+        self.try_extend(&[data])
+    }
+
+    fn finalize(self) -> postcard::Result<Vec<u8>> {
+        Ok(self.chunk)
+    }
+}
+
 /// Rebuilds a value from its canonical bytes; all of them must be used.
 ///
 /// # Errors

@@ -6,10 +6,13 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
-use crate::encoding::{self, DecodeError, EncodeError};
+use crate::encoding::{self, DecodeError, EncodeError, Sink};
 use crate::node::Data;
 use crate::part::{DurableEncoder, DurablePiece};
 use crate::value::{self, Value};
+
+/// The size up to which a message is encoded when it is sent. It bounds the time that sending takes.
+const EAGER_MAX: usize = 4 << 20;
 
 /// A message, timer or durable value of some lab, behind one type.
 ///
@@ -20,6 +23,8 @@ pub struct Payload(Arc<dyn AnyPayload>);
 
 trait AnyPayload: Send + Sync {
     fn encoded(&self) -> Result<&[u8], EncodeError>;
+    fn is_encoded(&self) -> bool;
+    fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError>;
     fn encode_durable(&self, encoder: &mut DurableEncoder) -> Result<Vec<DurablePiece>, EncodeError>;
     fn like(&self, bytes: &[u8]) -> Result<Payload, DecodeError>;
     fn copied(&self) -> Result<Payload, DecodeError>;
@@ -45,6 +50,12 @@ impl<T: Data> AnyPayload for Typed<T> {
         }
         let bytes = encoding::encode(&self.value)?;
         Ok(self.bytes.get_or_init(|| bytes.into_boxed_slice()))
+    }
+    fn is_encoded(&self) -> bool {
+        self.bytes.get().is_some()
+    }
+    fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
+        encoding::encode_chunks(&self.value, size, sink)
     }
     fn encode_durable(&self, encoder: &mut DurableEncoder) -> Result<Vec<DurablePiece>, EncodeError> {
         encoder.encode_value(&self.value)
@@ -80,6 +91,14 @@ struct Encoded(Box<[u8]>);
 impl AnyPayload for Encoded {
     fn encoded(&self) -> Result<&[u8], EncodeError> {
         Ok(&self.0)
+    }
+    fn is_encoded(&self) -> bool {
+        true
+    }
+    fn encode_chunks(&self, size: usize, sink: Sink<'_>) -> Result<Option<Vec<u8>>, EncodeError> {
+        let mut chunks = self.0.chunks(size);
+        let last = chunks.next_back().unwrap_or_default();
+        Ok(chunks.all(sink).then(|| last.to_vec()))
     }
     fn encode_durable(&self, _: &mut DurableEncoder) -> Result<Vec<DurablePiece>, EncodeError> {
         Ok(vec![DurablePiece::New(self.0.to_vec())])
@@ -127,6 +146,14 @@ impl Payload {
     /// When the value has no canonical bytes ([`encoding::encode_into`]).
     pub fn new<T: Data>(value: T) -> Result<Self, EncodeError> {
         Ok(Self::typed(encoding::encode(&value)?.into_boxed_slice(), value))
+    }
+
+    /// As [`new`](Self::new) up to [`EAGER_MAX`] bytes, and as [`late`](Self::late) beyond.
+    pub(crate) fn late_if_large<T: Data>(value: T) -> Result<Self, EncodeError> {
+        Ok(match encoding::encode_chunks(&value, EAGER_MAX, &mut |_| false)? {
+            Some(bytes) => Self::typed(bytes.into_boxed_slice(), value),
+            None => Self::late(value),
+        })
     }
 
     fn typed<T: Data>(bytes: Box<[u8]>, value: T) -> Self {
@@ -187,6 +214,30 @@ impl Payload {
     /// When the value was wrapped by [`late`](Self::late) and has no canonical bytes.
     pub fn encoded(&self) -> Result<&[u8], EncodeError> {
         self.0.encoded()
+    }
+
+    /// Whether the canonical bytes are already known.
+    pub fn is_encoded(&self) -> bool {
+        self.0.is_encoded()
+    }
+
+    /// Streams the canonical bytes in chunks of `size`, without keeping them. `sink` gets every chunk but the last, which is
+    /// returned. If `sink` returns false, encoding stops and the result is `None`.
+    ///
+    /// # Errors
+    ///
+    /// As [`encoded`](Self::encoded).
+    ///
+    /// # Panics
+    ///
+    /// Panics when `size` is 0.
+    pub fn encode_chunks(
+        &self,
+        size: usize,
+        mut sink: impl FnMut(&[u8]) -> bool,
+    ) -> Result<Option<Vec<u8>>, EncodeError> {
+        assert!(size > 0, "a chunk needs at least one byte");
+        self.0.encode_chunks(size, &mut sink)
     }
 
     pub(crate) fn encode_durable(
@@ -279,6 +330,23 @@ mod tests {
         assert_eq!(saved.to::<(u32, bool)>(), Ok((7, true)));
         assert_eq!(format!("{saved:?}"), "2 bytes");
         saved.to::<String>().unwrap_err();
+    }
+
+    #[test]
+    fn chunks_of_any_size_are_the_canonical_bytes() {
+        let typed = Payload::late((true, "some text".to_owned(), u32::MAX));
+        for payload in [&typed, &Payload::raw(typed.bytes())] {
+            for size in 1..20 {
+                let mut chunks = Vec::new();
+                let last = payload.encode_chunks(size, |chunk| {
+                    chunks.push(chunk.to_vec());
+                    true
+                });
+                chunks.extend(last.unwrap());
+                assert_eq!(chunks, Vec::from_iter(typed.bytes().chunks(size)));
+                assert_eq!(payload.encode_chunks(size, |_| false).unwrap().is_some(), chunks.len() == 1);
+            }
+        }
     }
 
     #[test]

@@ -373,7 +373,15 @@ impl Server {
         self.events.push(event);
         self.event_count += 1;
         let (local, own) = (&mut self.local, self.own);
-        let problem = match guard::catch(|| local.handle_unsaved(own, stimulus)) {
+        let handled = guard::catch(|| {
+            let handled = local.handle_unsaved(own, stimulus)?;
+            // Only messages between nodes are streamed.
+            for (_, message) in handled.sent.iter().filter(|(to, _)| !self.nodes.contains(to)) {
+                message.encoded()?;
+            }
+            Ok(handled)
+        });
+        let problem = match handled {
             Ok(Ok(handled)) => {
                 self.is_changed |= handled.persisted.is_some();
                 self.sent.extend(handled.sent);

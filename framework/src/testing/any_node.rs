@@ -35,7 +35,7 @@ pub enum AnyEffect {
 }
 
 /// Erases the types of the effects of a handler at the node `own`. What it sends to itself is not encoded yet, since a process hands
-/// it over as it is.
+/// it over as it is. Neither is a large message, which a process streams from another thread.
 pub(crate) fn erase<M: crate::Data, T: crate::Data>(
     own: Address,
     effects: Vec<Effect<M, T>>,
@@ -50,7 +50,9 @@ pub(crate) fn erase<M: crate::Data, T: crate::Data>(
                 Effect::Send { to, message } if to == own => {
                     AnyEffect::Send { to, message: Payload::late(message) }
                 }
-                Effect::Send { to, message } => AnyEffect::Send { to, message: Payload::new(message)? },
+                Effect::Send { to, message } => {
+                    AnyEffect::Send { to, message: Payload::late_if_large(message)? }
+                }
                 Effect::SetTimer { timer, length } => {
                     AnyEffect::SetTimer { timer: Payload::new(timer)?, length }
                 }

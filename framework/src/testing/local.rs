@@ -188,7 +188,8 @@ impl Local {
     ///
     /// # Errors
     ///
-    /// When something the handler sent to others or set has no canonical bytes. The node may have changed.
+    /// When something the handler sent to others or set has no canonical bytes. The node may have changed. Only the first
+    /// 4 MiB of a message are checked: a larger one is [not encoded](Payload::is_encoded) yet.
     ///
     /// # Panics
     ///

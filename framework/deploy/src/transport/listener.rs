@@ -178,7 +178,7 @@ impl Door {
                 }
                 Frame::Act(actions) => Mail::Act(actions),
                 Frame::Stop => Mail::Stop,
-                Frame::Report(_) => return None,
+                Frame::Report(_) | Frame::Chunk(_) => return None,
             };
             inbox.put(mail).then_some(())
         })

@@ -1,5 +1,6 @@
 //! Messages between processes, over TCP. What cannot be sent now is lost: nodes are written for that.
 
+mod chunks;
 mod faults;
 mod handshake;
 mod link;
@@ -57,6 +58,7 @@ pub(crate) enum Mail {
 /// The way from the nodes of this process to all others.
 #[derive(Debug)]
 pub(crate) struct Router {
+    own: Option<Address>,
     links: BTreeMap<Address, Link>,
     /// The clients that are connected to this process.
     clients: Clients,
@@ -75,6 +77,7 @@ impl Router {
         let links = others
             .map(|(address, host)| (*address, Link::open(host.clone(), hello.clone(), receiver.clone())));
         Self {
+            own,
             links: links.collect(),
             clients: Clients::default(),
             faults: Arc::clone(&receiver.faults),
@@ -125,6 +128,10 @@ impl Router {
                 None => return,
             },
         };
+        // A handler leaves only its large messages unencoded.
+        if Some(letter.from) == self.own && !letter.message.is_encoded() {
+            return outlet.stream(letter);
+        }
         outlet.add(&Frame::Message(letter));
         if !outlets.iter().any(|other| Arc::ptr_eq(other, &outlet)) {
             outlets.push(outlet);
@@ -169,11 +176,13 @@ impl Receiver {
         input: &mut BufReader<&TcpStream>,
         mut take: impl FnMut(Frame) -> Option<()>,
     ) -> io::Result<()> {
+        let mut assembler = chunks::Assembler::default();
         loop {
             if !wire::is_whole(input.buffer()) {
                 self.inbox.rest();
             }
-            let taken = wire::read(input).map(&mut take);
+            let taken =
+                wire::read(input).and_then(|frame| Ok(assembler.push(frame)?.map_or(Some(()), &mut take)));
             if !matches!(taken, Ok(Some(()))) {
                 self.inbox.rest();
                 return taken.map(drop);

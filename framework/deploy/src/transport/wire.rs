@@ -80,6 +80,8 @@ pub(crate) enum Frame {
     Stop,
     /// A question of one gateway to another, or the answer.
     Gateway(Vec<u8>),
+    /// Leading bytes of the content of the next [`Frame::Message`].
+    Chunk(#[serde(with = "crate::record::bytes")] Vec<u8>),
 }
 
 /// A message of the lab on its way.

@@ -87,6 +87,24 @@ async fn a_follower_catches_up_and_asks_the_leader_about_leases() {
     group.replay();
 }
 
+#[tokio::test]
+async fn a_follower_installs_a_snapshot_of_many_chunks() {
+    let group = Group::up("--election-timeout 1000-2000 --snapshot-every 8 --pipelining false");
+    let [leader, follower, _] = group.roles().await;
+    let term = group.status(leader).await.raft_term;
+    group.kill(follower);
+    for i in 0..10 {
+        put(&group.client(leader), &format!("k{i}"), vec![i; 1 << 20]).await.unwrap();
+    }
+    group.start(follower).await;
+    let applied = group.status(leader).await.raft_applied_index;
+    until("it has caught up", async || group.status(follower).await.raft_applied_index >= applied).await;
+    let hash = |server| post(&group.host(server), "", "maintenance/hash", "")["hash"].as_u64().unwrap();
+    assert_eq!(hash(follower), hash(leader));
+    assert_eq!(group.status(leader).await.raft_term, term);
+    group.replay();
+}
+
 /// Overwrites 1,000 keys. Returns the largest disk and peak memory of a server in bytes, and the milliseconds of a restart.
 async fn overwrite(count: u32, together: u32) -> [u64; 3] {
     let group = Group::up(&format!(
