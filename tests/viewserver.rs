@@ -76,6 +76,10 @@ impl<D: Design> Scenario<D> {
         for effect in ctx.into_effects() {
             match effect {
                 Effect::Send { to, message } => sent.push((to, message)),
+                Effect::SetTimer { timer, length } if length.is_cancel() => {
+                    let bytes = |timer: &_| framework::testing::encode(timer).ok();
+                    self.timers.retain(|pending| bytes(pending) != bytes(&timer));
+                }
                 Effect::SetTimer { timer, .. } => self.timers.push_back(timer),
                 Effect::Persist(_) => {}
             }
