@@ -547,7 +547,9 @@ fn derived_rows_agree_with_the_model() {
     let mut page = page!("derived");
     let mut lossy = trace::sample::staged();
     lossy.start.lost.clone_from(&lossy.start.network);
-    for trace in [trace::sample::crashed(), trace::sample::different_entries(), lossy] {
+    let mut ordered = trace::sample::demo();
+    ordered.set_links(framework::testing::Links::ReliableFifo);
+    for trace in [trace::sample::crashed(), trace::sample::different_entries(), lossy, ordered] {
         let file = written(&page, &trace);
         page.open(&file, "#step=0");
         let mut session = Session::new(Model::new(trace.clone()), None);

@@ -12,7 +12,7 @@
 //! | a floating-point number | `{"#unserializable": "0.5"}` |
 //!
 //! Beside the nodes there are `network`, the set of all messages ever sent, `action`, the event that led to the state, and
-//! `broken`, the set of the invariants that are false.
+//! `broken`, the set of the invariants that are false. On links that consume messages, `network` has only those in flight.
 
 use std::collections::BTreeSet;
 
@@ -108,6 +108,13 @@ impl Serialize for States<'_> {
             let sent = model.step(step).map_or(&file.start.network, |happened| &happened.sent);
             let new = sent.iter().filter(|id| !std::mem::replace(&mut known[**id as usize], true));
             network.extend(new.map(|id| Message::of(model, *id)));
+            if file.links().consume() {
+                let flying = model
+                    .flights()
+                    .filter(|(_, sent, ends)| (*sent..ends.unwrap_or(usize::MAX)).contains(&step));
+                let ids: BTreeSet<MessageId> = flying.map(|(id, ..)| id).collect();
+                network = ids.into_iter().map(|id| Message::of(model, id)).collect();
+            }
             let nodes = self.names.iter().enumerate();
             State {
                 meta: Index { index: step },

@@ -48,7 +48,9 @@ pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
         }
         Cause::Timer => {
             let set = model.setting_step(step).unwrap_or_default();
-            let text = format!("set at step {}", model.number(set));
+            let is_set = happened.event.timer().is_none_or(|timer| !timer.is_action() && !timer.is_choice());
+            let text =
+                format!("{} step {}", if is_set { "set at" } else { "possible since" }, model.number(set));
             rows.push(Row::to(Line::of(Role::Cause, text), Target::Step(set)));
         }
         Cause::Fault | Cause::Start => {}
@@ -59,7 +61,7 @@ pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
     let mut earlier: Vec<String> =
         arrivals.iter().map(|arrival| model.number(*arrival).to_string()).collect();
     earlier.extend((!omitted.is_empty()).then(|| format!("and {} before these", omitted.len())));
-    if !earlier.is_empty() {
+    if !earlier.is_empty() && !model.file().links().consume() {
         let text = format!("the same message arrived before, at {}", earlier.join(", "));
         rows.extend(wrapped(&Line::plain(text), None, style));
     }
@@ -103,7 +105,9 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
                 line.push(Role::Cause, format!(", arrives at {at}{}", model.number(arrival)));
             }
             None if live => {}
-            None if model.arrivals(*id).is_empty() => line.push(Role::Dim, ", does not arrive"),
+            None if model.arrivals(*id).is_empty() || model.file().links().consume() => {
+                line.push(Role::Dim, ", does not arrive")
+            }
             None => line.push(Role::Dim, ", does not arrive again"),
         }
         (line, arrival.map(Target::Step))

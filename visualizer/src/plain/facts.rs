@@ -28,6 +28,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     let lab = if file.origin.lab.is_empty() { String::new() } else { format!("{}, ", file.origin.lab) };
     let steps = label::count(model.len(), "step");
     let mut lines = vec![format!("{name}: {lab}{}, {steps}.", label::count(model.nodes(), "node"))];
+    lines.extend(file.links().consume().then(|| format!("Links are {}.", file.links())));
     let finding = &file.verdict;
     let at = model.number(model.first_violation());
     if finding.kind != EXPLORED {
@@ -181,10 +182,14 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
             let label = named(choices.iter().find(|choice| choice.is_timer(node, place)));
             let length = label::timer_length(pending.timer).replace('–', " to ");
             let value = model.full(pending.timer.value, TEXT_MAX);
-            let mut line = format!(
-                "  {label}timer of {address}: {value}, {length}, set at step {}",
-                model.number(pending.set)
-            );
+            let mut line = match pending.timer {
+                timer if timer.is_action() => format!("  {label}action of {address}: {value}"),
+                timer if timer.is_choice() => format!("  {label}option of {address}: {value}"),
+                _ => format!(
+                    "  {label}timer of {address}: {value}, {length}, set at step {}",
+                    model.number(pending.set)
+                ),
+            };
             if let Some(blocked) = pending.blocked {
                 line.push_str(&format!("; cannot fire: {}", blocked.replace('–', " to ")));
             }

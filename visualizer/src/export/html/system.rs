@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use framework::testing::Links;
 use serde::Serialize;
 use trace::file::MessageId;
 use trace::model::line::harmless;
@@ -20,6 +21,12 @@ pub(super) struct System<'a> {
     messages: Vec<Message<'a>>,
     /// The steps at which the set of lost messages changes, with the messages that leave it and those that join it.
     lost: Vec<(usize, Vec<MessageId>, &'a [MessageId])>,
+    /// On links that consume messages, each copy with the step that sends it and the one that delivers or drops it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    flights: Vec<(MessageId, usize, Option<usize>)>,
+    /// Whether only the first message of a link can arrive.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    queued: bool,
 }
 
 /// A text, or a kind with the parts.
@@ -95,5 +102,7 @@ pub(super) fn of(model: &Model) -> System<'_> {
         states: model.lanes().iter().map(states).collect(),
         messages: messages.collect(),
         lost,
+        flights: model.flights().collect(),
+        queued: file.links() == Links::ReliableFifo,
     }
 }

@@ -171,6 +171,9 @@
       again.forEach((id) => lost.delete(id));
       dropped.forEach((id) => lost.add(id));
     }
+    const copy = ([value, from, to, , arrivals, off], sent, ends) => [value, from, to, sent, arrivals.includes(ends) ? [ends] : [], off];
+    const copies = data.flights?.filter(([id, sent, ends]) => sent <= step && step < (ends ?? Infinity) && !lost.has(id))
+      .map(([id, sent, ends]) => copy(data.messages[id], sent, ends));
     const [rows, idle] = [[], []];
     const count = (n, word) => n && n + ' ' + word + (n === 1 ? '' : 's');
     const note = (indent, role, text) => rows.push([indent, [[role, text]], null]);
@@ -179,15 +182,20 @@
       const [, , , up, timers] = stateAt(lane, step);
       const isSent = ([, , to, sent]) => to === name && sent !== null && sent <= step;
       const hasArrived = (message) => message[4][0] <= step;
-      const arrived = data.messages.filter((message) => isSent(message) && hasArrived(message)).length;
-      const open = data.messages.filter((message, id) => isSent(message) && !hasArrived(message) && !lost.has(id)).sort((a, b) => a[3] - b[3]);
+      const arrived = copies ? 0 : data.messages.filter((message) => isSent(message) && hasArrived(message)).length;
+      const open = copies?.filter(isSent)
+        ?? data.messages.filter((message, id) => isSent(message) && !hasArrived(message) && !lost.has(id)).sort((a, b) => a[3] - b[3]);
       if (!open.length && !timers.length) { idle.push(name + (arrived ? ' (' + arrived + ' arrived)' : '')); continue; }
       const counts = [count(open.length, 'message'), count(timers.length, 'timer'), arrived && arrived + ' arrived (A)'];
       rows.push([0, [['node', name], ['dim', ' ' + counts.filter(Boolean).join(', ')]], null]);
+      const senders = new Set();
       for (const [value, from, , sent, [next], off] of open.slice(0, MESSAGES_MAX)) {
         rows.push([2, [['added', sent === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(sent)],
           ['cause', next ? ' →' + number(next) : '']], sent]);
         if (off || !up) note(4, 'bad', 'cannot: ' + (off ? 'the search let no message from ' + from + ' to ' + name + ' through' : name + ' is down'));
+        else if (timers.at(-1)?.[1] === '(option)') note(4, 'bad', 'cannot: ' + name + ' must choose first');
+        else if (data.queued && senders.has(from)) note(4, 'bad', 'cannot: an earlier message from ' + from + ' must arrive first');
+        senders.add(from);
       }
       if (open.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (open.length - MESSAGES_MAX) + ' more');
       for (const [value, length, set, blocked] of timers) {
