@@ -38,9 +38,10 @@ pub fn run(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     }
 }
 
-fn definition() -> Command {
+/// The command line of these commands.
+pub fn definition() -> Command {
     Command::new("lab")
-        .bin_name("cargo lab")
+        .bin_name(shell::program())
         .no_binary_name(true)
         .max_term_width(100)
         .subcommand_required(true)

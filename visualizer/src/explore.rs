@@ -15,7 +15,7 @@ use crate::show;
 pub(crate) fn explore_definition() -> Command {
     let command = Command::new("explore")
         .about(lab::about("explore"))
-        .override_usage("cargo lab explore <LAB> [OPTIONS]")
+        .override_usage(format!("{} [OPTIONS]", shell::command("explore", "<LAB>")))
         .after_help("The options of the system are those of `cargo lab explore <lab> --help`.")
         .arg(Arg::new("lab").value_name("LAB").required(true).help("The lab; `cargo lab list` lists them"));
     show::with_view_options(command)
@@ -80,6 +80,7 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
             return ExitCode::BadFile;
         }
     };
+    let program = shell::program();
     let file = shell::quoted(&path.display().to_string());
     if !trace.is_of_a_lab() {
         let by = match trace.origin.command.as_str() {
@@ -87,12 +88,12 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
             command => format!(" (it was saved by `{command}`)"),
         };
         console.error(format_args!(
-            "`{}` is not of a lab's system{by}, so it cannot be run again; `cargo lab show {file}` shows it",
+            "`{}` is not of a lab's system{by}, so it cannot be run again; `{program} show {file}` shows it",
             path.display()
         ));
         return ExitCode::Usage;
     }
-    let otherwise = format!("; `cargo lab show {file}` shows the trace without it");
+    let otherwise = format!("; `{program} show {file}` shows the trace without it");
     let (step, count) = (matches.get_one::<usize>("step").copied(), trace.events().count());
     if let Some(step) = step.filter(|step| *step > count) {
         console.error(format_args!("the trace has steps 0 to {count}, not {step}"));
@@ -151,14 +152,15 @@ fn view(
 
 /// The command line of `replay`.
 pub(crate) fn replay_definition() -> Command {
+    let program = shell::program();
     let command = Command::new("replay")
-        .bin_name("cargo lab replay")
+        .bin_name(format!("{program} replay"))
         .about(lab::about("replay"))
-        .override_usage("cargo lab replay <FILE> [OPTIONS]\n       cargo lab replay --run <DIR> [OPTIONS]")
-        .after_help(
+        .override_usage(format!("{program} replay <FILE> [OPTIONS]\n       {program} replay --run <DIR> [OPTIONS]"))
+        .after_help(format!(
             "Says at which step the trace no longer fits, and what is not as recorded.\n\nWith `--run`, all events of a cluster \
-             happen again that `cargo lab up` recorded; see `cargo lab replay --run <DIR> --help`.",
-        )
+             happen again that `{program} up` recorded; see `{program} replay --run <DIR> --help`.",
+        ))
         .arg(
             Arg::new("file")
                 .value_name("FILE")

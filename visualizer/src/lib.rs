@@ -43,7 +43,7 @@ mod show;
 mod student;
 mod tui;
 
-pub use command::run;
+pub use command::{definition, run};
 pub use tui::screenshot;
 
 // Former paths, kept for existing programs.

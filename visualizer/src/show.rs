@@ -181,7 +181,8 @@ fn print(trace: &TraceFile, console: &mut Console<'_>) -> io::Result<()> {
     let command = &trace.origin.command;
     let next = if command.is_empty() { Vec::new() } else { vec![command.clone()] };
     let layout = Layout { next, width: console.width, ..Layout::default() };
-    let mut lines = vec![text::fit(&format!("{}: {}", trace.origin.lab, text::verdict(trace)), 400)];
+    let colon = if trace.origin.lab.is_empty() { "" } else { ": " };
+    let mut lines = vec![text::fit(&format!("{}{colon}{}", trace.origin.lab, text::verdict(trace)), 400)];
     lines.extend(text::body(trace, &layout));
     console.print(&lines)
 }

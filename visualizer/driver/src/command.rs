@@ -1,5 +1,7 @@
 //! The commands `search` and `doctor`: parse the command line, search, report.
 
+mod findings;
+
 use std::ffi::OsString;
 use std::io::{self, sink};
 use std::path::PathBuf;
@@ -102,7 +104,7 @@ pub(crate) fn run(
         }
         Err(NoScenario::Refused(problem)) => {
             console.error(&problem);
-            let help = format!("cargo lab {} {} --help", verb.word(), lab.name());
+            let help = format!("{} --help", shell::command(verb.word(), lab.name()));
             let _reader_is_gone = writeln!(console.err, "\nFor more information, try `{help}`.");
             ExitCode::Usage
         }
@@ -180,6 +182,9 @@ impl<'a> Job<'a> {
             }
         }
         if request.processes > 1 || request.hosts.is_some() {
+            if shell::Standalone::get().is_some() {
+                return Err("only `cargo lab` shares a search among processes; use `--threads`".to_owned());
+            }
             let alone = [
                 (strategy, request.strategy != Strategy::Bfs),
                 ("--can-finish", request.can_finish),
@@ -236,7 +241,9 @@ impl<'a> Job<'a> {
             supervision: process.supervision,
             ..Settings::default()
         };
-        let notes = request.notes.iter().cloned().chain(alone).collect();
+        let links = Some(scenario.system.links()).filter(|links| links.consume());
+        let links = links.map(|links| format!("assumed that links are {links}"));
+        let notes = request.notes.iter().cloned().chain(alone).chain(links).collect();
         Ok(Self {
             lab: lab.name(),
             request,
@@ -284,7 +291,16 @@ impl<'a> Job<'a> {
             let is_repeated = supervision.thorough || !supervision.fatal.is_empty();
             if is_repeated { disk.or_resume() } else { disk }
         });
-        let searched = self.search(disk.as_ref()).and_then(|mut results| {
+        let searched = if self.request.keep_going {
+            let findings = self.keep_going();
+            if !findings.failures.is_empty() {
+                return self.report_findings(&findings, console);
+            }
+            Ok(findings.rest)
+        } else {
+            self.search(disk.as_ref())
+        };
+        let searched = searched.and_then(|mut results| {
             let missed = self.look_for_goals(&mut results, disk.as_ref())?;
             Ok((results, missed))
         });
@@ -358,7 +374,10 @@ impl<'a> Job<'a> {
                     ));
                 }
                 if let Some(path) = saved.as_ref().filter(|_| trace.is_none()) {
-                    lines.extend(["Next:".to_owned(), format!("  cargo lab show {}", shell::quoted(path))]);
+                    lines.extend([
+                        "Next:".to_owned(),
+                        format!("  {} show {}", shell::program(), shell::quoted(path)),
+                    ]);
                 }
             }
             lines.extend(self.trace_lines(trace.as_ref(), saved.as_deref(), console.width));
@@ -426,8 +445,8 @@ impl<'a> Job<'a> {
             code => code,
         };
         let command = &self.request.command;
-        // The command begins with `cargo lab doctor`.
-        let search = command.replacen("doctor", "search", 1);
+        let search =
+            command.replacen(&shell::command("doctor", self.lab), &shell::command("search", self.lab), 1);
         // If a handler already fails in the first events, longer runs show nothing new.
         let sound = matches!(profile.search.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_));
         let growth = sound.then(|| growth::measure(lab, &self.request.lab, self.settings.supervision));
@@ -690,7 +709,7 @@ impl<'a> Job<'a> {
             Some(path) => (shell::quoted(path), None),
             None => ("trace.json".into(), Some(format!("{} --trace trace.json", self.request.command))),
         };
-        let next = saving.into_iter().chain([format!("cargo lab show {path}")]).collect();
+        let next = saving.into_iter().chain([format!("{} show {path}", shell::program())]).collect();
         let body = text::body(trace, &Layout { next, width, ..Layout::default() });
         std::iter::once(String::new()).chain(body).collect()
     }
@@ -819,6 +838,20 @@ mod tests {
         let asked: Vec<_> = trace.predicates.iter().map(|asked| asked.name.as_str()).collect();
         assert_eq!(asked, ["texts are kept", "all writers are done"]);
         assert!(trace.steps.iter().all(|step| step.truth.iter().all(|truth| truth.holds.is_some())));
+    }
+
+    #[test]
+    fn keep_going_reports_the_failures_and_the_rest() {
+        let here = folder();
+        let (code, out, err) = run_in(here.path(), "search --clients 2 --keep-going --json --trace t.json");
+        assert_eq!((code, err.as_str()), (10, ""));
+        let json: serde_json::Value = serde_json::from_str(&out).unwrap();
+        assert_eq!([&json["verdict"], &json["rest"]["verdict"]], ["violated", "exhausted"]);
+        assert_eq!(json["failures"][0]["trace"], "t-1.json");
+        assert_eq!(TraceFile::load(&here.path().join("t-1.json")).unwrap().verdict.name, "texts are kept");
+        assert_eq!(run("search --clients 1 --keep-going").0, 0);
+        assert_eq!(run("search --keep-going --no-network").0, 12);
+        assert_eq!(run("search --keep-going --checkpoint files").0, 64);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use trace::file::Origin;
 use trace::text::{self, Layout};
 
 use crate::command::Process;
-use crate::{answer, human, supervised};
+use crate::{answer, human, supervised, unsupervised};
 
 /// The largest number of lines that a demo prints.
 const LINES_MAX: usize = 40;
@@ -46,6 +46,14 @@ impl Demo {
                 self.run(path, process, console)
             })
         })
+        .unwrap_or_else(unsupervised)
+    }
+
+    /// Runs the demo in this process, without a supervisor. `path` replaces the default path of the trace.
+    pub fn print(self, path: Option<PathBuf>, console: &mut Console<'_>) -> ExitCode {
+        let process =
+            Process { cancel: self.settings.cancel.clone(), supervision: self.settings.supervision };
+        self.run(path, &process, console)
     }
 
     /// Searches and records the trace.
@@ -92,7 +100,7 @@ impl Demo {
         lines.push(human::verdict(&results.verdict, &[]));
         lines.extend(text::wrapped(&human::numbers(&results.stats), width));
         if let Some(trace) = trace {
-            let show = saved.map(|path| format!("cargo lab show {}", shell::quoted(path)));
+            let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
             let layout = Layout { max_lines: LINES_MAX - lines.len(), width, next };
             // One screen has no room for source locations; the viewer shows them.

@@ -56,6 +56,12 @@ pub(crate) struct Report<'a> {
     pub(crate) can_finish: Vec<finish::Report<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) notes: &'a [String],
+    /// With `--keep-going`, the report of each failure. The fields above are those of the first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) failures: Vec<Self>,
+    /// With `failures`, the report of the search that found no further one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) rest: Option<Box<Self>>,
 }
 
 /// The finding.
@@ -154,6 +160,8 @@ impl<'a> Report<'a> {
             missed: None,
             can_finish: Vec::new(),
             notes: &[],
+            failures: Vec::new(),
+            rest: None,
         }
     }
 }

@@ -74,8 +74,19 @@ pub fn lab_main(lab: &dyn Lab) -> ProcessExitCode {
 
 /// The `main` of the driver of a lab whose nodes others can use by a [`Gateway`].
 pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> ProcessExitCode {
+    enter(lab, gateway).unwrap_or_else(unsupervised)
+}
+
+/// The command lines of a lab's driver, for help and completions.
+pub fn definitions(lab: &dyn Lab) -> Vec<clap::Command> {
+    let searches = ["search", "doctor"].map(|verb| options::command(lab, verb));
+    searches.into_iter().chain([options::explore_command(lab)]).chain(cluster::definitions(lab)).collect()
+}
+
+/// Does the work of a driver. Returns `None` if this process has no supervisor and its command needs one.
+pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExitCode> {
     if let Some(code) = deploy::enter_with(&[lab], gateway) {
-        return code;
+        return Some(code);
     }
     if let Some(job) = replayer::debug_job() {
         let silence = supervisor::Capture::start().ok();
@@ -83,10 +94,10 @@ pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> ProcessExi
     }
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     if args.first().is_some_and(|word| word == together::JOIN) {
-        return command::join(lab, &args[1..]).into();
+        return Some(command::join(lab, &args[1..]).into());
     }
     if args.first().is_some_and(cluster::is_command) {
-        return shell::on_terminal(|console| cluster::run(lab, gateway, &args, console)).into();
+        return Some(shell::on_terminal(|console| cluster::run(lab, gateway, &args, console)).into());
     }
     supervised(|child| {
         if child.request.is_empty() {
@@ -114,19 +125,25 @@ fn answer(child: Child, run: impl FnOnce(&Process, &mut Console<'_>) -> ExitCode
     child.finish(&serde_json::to_vec(&answer).map_err(io::Error::other)?)
 }
 
-/// Runs the child's side of a supervised process.
-fn supervised(run: impl FnOnce(Child) -> io::Result<()>) -> ProcessExitCode {
+/// Runs the child's side of a supervised process, if this is one.
+fn supervised(run: impl FnOnce(Child) -> io::Result<()>) -> Option<ProcessExitCode> {
     let problem = match Child::enter() {
         Ok(Some(child)) => match run(child) {
             // Exits at once: no `Drop` and no thread of a node runs any more.
             Ok(()) => std::process::exit(0),
             Err(error) => format!("cannot hand over the result: {error}"),
         },
-        Ok(None) => {
-            "this is the driver of a lab, which `cargo lab` starts; try `cargo lab --help`".to_owned()
-        }
+        Ok(None) => return None,
         Err(error) => error.to_string(),
     };
+    Some(refuse(&problem))
+}
+
+fn unsupervised() -> ProcessExitCode {
+    refuse("this is the driver of a lab, which `cargo lab` starts; try `cargo lab --help`")
+}
+
+fn refuse(problem: &str) -> ProcessExitCode {
     let _reader_is_gone = writeln!(io::stderr(), "error: {problem}");
     ExitCode::Usage.into()
 }

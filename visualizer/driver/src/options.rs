@@ -5,10 +5,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use framework::testing::{Bound, Lab, LabOption, LabOptions};
+use framework::testing::{Bound, Lab, LabOption, LabOptions, Links};
 use search::Disk;
-use shell::ExitCode;
+use shell::{ExitCode, LINKS_OPTION};
 
 use crate::switches::{self, LinkSwitch, NodeSwitch, Partition, Switches};
 use crate::{amount, bounds};
@@ -21,6 +22,9 @@ pub(crate) const RANDOM_PROBES: u64 = 1000;
 /// gigabyte.
 pub(crate) const STATES: u64 = 3_000_000;
 
+/// The id of `--keep-going`, which no option of a lab can have.
+const KEEP_GOING: &str = "--keep-going";
+
 /// The request of the user.
 #[derive(Clone, Debug)]
 pub(crate) struct Request {
@@ -32,6 +36,7 @@ pub(crate) struct Request {
     pub(crate) max_memory: Option<u64>,
     pub(crate) threads: Option<usize>,
     pub(crate) until_goal: bool,
+    pub(crate) keep_going: bool,
     pub(crate) prune_done: bool,
     pub(crate) minimize: bool,
     pub(crate) stuck: bool,
@@ -78,23 +83,47 @@ impl Strategy {
     }
 }
 
+/// The command line of `search` or `doctor`.
+pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
+    let command = with_common_options(Command::new(verb)).bin_name(shell::command(verb, lab.name()));
+    let command = command.args(lab.bounds().iter().map(bounds::option));
+    let command =
+        with_links(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()));
+    let keep_going = flag("keep-going").id(KEEP_GOING).help_heading("Search");
+    let keep_going = keep_going
+        .conflicts_with_all(["until-goal", "can-finish", "livelock", "checkpoint", "processes", "hosts"])
+        .help("Continue after a failure, and save one trace for each distinct failure");
+    if verb == "search" { unless_taken(command, keep_going) } else { command }
+}
+
+fn with_links(command: Command) -> Command {
+    let kinds = PossibleValuesParser::new(Links::ALL.iter().map(|links| links.name()));
+    let links =
+        valued("links", "KIND").id(LINKS_OPTION).value_parser(kinds).help_heading("Network and timers");
+    unless_taken(command, links.help("The guarantees of all links, instead of the system's own"))
+}
+
+/// Adds an option, unless the lab has its own with that name.
+fn unless_taken(command: Command, option: Arg) -> Command {
+    let is_taken = command.get_arguments().any(|other| other.get_long() == option.get_long());
+    if is_taken { command } else { command.arg(option) }
+}
+
 /// Parses the arguments after `cargo lab search <lab>`, or after another command. An error may also be a request for help.
 pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Result<Request, clap::Error> {
     let own = lab.options();
-    let name = lab.name();
-    let command = with_common_options(Command::new(verb)).bin_name(format!("cargo lab {verb} {name}"));
-    let command = command.args(lab.bounds().iter().map(bounds::option));
-    let mut command = with_own_options(command.no_binary_name(true).about(lab.about()), &own);
+    let program = shell::program();
+    let mut command = command(lab, verb);
     let matches = command.clone().try_get_matches_from(args)?;
-    request(&format!("cargo lab {verb} {name}"), &own, &matches, args)
+    request(&shell::command(verb, lab.name()), &own, &matches, args)
         .and_then(|request| {
             let elsewhere = ["checkpoint", "processes", "hosts"].into_iter();
             match elsewhere.filter(|_| verb != "search").find(|option| matches.contains_id(option)) {
                 Some(option) => Err(format!(
-                    "`cargo lab {verb}` searches in the memory of one process; leave `--{option}` out"
+                    "`{program} {verb}` searches in the memory of one process; leave `--{option}` out"
                 )),
                 None if request.reduce && verb != "search" => {
-                    Err(format!("`cargo lab {verb}` counts all states; leave `--reduce` out"))
+                    Err(format!("`{program} {verb}` counts all states; leave `--reduce` out"))
                 }
                 None => Ok(Request { bounds: bounds::given(lab.bounds(), &matches), ..request }),
             }
@@ -113,8 +142,8 @@ pub(crate) struct Explored {
 /// The command line of `cargo lab explore <lab>`, without the lab.
 pub(crate) fn explore_command(lab: &dyn Lab) -> Command {
     let name = lab.name();
-    let command = with_explore_options(Command::new("explore").bin_name(format!("cargo lab explore {name}")));
-    with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options())
+    let command = with_explore_options(Command::new("explore").bin_name(shell::command("explore", name)));
+    with_links(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()))
 }
 
 /// The end of the help of `explore`.
@@ -128,7 +157,7 @@ pub(crate) fn with_explore_options(command: Command) -> Command {
 /// Parses the arguments after `cargo lab explore <lab>`.
 pub(crate) fn parse_explore(lab: &dyn Lab, args: &[OsString]) -> Result<Explored, clap::Error> {
     let matches = explore_command(lab).try_get_matches_from(args)?;
-    let command = shell::line(&format!("cargo lab explore {}", lab.name()), &texts(args));
+    let command = shell::line(&shell::command("explore", lab.name()), &texts(args));
     Ok(Explored { lab: lab_options(&matches, &lab.options()), switches: switches(&matches), command })
 }
 
@@ -374,6 +403,7 @@ fn request(
         max_memory: matches.get_one("max-memory").copied(),
         threads: matches.get_one("threads").copied(),
         until_goal: matches.get_flag("until-goal"),
+        keep_going: matches!(matches.try_get_one(KEEP_GOING), Ok(Some(true))),
         prune_done: matches.get_flag("prune-done"),
         minimize: !matches.get_flag("no-minimize"),
         stuck: matches.get_flag("stuck"),
@@ -408,12 +438,16 @@ fn read(path: &PathBuf) -> Result<String, String> {
 }
 
 fn lab_options(matches: &ArgMatches, own: &[LabOption]) -> LabOptions {
+    let mut own = own_options(matches, own);
+    if let Ok(Some(links)) = matches.try_get_one::<String>(LINKS_OPTION) {
+        own.insert(LINKS_OPTION.to_owned(), links.clone());
+    }
     LabOptions {
         servers: matches.get_one("servers").copied(),
         clients: matches.get_one("clients").copied(),
         workload: matches.get_one::<String>("workload").map(|text| text.replace(['\r', '\n'], ",")),
         seed: matches.get_one("seed").copied().unwrap_or_default(),
-        own: own_options(matches, own),
+        own,
     }
 }
 

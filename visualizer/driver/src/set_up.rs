@@ -35,7 +35,13 @@ impl fmt::Display for NoScenario {
 /// The lab rejects the options, or code that builds the system panics.
 pub(crate) fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, NoScenario> {
     match guard::catch(|| lab.scenario(options)) {
-        Ok(built) => built.map_err(NoScenario::Refused),
+        Ok(built) => {
+            let mut scenario = built.map_err(NoScenario::Refused)?;
+            if let Some(links) = options.own.get(shell::LINKS_OPTION) {
+                scenario.system.set_links(links.parse().map_err(NoScenario::Refused)?);
+            }
+            Ok(scenario)
+        }
         Err(panic) => Err(NoScenario::Panicked { lab: lab.name(), text: panic.text }),
     }
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Arg, Command, value_parser};
 use shell::{Console, ExitCode};
 
-use crate::launch;
+use crate::{help, launch};
 
 /// The program of a running cluster, in its folder.
 const PROGRAM: &str = "program";
@@ -59,6 +59,9 @@ pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> Option<ExitCo
         let (lab, rest) = rest.split_first()?;
         let lab = lab.to_str().filter(|lab| !lab.starts_with('-'))?;
         let args: Vec<OsString> = std::iter::once(word).chain(rest).cloned().collect();
+        if help::is_asked(rest) && !launch::is_driver_given() {
+            return Some(help::of_driver(lab, &args, console));
+        }
         return Some(
             launch::driver_of(lab, "", console)
                 .map_or_else(|code| code, |driver| launch::become_program(&driver, &args, console)),
@@ -76,7 +79,8 @@ pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> Option<ExitCo
     if !program.is_file() {
         let folder = folder.display();
         console.error(format_args!(
-            "no cluster was started in `{folder}`; `cargo lab up <lab> --dir {folder}` starts one"
+            "no cluster was started in `{folder}`; `{} --dir {folder}` starts one",
+            shell::command("up", "<lab>")
         ));
         return Some(ExitCode::NotRunning);
     }

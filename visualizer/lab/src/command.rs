@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, debug, supervise};
+use crate::{cluster, debug, help, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -65,6 +65,14 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
     shell::check_workload(args, console);
     let of_viewer = |word: &OsString| OF_VIEWER.iter().any(|(command, _)| word == command);
     match args {
+        [word, lab, rest @ ..]
+            if ["search", "doctor", "explore"].iter().any(|verb| word == verb)
+                && !lab.to_string_lossy().starts_with('-')
+                && help::is_asked(rest)
+                && !launch::is_driver_given() =>
+        {
+            return help::of_driver(&lab.to_string_lossy(), &[&args[..1], rest].concat(), console);
+        }
         [word, ..] if of_viewer(word) => return viewer(args, console),
         [help, word] if help == "help" && of_viewer(word) => {
             return viewer(&[word.clone(), "--help".into()], console);
@@ -123,6 +131,7 @@ fn definition() -> Command {
     let path = Arg::new("trace").long("trace").value_name("FILE").value_parser(value_parser!(PathBuf));
     Command::new("lab")
         .bin_name("cargo lab")
+        .version(env!("CARGO_PKG_VERSION"))
         .no_binary_name(true)
         .about("Searches, shows and explains the labs of this workspace")
         .max_term_width(100)

@@ -11,8 +11,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use serde::Deserialize;
-use shell::{Console, ExitCode, Workspace};
+use shell::{Console, ExitCode, Standalone, Workspace};
 
+use crate::help;
 use packages::{LabProgram, Packages};
 
 /// The profile of drivers: that of this program, so that both share compiled dependencies.
@@ -30,12 +31,27 @@ struct Message {
     executable: Option<PathBuf>,
 }
 
+/// Whether the user has named a driver, so that none is built.
+pub(crate) fn is_driver_given() -> bool {
+    env::var_os(DRIVER).is_some()
+}
+
 /// Builds the driver of a lab and returns its path. `otherwise` says what can be done with a lab that does not compile.
 ///
 /// # Errors
 ///
 /// The exit code, when the reason has been printed.
 pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Result<PathBuf, ExitCode> {
+    if let Some(standalone) = Standalone::get() {
+        if standalone.lab() != Some(lab) {
+            console.error(format_args!("this program does not contain the protocol `{lab}`{otherwise}"));
+            return Err(ExitCode::Usage);
+        }
+        return env::current_exe().map_err(|error| {
+            console.error(format_args!("cannot find this program's file: {error}"));
+            ExitCode::Internal
+        });
+    }
     if let Some(driver) = env::var_os(DRIVER) {
         return Ok(driver.into());
     }
@@ -83,6 +99,9 @@ pub(crate) fn connector(options: &[OsString], console: &mut Console<'_>) -> Resu
 ///
 /// Returns the exit code only if that fails.
 pub fn viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    if help::is_asked(args) {
+        return help::of_viewer(args, console);
+    }
     let workspace = match Workspace::of_this_program() {
         Ok(workspace) => workspace,
         Err(error) => {
@@ -101,6 +120,9 @@ pub fn viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
 ///
 /// Returns the exit code only if that fails.
 pub(crate) fn benchmark(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    if help::is_asked(args) || args.first().is_some_and(|word| word == "help") {
+        return help::of_benchmark(args, console);
+    }
     match build_benchmark(args, console) {
         Ok(program) => become_program(&program, args, console),
         Err(code) => code,

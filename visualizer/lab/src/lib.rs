@@ -15,6 +15,7 @@
 mod cluster;
 mod command;
 mod debug;
+mod help;
 mod launch;
 mod origin;
 mod progress;

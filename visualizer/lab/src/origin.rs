@@ -21,8 +21,8 @@ pub fn program_of(
     console: &mut Console<'_>,
 ) -> Result<PathBuf, ExitCode> {
     match trace.test() {
-        Some(_) => build(trace, false, otherwise, console),
-        None => launch::driver_of(&trace.origin.lab, otherwise, console),
+        Some(_) if shell::Standalone::get().is_none() => build(trace, false, otherwise, console),
+        _ => launch::driver_of(&trace.origin.lab, otherwise, console),
     }
 }
 

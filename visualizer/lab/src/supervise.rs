@@ -81,7 +81,8 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
     if supervised.stdout.lines + supervised.stderr.lines > 0 && code == ExitCode::Success {
         let _nobody_reads = writeln!(
             console.err,
-            "note: what nodes print is shown only under the events of a trace, and in `cargo lab explore`"
+            "note: what nodes print is shown only under the events of a trace, and in `{} explore`",
+            shell::program()
         );
     }
     if let Some(death) = &supervised.unrepeated {

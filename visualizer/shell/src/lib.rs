@@ -14,6 +14,7 @@
 mod answer;
 mod console;
 mod exit_code;
+mod program;
 mod quoting;
 mod workload;
 mod workspace;
@@ -21,6 +22,10 @@ mod workspace;
 pub use answer::Answer;
 pub use console::{Console, on_terminal};
 pub use exit_code::ExitCode;
+pub use program::{Standalone, command, program};
 pub use quoting::{line, quoted};
 pub use workload::check_workload;
 pub use workspace::{Workspace, WorkspaceError};
+
+/// The key of `--links` among a lab's own options, with which a trace builds its system again. No lab's option has dashes in front.
+pub const LINKS_OPTION: &str = "--links";

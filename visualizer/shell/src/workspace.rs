@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::program::Standalone;
+
 /// A folder with a `Cargo.toml` and `labs/`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Workspace {
@@ -39,11 +41,21 @@ pub enum WorkspaceError {
 }
 
 impl Workspace {
-    /// The workspace around `here`; otherwise the one in which this program was built.
+    /// The workspace around `here`; otherwise the one in which this program was built. For a [`Standalone`] program,
+    /// the [project](Self::of_project).
     pub fn find(here: &Path) -> Result<Self, WorkspaceError> {
+        if Standalone::get().is_some() {
+            return Ok(Self::of_project(here));
+        }
         Self::around(here)
             .or_else(|| Self::of_this_program().ok())
             .ok_or_else(|| WorkspaceError::NotFound { here: here.display().to_string() })
+    }
+
+    /// The cargo workspace around `here`, with or without labs; otherwise that folder itself.
+    pub fn of_project(here: &Path) -> Self {
+        let root = here.ancestors().find(|dir| dir.join("Cargo.lock").is_file());
+        Self { root: root.unwrap_or(here).to_owned() }
     }
 
     /// The workspace that this program was built in.

@@ -72,8 +72,8 @@ impl Format {
         ("itf", Self::Itf, "the states, for the tools of Apalache and Quint"),
         ("shiviz", Self::ShiViz, "a log with vector clocks, for ShiViz"),
         ("mermaid", Self::Mermaid, "a sequence diagram, for Markdown"),
-        ("text", Self::Text, "the output of `cargo lab show --plain`"),
-        ("json", Self::Json, "the trace file, indented; `cargo lab schema` describes it"),
+        ("text", Self::Text, "the output of `show --plain`"),
+        ("json", Self::Json, "the trace file, indented; the command `schema` describes it"),
     ];
 
     /// The format with a name.

@@ -81,7 +81,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     }
     let same = same_start && differing.is_none() && ran == recorded.len();
     if !same_start {
-        said.push("`cargo lab show` still shows the trace as it was recorded".to_owned());
+        said.push(format!("`{} show` still shows the trace as it was recorded", shell::program()));
     }
     if before > 0 {
         today.history = {

@@ -29,7 +29,10 @@ pub(super) fn rows(session: &Session, style: RowStyle) -> Vec<Row> {
         return [rows, note("the file is not in this workspace")].concat();
     };
     if code::digest(&text) != site.digest {
-        rows.extend(note("the file has changed; `cargo lab replay` finds today's lines"));
+        rows.extend(note(&format!(
+            "the file has changed; `{} replay` finds today's lines",
+            shell::program()
+        )));
     }
     for (number, text) in (1..).zip(text.lines()).skip(site.line.saturating_sub(BEFORE + 1)).take(LINES) {
         let is_site = sites.iter().any(|other| other.line == number && other.file == site.file);

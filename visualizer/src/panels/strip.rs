@@ -22,7 +22,8 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
         Line::of(Role::Strong, format!(" {}", name.as_deref().unwrap_or("trace")))
     };
     let end = format!("  step {}/{}", model.number(session.step()), model.number(model.len()));
-    line.push(Role::Dim, format!("  {}, {} nodes", model.file().origin.lab, model.nodes()));
+    let lab = &model.file().origin.lab;
+    line.push(Role::Dim, format!("  {lab}{}{} nodes", if lab.is_empty() { "" } else { ", " }, model.nodes()));
     let broken = model.broken(session.step());
     let (right, role) = match broken.first() {
         Some(row) => (format!("  {} {} ", style.no(), row.name), Role::Bad),

@@ -27,7 +27,10 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     if !session.is_live() {
         let text = if model.file().is_of_a_lab() {
-            "A saved trace is one branch. With the lab's code there can be more: `cargo lab replay FILE`."
+            &format!(
+                "A saved trace is one branch. With the lab's code there can be more: `{} replay FILE`.",
+                shell::program()
+            )
         } else {
             "A saved trace is one branch. This one is not of a lab's system, so it cannot be run again."
         };

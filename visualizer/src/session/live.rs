@@ -133,10 +133,15 @@ impl Session {
             let file = self.notebook.path.as_ref();
             let file = file.map_or_else(|| "FILE".to_owned(), |path| path.display().to_string());
             return Err(if self.model.file().is_of_a_lab() {
-                format!("this is a saved trace; `cargo lab replay {file}` runs it again and can continue it")
+                format!(
+                    "this is a saved trace; `{} replay {file}` runs it again and can continue it",
+                    shell::program()
+                )
             } else {
-                "this saved trace is not of a lab's system and cannot be continued; `cargo lab explore LAB` runs one step by step"
-                    .to_owned()
+                format!(
+                    "this saved trace is not of a lab's system and cannot be continued; `{}` runs one step by step",
+                    shell::command("explore", "LAB")
+                )
             });
         };
         if action == Action::Stop {
@@ -170,6 +175,10 @@ impl Session {
 
     /// Delivers a message again; without a label the one that arrives in this step.
     pub(super) fn duplicate(&mut self, argument: &str) -> Result<Done, String> {
+        let links = self.model.file().links();
+        if links.consume() {
+            return Err(format!("{links} links do not duplicate messages"));
+        }
         let message = if argument.is_empty() {
             let arrived = self.model.step(self.step()).and_then(|step| step.event.message());
             arrived.ok_or("no message arrives in this step; say which: `duplicate m2`")?

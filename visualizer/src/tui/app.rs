@@ -541,7 +541,11 @@ impl App {
             Action::CopyStep => Some(self.step_text().join("\n")),
             Action::CopyCommand => self.session.notebook.path.as_ref().map(|path| {
                 let number = self.session.model().number(self.session.step());
-                format!("cargo lab show {} --step {number}", shell::quoted(&path.display().to_string()))
+                format!(
+                    "{} show {} --step {number}",
+                    shell::program(),
+                    shell::quoted(&path.display().to_string())
+                )
             }),
             Action::CopyPath => {
                 self.session.cursor.field.as_ref().map(|field| self.session.model().field_name(field))

@@ -44,6 +44,12 @@ pub(super) fn send(
     let scenario = set_up::scenario(lab, options).map_err(cluster)?;
     let workers = scenario.system.nodes().filter(|(_, node)| node.as_worker().is_some());
     let workers: Vec<Box<dyn AnyNode>> = workers.map(|(_, node)| node.boxed()).collect();
+    if workers.is_empty() && options.workload.is_some() {
+        return Err(cluster(format!(
+            "`{}` has no client with a workload, so it takes no commands",
+            lab.name()
+        )));
+    }
     let mut clients = cluster_of_folder.clients(workers).map_err(cluster)?;
     let begun = Instant::now();
     clients.run_until(|clients| clients.are_done() || begun.elapsed() > timeout).map_err(cluster)?;
@@ -62,8 +68,9 @@ fn no_response(clients: &Clients, folder: &Folder, timeout: Duration) -> String 
     let reasons: Vec<String> = unreachable.iter().map(|(node, reason)| format!("{node}: {reason}")).collect();
     let why = if reasons.is_empty() { "all nodes can be reached".to_owned() } else { reasons.join("; ") };
     format!(
-        "no response within {:?} ({why}); the command may still take effect. Look at `cargo lab status --dir {}`",
+        "no response within {:?} ({why}); the command may still take effect. Look at `{} status --dir {}`",
         timeout,
+        shell::program(),
         folder.quoted()
     )
 }

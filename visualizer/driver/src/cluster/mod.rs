@@ -17,6 +17,7 @@ use framework::testing::Lab;
 use shell::{Console, ExitCode};
 
 use self::options::Folder;
+pub(crate) use self::options::definitions;
 
 /// Whether a word is one of these commands.
 pub(crate) fn is_command(word: &OsString) -> bool {
@@ -102,5 +103,5 @@ fn down(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<E
 
 /// The command that starts a cluster again.
 fn up_again(lab: &dyn Lab, folder: &Folder) -> String {
-    format!("`cargo lab up {} --dir {}`", lab.name(), folder.quoted())
+    format!("`{} --dir {}`", shell::command("up", lab.name()), folder.quoted())
 }

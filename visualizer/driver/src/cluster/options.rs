@@ -71,9 +71,13 @@ pub(super) struct Member {
 
 fn command(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
     let dir = valued("dir", "DIR").required(true).value_parser(value_parser!(PathBuf));
-    let takes_lab = if matches!(verb, "up" | "serve") { format!(" {}", lab.name()) } else { String::new() };
+    let name = if matches!(verb, "up" | "serve") {
+        shell::command(verb, lab.name())
+    } else {
+        format!("{} {verb}", shell::program())
+    };
     Command::new(verb)
-        .bin_name(format!("cargo lab {verb}{takes_lab}"))
+        .bin_name(name)
         .no_binary_name(true)
         .about(about)
         .max_term_width(100)
@@ -115,19 +119,36 @@ fn given(lab: &dyn Lab, matches: &ArgMatches) -> Vec<&'static str> {
     names.filter(|name| matches.value_source(name) == Some(ValueSource::CommandLine)).collect()
 }
 
-pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
+/// The command lines that apply to any lab.
+pub(crate) fn definitions(lab: &dyn Lab) -> [Command; 5] {
+    [
+        up_command(lab, None),
+        serve_command(lab, None),
+        ask_command(lab),
+        status_command(lab),
+        down_command(lab),
+    ]
+}
+
+fn up_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
     let own = deployed_options(lab);
     let about = "Run the nodes of the lab on this machine, each in a process with a disk of its own";
     let command = with_own_options(with_servers(command(lab, "up", about)), &own);
     let port = valued("port", "N").value_parser(value_parser!(u16).range(1..));
     let retire = valued("retire", "NODE,…").value_delimiter(',').value_parser(value_parser!(Address));
     let restore = valued("restore", "FILE").value_parser(value_parser!(PathBuf)).hide(gateway.is_none());
-    let matches = Operation::define(command, gateway)
+    Operation::define(command, gateway)
         .arg(retire.help("Never start these nodes again: they have lost their disks, or left the group"))
         .arg(restore.help("Begin a new cluster with the data of a backup"))
         .arg(port.help("The port of the first node, followed by those of the others; free ones unless given"))
-        .arg(flag("detach").help("Return as soon as the cluster can answer; it runs until `cargo lab down`"))
-        .try_get_matches_from(args)?;
+        .arg(flag("detach").help(format!(
+            "Return as soon as the cluster can answer; it runs until `{} down`",
+            shell::program()
+        )))
+}
+
+pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
+    let matches = up_command(lab, gateway).try_get_matches_from(args)?;
     Ok(Up {
         folder: folder(&matches),
         lab: system(lab, &matches),
@@ -140,24 +161,28 @@ pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]
     })
 }
 
-pub(super) fn serve(
-    lab: &dyn Lab,
-    gateway: Option<&dyn Gateway>,
-    args: &[OsString],
-) -> Result<Serve, clap::Error> {
+fn serve_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
     let own = deployed_options(lab);
     let about = "Run one node of a cluster of several machines";
     let command = with_own_options(with_servers(command(lab, "serve", about)), &own);
     let node = valued("node", "NODE").required(true).value_parser(value_parser!(Address));
     let hosts = valued("hosts", "NODE=HOST:PORT,…").value_delimiter(',').value_parser(host);
-    let matches = Operation::define(command, gateway)
-        .after_help(
-            "`cargo lab ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
-             the DIR of one machine, and give it to `cargo lab replay --run`.",
-        )
+    let program = shell::program();
+    Operation::define(command, gateway)
+        .after_help(format!(
+            "`{program} ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
+             the DIR of one machine, and give it to `{program} replay --run`.",
+        ))
         .arg(node.help("The node that runs here, such as `server1`"))
         .arg(hosts.required(true).help("The hosts of all nodes, the same on every machine"))
-        .try_get_matches_from(args)?;
+}
+
+pub(super) fn serve(
+    lab: &dyn Lab,
+    gateway: Option<&dyn Gateway>,
+    args: &[OsString],
+) -> Result<Serve, clap::Error> {
+    let matches = serve_command(lab, gateway).try_get_matches_from(args)?;
     Ok(Serve {
         operation: Operation::of(&matches, gateway)?,
         folder: folder(&matches),
@@ -209,19 +234,23 @@ pub(super) fn member(lab: &dyn Lab, args: &[OsString]) -> Result<Member, clap::E
     Ok(Member { folder: folder(&matches), commands, voters, timeout })
 }
 
-pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
+fn ask_command(lab: &dyn Lab) -> Command {
     let own = lab.options();
     let about = "Send commands to a cluster, one after the other, and print the responses";
     let timeout = valued("timeout", "TIME").value_parser(amount::duration).default_value("10s");
     let example = example(lab);
-    let mut command = with_own_options(command(lab, "ask", about), &own)
+    with_own_options(command(lab, "ask", about), &own)
         .arg(
             Arg::new("commands")
                 .value_name("COMMAND")
                 .num_args(0..)
                 .help(format!("Commands, such as `{example}`")),
         )
-        .arg(timeout.help("The time to wait for each response"));
+        .arg(timeout.help("The time to wait for each response"))
+}
+
+pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
+    let (own, example, mut command) = (lab.options(), example(lab), ask_command(lab));
     let matches = command.clone().try_get_matches_from(args)?;
     let is_given = |name: &str| matches.value_source(name) == Some(ValueSource::CommandLine);
     let given = own.iter().filter(|option| is_given(option.name));
@@ -240,15 +269,22 @@ pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> 
     Ok(ask)
 }
 
-pub(super) fn status(lab: &dyn Lab, args: &[OsString]) -> Result<(Folder, bool), clap::Error> {
+fn status_command(lab: &dyn Lab) -> Command {
     let command = command(lab, "status", "Show the state of each node of a cluster");
-    let matches =
-        command.arg(flag("json").help("Print a JSON list and nothing else")).try_get_matches_from(args)?;
+    command.arg(flag("json").help("Print a JSON list and nothing else"))
+}
+
+pub(super) fn status(lab: &dyn Lab, args: &[OsString]) -> Result<(Folder, bool), clap::Error> {
+    let matches = status_command(lab).try_get_matches_from(args)?;
     Ok((folder(&matches), matches.get_flag("json")))
 }
 
+fn down_command(lab: &dyn Lab) -> Command {
+    command(lab, "down", "End the nodes of a cluster")
+}
+
 pub(super) fn down(lab: &dyn Lab, args: &[OsString]) -> Result<Folder, clap::Error> {
-    let matches = command(lab, "down", "End the nodes of a cluster").try_get_matches_from(args)?;
+    let matches = down_command(lab).try_get_matches_from(args)?;
     Ok(folder(&matches))
 }
 

@@ -35,7 +35,7 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
     let usual = Settings::default();
     let matches =
         Command::new("replay")
-            .bin_name("cargo lab replay")
+            .bin_name(format!("{} replay", shell::program()))
             .no_binary_name(true)
             .about("Let a recorded run happen again, and check that it is a path of the model")
             .max_term_width(100)
@@ -44,7 +44,7 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
                 valued("run", "DIR")
                     .required(true)
                     .value_parser(value_parser!(PathBuf))
-                    .help("The folder that was given to `cargo lab up`"),
+                    .help(format!("The folder that was given to `{} up`", shell::program())),
             )
             .arg(valued("check-every", "N").value_parser(number).help(format!(
                 "Check the invariants after this many events, not after {}",
@@ -103,7 +103,11 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     let code = exit_code(&finding.problem);
     let origin = Origin {
         lab: lab.name().to_owned(),
-        command: format!("cargo lab replay --run {}", shell::quoted(&request.run.display().to_string())),
+        command: format!(
+            "{} replay --run {}",
+            shell::program(),
+            shell::quoted(&request.run.display().to_string())
+        ),
         options: options(header.options),
     };
     let trace = trace(finding, &scenario, origin);
@@ -133,7 +137,7 @@ fn options(options: framework::testing::LabOptions) -> Options {
 /// The trace, and what can be done with it.
 fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
     let file = shell::quoted(&console.relative(path));
-    let next = vec![format!("cargo lab show {file}"), format!("cargo lab replay {file}")];
+    let next = ["show", "replay"].map(|verb| format!("{} {verb} {file}", shell::program())).into();
     text::body(trace, &Layout { next, width: console.width, ..Layout::default() })
 }
 
@@ -224,7 +228,8 @@ fn trace(finding: Finding, scenario: &Scenario, origin: Origin) -> TraceFile {
     let mut recorder = Recorder::new(&asked);
     recorder.file.origin = origin;
     recorder.file.verdict = verdict(&problem);
-    let mut state = State::of_run(window.nodes, window.network, asked.supervision);
+    let mut state =
+        State::of_run_over(scenario.system.links(), window.nodes, window.network, asked.supervision);
     recorder.start(&state);
     // It had bytes when it was saved.
     let _has_bytes = recorder.encode_start(&state);

@@ -45,7 +45,7 @@ pub(super) fn run(
     let how = how_to_ask(lab, gateway, &cluster_of_folder, &request.folder);
     if request.detach {
         ready.map_err(cluster)?;
-        let end = format!("end:  cargo lab down --dir {}", request.folder.quoted());
+        let end = format!("end:  {} down --dir {}", shell::program(), request.folder.quoted());
         let lines =
             [table::lines(&table::states(&mut cluster_of_folder)), vec![String::new()], how, vec![end]]
                 .concat();
@@ -70,10 +70,11 @@ fn how_to_ask(
     folder: &Folder,
 ) -> Vec<String> {
     let example = options::example(lab);
-    let ask = format!("ask:  cargo lab ask --dir {} {}", folder.quoted(), shell::quoted(&example));
+    let ask = format!("ask:  {} ask --dir {} {}", shell::program(), folder.quoted(), shell::quoted(&example));
     let by_gateway = gateway.map(|gateway| gateway.usage(cluster.plan()));
     let by_gateway = by_gateway.map(|(what, example)| format!("{:<6}{example}", format!("{what}:")));
-    by_gateway.into_iter().chain([ask]).collect()
+    let has_commands = lab.default_workload().is_some() || shell::Standalone::get().is_none();
+    by_gateway.into_iter().chain(has_commands.then_some(ask)).collect()
 }
 
 /// Opens the cluster in the folder, or makes one.
@@ -111,7 +112,8 @@ fn open(lab: &dyn Lab, gateway: Option<&dyn Gateway>, request: &Up) -> Result<Cl
     let mut affected = plan.nodes.keys().filter(|node| needs_restart || request.retire.contains(node));
     if let Some(node) = affected.find(|node| cluster_of_folder.process(**node).is_some()) {
         return Err(cluster(format!(
-            "{node} runs with other options; first run `cargo lab down --dir {folder}`"
+            "{node} runs with other options; first run `{} down --dir {folder}`",
+            shell::program()
         )));
     }
     cluster_of_folder.renew(&program, request.port).map_err(cluster)?;
