@@ -32,6 +32,17 @@ const ROOT: [&str; 7] = [
 /// Crates that are handed out whole, except for their own tests and benchmarks.
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
+/// Prefixes of the paths that serve only protocols outside the course.
+const OUTSIDE: [&str; 7] = [
+    "search/foreign/",
+    "search/studies/",
+    "visualizer/everyorder/",
+    "docs/foreign.md",
+    "docs/library.md",
+    "docs/study-",
+    "docs/tutorial.md",
+];
+
 /// The folder of pages and settings for students.
 const TEMPLATE: &str = "handout/template/";
 
@@ -94,6 +105,9 @@ impl Plan {
         let hidden = |piece: &str| piece.starts_with('.') && !matches!(piece, ".gitignore" | ".cargo");
         if pieces.iter().any(|piece| hidden(piece)) {
             return Fate::LeftOut("hidden files stay");
+        }
+        if OUTSIDE.iter().any(|prefix| path.starts_with(prefix)) {
+            return Fate::LeftOut("only for protocols outside the course");
         }
         let copied = Fate::Copied(path.to_owned());
         let without = |part: u32| selection.parts.as_ref().is_some_and(|parts| !parts.0.contains(&part));
@@ -175,6 +189,8 @@ mod tests {
             "search/benches/states.rs",
             "search/models/tests/counts.rs",
             "visualizer/src/snapshots/a.snap",
+            "search/studies/Cargo.toml",
+            "visualizer/everyorder/src/lib.rs",
             "labs/clippy.toml",
             "labs/pingpong/src/server.rs",
             "labs/pingpong/src/server.stub.rs",
@@ -222,6 +238,8 @@ mod tests {
         search/benches/states.rs                out: tests and benchmarks of the checker stay
         search/models/tests/counts.rs           out: tests and benchmarks of the checker stay
         visualizer/src/snapshots/a.snap         → visualizer/src/snapshots/a.snap
+        search/studies/Cargo.toml               out: only for protocols outside the course
+        visualizer/everyorder/src/lib.rs        out: only for protocols outside the course
         labs/clippy.toml                        → labs/clippy.toml
         labs/pingpong/src/server.rs             → labs/pingpong/src/server.rs
         labs/pingpong/src/server.stub.rs        out: a skeleton file, handed out under the name of its solution

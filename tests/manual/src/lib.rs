@@ -1,8 +1,17 @@
 //! Runs the Rust examples of the manual as doctests.
 #![cfg(doctest)]
 
+#[doc = include_str!("../../../docs/guided-search.md")]
+mod guided_search {}
+
+#[doc = include_str!("../../../docs/handlers.md")]
+mod handlers {}
+
+#[doc = include_str!("../../../docs/healing.md")]
+mod healing {}
+
 #[doc = include_str!("../../../docs/simulation.md")]
 mod simulation {}
 
-#[doc = include_str!("../../../docs/tutorial.md")]
-mod tutorial {}
+#[doc = include_str!("../../../docs/library.md")]
+mod library {}

@@ -1,0 +1,88 @@
+//! `everyorder new`: creates a project with a small protocol and a bug.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use clap::{Arg, ArgMatches, Command, value_parser};
+use shell::{Console, ExitCode};
+
+use super::source::{PACKAGES, Source};
+use crate::notices::PROFILE;
+
+/// The names that cargo forbids for a program, and those of the project's direct dependencies.
+const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
+
+pub(super) fn definition() -> Command {
+    let valued = |name, value| Arg::new(name).long(name).value_name(value);
+    let name = Arg::new("name").value_name("NAME").required(true).value_parser(value_parser!(PathBuf));
+    let path = valued("path", "DIR").value_parser(value_parser!(PathBuf)).conflicts_with_all(["git", "rev"]);
+    Command::new("new")
+        .about("Create a project with a small protocol and a bug to find")
+        .after_help("By default, the project depends on the source from which this command was installed.")
+        .arg(name.help("The folder to create, which also names the package"))
+        .arg(valued("git", "URL").help("Depend on everyorder in this repository"))
+        .arg(valued("rev", "COMMIT").requires("git").help("The commit of that repository"))
+        .arg(path.help("Depend on everyorder in this checkout or unpacked package"))
+}
+
+pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
+    let folder: &PathBuf = matches.get_one("name").expect("it is required");
+    let text = |name| matches.get_one::<String>(name).map(String::as_str);
+    let source = match (text("git"), matches.get_one::<PathBuf>("path")) {
+        (Some(url), _) => Ok(Source::git(url, text("rev"))),
+        (None, Some(path)) => Source::path(path),
+        (None, None) => Source::of_this_program(),
+    };
+    let created = source.and_then(|source| {
+        create(folder, name(folder)?, &source)
+            .map_err(|error| format!("cannot create `{}`: {error}", folder.display()))
+    });
+    if let Err(problem) = created {
+        console.error(problem);
+        return ExitCode::Usage;
+    }
+    let written = console.print(&[
+        &format!("Created a lock service with a bug in {}.", folder.join("src/protocol.rs").display()),
+        "Next:",
+        &format!("  cd {}", shell::quoted(&folder.to_string_lossy())),
+        "  everyorder search    # the first build takes a few minutes",
+    ]);
+    console.written(written, ExitCode::Success)
+}
+
+fn name(folder: &Path) -> Result<&str, String> {
+    let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_allowed) {
+        return Err(format!(
+            "`{}` is not a package name: use a letter, then letters, digits, `-` and `_`",
+            folder.display()
+        ));
+    }
+    if RESERVED.contains(&name) || PACKAGES.contains(&name) {
+        return Err(format!("cargo or a dependency uses the name `{name}`; choose another"));
+    }
+    Ok(name)
+}
+
+fn create(folder: &Path, name: &str, Source { keys, patch }: &Source) -> io::Result<()> {
+    let manifest = format!(
+        include_str!("../../template/manifest.in"),
+        name = name,
+        keys = keys,
+        profile = PROFILE,
+        patch = patch
+    );
+    let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));
+    let protocol = include_str!("../../template/protocol.rs").replace("\"lock\"", &format!("\"{name}\""));
+    // Fails if the folder exists, so nothing is overwritten.
+    fs::create_dir(folder)?;
+    fs::create_dir(folder.join("src"))?;
+    let files = [
+        ("Cargo.toml", &*manifest),
+        (".gitignore", "/target\n"),
+        ("src/main.rs", main),
+        ("src/protocol.rs", &protocol),
+    ];
+    files.into_iter().try_for_each(|(path, text)| fs::write(folder.join(path), text))
+}

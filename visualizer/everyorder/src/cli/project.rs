@@ -1,0 +1,105 @@
+//! Builds the program of the project around the current folder, and hands a command over to it.
+
+use std::convert::Infallible;
+use std::env;
+use std::ffi::OsString;
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+use clap::{Arg, ArgAction, ArgMatches};
+use serde_json::Value;
+use shell::{Console, ExitCode};
+
+use super::STARTED_AS;
+
+type Problem = (ExitCode, String);
+
+/// The options that are passed to cargo.
+pub(super) fn options() -> [Arg; 3] {
+    let named = |kind| Arg::new(kind).long(kind).value_name("NAME");
+    [
+        Arg::new("release")
+            .long("release")
+            .action(ArgAction::SetTrue)
+            .help("Build the project with all optimizations"),
+        named("bin").help("The binary that calls `everyorder::main`, if the project has several"),
+        named("example").conflicts_with("bin").help("The example that calls `everyorder::main`"),
+    ]
+}
+
+/// Replaces this process by the project's program. Returns only if that fails.
+pub(super) fn run(build: &ArgMatches, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    let Err((code, problem)) = start(build, args, &console.here);
+    console.error(problem);
+    code
+}
+
+fn start(build: &ArgMatches, args: &[OsString], here: &Path) -> Result<Infallible, Problem> {
+    let package = package(here)?;
+    let chosen =
+        ["bin", "example"].into_iter().find_map(|kind| Some((kind, build.get_one::<String>(kind)?.as_str())));
+    let (kind, name) = match chosen {
+        Some(chosen) => chosen,
+        None => ("bin", only_binary(&package)?),
+    };
+    let target = format!("--{kind}={name}");
+    let release = build.get_flag("release").then_some("--release");
+    let messages =
+        cargo(["build", "--message-format=json-render-diagnostics", &target].into_iter().chain(release))?;
+    let program = messages.iter().rev().find_map(|message| message["executable"].as_str());
+    let program = program.ok_or_else(|| (ExitCode::Usage, format!("`{name}` is not a program")))?;
+    let typed: Vec<String> = release.map(str::to_owned).into_iter().chain(chosen.map(|_| target)).collect();
+    let error = Command::new(program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)).exec();
+    Err((ExitCode::Internal, format!("cannot start `{program}`: {error}")))
+}
+
+/// Returns the metadata of the nearest package. The program of an unrelated one must not be run.
+fn package(here: &Path) -> Result<Value, Problem> {
+    let missing = || {
+        let problem = "run this in a package that depends on `everyorder`; `everyorder new NAME` creates one";
+        (ExitCode::Usage, problem.to_owned())
+    };
+    let manifest =
+        here.ancestors().map(|dir| dir.join("Cargo.toml")).find(|path| path.is_file()).ok_or_else(missing)?;
+    let metadata = cargo(["metadata", "--no-deps", "--format-version=1"])?.pop().unwrap_or_default();
+    let package =
+        items(&metadata["packages"]).find(|package| package["manifest_path"].as_str() == manifest.to_str());
+    let depends =
+        |package: &&Value| items(&package["dependencies"]).any(|other| other["name"] == "everyorder");
+    package.filter(depends).cloned().ok_or_else(missing)
+}
+
+fn only_binary(package: &Value) -> Result<&str, Problem> {
+    let binaries: Vec<&Value> =
+        items(&package["targets"]).filter(|target| target["kind"][0] == "bin").collect();
+    // With a dev-dependency, the binary cannot call `everyorder::main`.
+    let can_call =
+        items(&package["dependencies"]).any(|other| other["name"] == "everyorder" && other["kind"].is_null());
+    let name = match binaries[..] {
+        [binary] if can_call => binary["name"].as_str(),
+        _ => None,
+    };
+    let problem = "name the program that calls `everyorder::main`: put `--bin NAME` or `--example NAME` before the command";
+    name.ok_or_else(|| (ExitCode::Usage, problem.to_owned()))
+}
+
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Runs cargo, and returns its JSON messages.
+fn cargo<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Vec<Value>, Problem> {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let output = cargo.args(args).stderr(Stdio::inherit()).output();
+    let output = output.map_err(|error| {
+        (ExitCode::Internal, format!("cannot start cargo, which builds the project: {error}"))
+    })?;
+    if !output.status.success() {
+        return Err((ExitCode::DoesNotCompile, "the project does not compile; see above".to_owned()));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout)
+        .lines()
+        .filter_map(|line| serde_json::from_str(line).ok())
+        .collect())
+}

@@ -1,0 +1,56 @@
+//! An explicit-state model checker for distributed protocols: it runs message and timer handlers in every order, and shows a
+//! short counterexample when an invariant breaks.
+//!
+//! Implement [`Node`], put nodes and properties into a [`Model`], and [`Check`] it in a test:
+//!
+//! ```
+//! use everyorder::{Address, Check, Context, Links, Model, Node, Predicate};
+//! use serde::{Deserialize, Serialize};
+//!
+//! #[derive(Clone, Debug, Serialize, Deserialize)]
+//! struct Counter(u8);
+//!
+//! impl Node for Counter {
+//!     type Message = ();
+//!     type Timer = ();
+//!
+//!     fn init(&mut self, ctx: &mut Context<(), ()>) {
+//!         ctx.send(Address::server(1), ());
+//!     }
+//!
+//!     fn on_message(&mut self, _: Address, _: (), _: &mut Context<(), ()>) {
+//!         self.0 += 1;
+//!     }
+//! }
+//!
+//! let once = Predicate::holds("counts once", |view| view.nodes::<Counter>().all(|(_, node)| node.0 <= 1));
+//! let model = Model::new().node(Address::server(1), Counter(0)).invariant(once);
+//! Check::new(model).links(Links::AtMostOnce).assert_ok();
+//! ```
+//!
+//! With the default feature `cli`, `everyorder::main` turns a [`Protocol`] into a program that searches, explores, replays and
+//! deploys it. `everyorder new NAME` creates such a project.
+
+mod check;
+#[cfg(feature = "cli")]
+mod cli;
+mod model;
+mod notices;
+mod protocol;
+mod report;
+
+pub use check::Check;
+#[cfg(feature = "cli")]
+pub use cli::{installed::installed_main, program::main};
+pub use framework::testing::{
+    Action, Bound, Guidance, Lab, LabOption, LabOptions as Options, Links, Outcome, Predicate, StepPredicate,
+    System, View, Workload, predicate,
+};
+pub use framework::{
+    Address, Application, Client, Context, Data, Durable, Node, Part, TimerLength, linearizability, testing,
+};
+pub use model::Model;
+pub use protocol::Protocol;
+pub use report::Report;
+pub use search::Verdict;
+pub use {foreign, runner, search, trace};

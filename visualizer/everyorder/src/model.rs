@@ -1,0 +1,120 @@
+//! A system together with its properties.
+
+use foreign::{Foreign, Host};
+use framework::linearizability::Monitor;
+use framework::testing::{
+    Action, Guidance, Links, Predicate, Scenario, StepPredicate, System, SystemError, Workload,
+};
+use framework::{Address, Client, Node};
+
+/// Nodes, and the properties that they should have.
+///
+/// Adding a node panics if its address is taken, or if its message or timer type differs from that of the others.
+#[derive(Clone, Debug)]
+#[must_use = "a model checks nothing by itself; pass it to `Check::new`"]
+pub struct Model {
+    pub(crate) scenario: Scenario,
+    pub(crate) guidance: Guidance,
+}
+
+impl Model {
+    /// A model without nodes.
+    pub fn new() -> Self {
+        System::new().into()
+    }
+
+    /// Adds a node.
+    #[track_caller]
+    pub fn node(mut self, address: Address, node: impl Node) -> Self {
+        added(self.scenario.system.add(address, node));
+        self
+    }
+
+    /// Adds a client that sends the commands of a workload.
+    #[track_caller]
+    pub fn client<C: Client>(
+        mut self,
+        address: Address,
+        client: C,
+        workload: Workload<C::Command, C::Response>,
+    ) -> Self {
+        added(self.scenario.system.add_client(address, client, workload));
+        self
+    }
+
+    /// Adds a node of a library, with the host from [`Check::foreign`](crate::Check::foreign) or the default one.
+    #[track_caller]
+    pub fn foreign(mut self, host: &Host, address: Address, adapter: impl Foreign) -> Self {
+        added(host.add(&mut self.scenario.system, address, adapter));
+        self
+    }
+
+    /// Adds an action of the environment to nodes that were added before. Panics if [`System::add_action`] rejects it.
+    #[track_caller]
+    pub fn action(mut self, action: Action) -> Self {
+        added(self.scenario.system.add_action(action));
+        self
+    }
+
+    /// Sets the guarantees of all links. By default they lose, duplicate and reorder messages.
+    pub fn links(mut self, links: Links) -> Self {
+        self.scenario.system.set_links(links);
+        self
+    }
+
+    /// Adds a property of every state.
+    pub fn invariant(mut self, invariant: Predicate) -> Self {
+        self.scenario.invariants.push(invariant);
+        self
+    }
+
+    /// Adds a property of every step.
+    pub fn step_invariant(mut self, invariant: StepPredicate) -> Self {
+        self.scenario.step_invariants.push(invariant);
+        self
+    }
+
+    /// Adds a property of the clients' results, such as linearizability.
+    pub fn monitor(mut self, monitor: Monitor) -> Self {
+        self.scenario.monitors.push(monitor);
+        self
+    }
+
+    /// Adds a property that some state must have. Without one, a system that does nothing passes.
+    pub fn goal(mut self, goal: Predicate) -> Self {
+        self.scenario.goals.push(goal);
+        self
+    }
+
+    /// Sets the hints for guided searches.
+    pub fn guidance(mut self, guidance: Guidance) -> Self {
+        self.guidance = guidance;
+        self
+    }
+
+    /// The nodes, for [a simulation](runner).
+    pub fn system(&self) -> &System {
+        &self.scenario.system
+    }
+}
+
+#[track_caller]
+fn added(result: Result<(), SystemError>) {
+    if let Err(error) = result {
+        panic!("{error}");
+    }
+}
+
+impl Default for Model {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl From<System> for Model {
+    fn from(system: System) -> Self {
+        let scenario =
+            Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] };
+        Self { scenario, guidance: Guidance::default() }
+    }
+}

@@ -1,0 +1,46 @@
+//! Messages during a search. They are written to the standard error stream itself, because tests capture `eprintln!`.
+
+use std::io::{self, Write};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Once};
+
+use search::ProgressCallback;
+use trace::numbers::{bytes, counted, seconds};
+
+/// The profile for a project's manifest. Cargo ignores the profiles of dependencies.
+pub(crate) const PROFILE: &str = "\
+[profile.dev.package]
+everyorder.opt-level = 1
+framework.opt-level = 3
+search.opt-level = 3
+";
+
+/// The seconds between two lines of progress.
+const INTERVAL: u64 = 5;
+
+/// Warns once in a process. This crate's optimization level stands for that of the engine.
+pub(crate) fn warn_if_unoptimized() {
+    static WARNED: Once = Once::new();
+    if env!("OPT_LEVEL") == "0" {
+        WARNED.call_once(|| {
+            let _closed = writeln!(
+                io::stderr(),
+                "warning: everyorder is not optimized, so searches are several times slower.\n\
+                 Use `--release`, or add this to the workspace's Cargo.toml:\n\n{PROFILE}"
+            );
+        });
+    }
+}
+
+/// Prints whole lines with the test's name, since tests run side by side.
+pub(crate) fn progress(name: String) -> ProgressCallback {
+    let last = AtomicU64::new(0);
+    Arc::new(move |progress| {
+        let interval = progress.elapsed.as_secs() / INTERVAL;
+        if last.swap(interval, Ordering::Relaxed) < interval {
+            let (states, memory) = (counted(progress.states, "state"), bytes(progress.bytes));
+            let (depth, time) = (progress.depth, seconds(progress.elapsed));
+            let _closed = writeln!(io::stderr(), "{name}: {states}, depth {depth}, {memory}, {time}");
+        }
+    })
+}

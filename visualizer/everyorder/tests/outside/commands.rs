@@ -1,0 +1,129 @@
+//! The installed command and the template's program, in an empty folder and without cargo.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use everyorder::{Check, Links, Options};
+use tempfile::{TempDir, tempdir};
+
+use crate::protocol::PROTOCOL;
+
+/// Runs `everyorder …` or `lock …`, checks the exit code, and returns the output.
+#[track_caller]
+fn run(dir: &TempDir, line: &str, code: i32) -> String {
+    let (program, args) = line.split_once(' ').unwrap();
+    let program =
+        Path::new(env!("CARGO_BIN_EXE_everyorder")).with_file_name(program.replace("lock", "examples/lock"));
+    let mut command = Command::new(program);
+    command.args(args.split(' ')).current_dir(dir).env_clear().env("PATH", dir.path());
+    let output = command.output().expect("the example `lock` should be built");
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert!(
+        output.status.code() == Some(code) && !text.contains("cargo lab"),
+        "{line}: {}\n{text}",
+        output.status
+    );
+    text
+}
+
+#[test]
+fn the_demo_is_shown_and_exported() {
+    let dir = tempdir().unwrap();
+    assert!(run(&dir, "everyorder demo", 0).contains("everyorder show target/traces/demo.json"));
+    assert!(run(&dir, "everyorder show target/traces/demo.json", 0).starts_with("paxos demo: violated"));
+    assert!(run(&dir, "everyorder export target/traces/demo.json --to svg", 0).contains("<svg"));
+}
+
+#[test]
+fn help_version_and_completions_need_no_build() {
+    let dir = tempdir().unwrap();
+    for program in ["everyorder", "lock"] {
+        assert!(run(&dir, &format!("{program} --version"), 0).contains(env!("CARGO_PKG_VERSION")));
+        let help = run(&dir, &format!("{program} --help"), 0);
+        let lines = help.lines().skip_while(|line| *line != "Commands:").skip(1);
+        let verbs: Vec<&str> = lines.map_while(|line| line.split_whitespace().next()).collect();
+        assert!(verbs.contains(&"search"), "{help}");
+        for verb in verbs.into_iter().filter(|verb| *verb != "help") {
+            assert!(
+                run(&dir, &format!("{program} {verb} --help"), 0)
+                    .contains(&format!("Usage: everyorder {verb}"))
+            );
+        }
+    }
+    for shell in ["bash", "zsh", "fish"] {
+        assert!(run(&dir, &format!("everyorder completions {shell}"), 0).contains("keep-going"));
+    }
+}
+
+#[test]
+fn new_refuses_bad_input_and_overwrites_nothing() {
+    let dir = tempdir().unwrap();
+    for args in ["1st", "a\"b", "search", "..", "fine --path nowhere"] {
+        run(&dir, &format!("everyorder new {args}"), 64);
+    }
+    assert_eq!(fs::read_dir(&dir).unwrap().count(), 0);
+    run(&dir, "everyorder new mine --git file:///a\"b --rev c", 0);
+    run(&dir, "everyorder new mine", 64);
+    let manifest = fs::read_to_string(dir.path().join("mine/Cargo.toml")).unwrap();
+    assert!(manifest.contains(r#"everyorder = { git = "file:///a\"b", rev = "c" }"#), "{manifest}");
+    assert!(run(&dir, "everyorder search", 64).contains("everyorder new"));
+}
+
+#[test]
+fn the_tutorial_quotes_the_new_project_and_its_output() {
+    let dir = tempdir().unwrap();
+    run(&dir, "everyorder new lock", 0);
+    let sources = ["main", "protocol"]
+        .map(|name| fs::read_to_string(dir.path().join(format!("lock/src/{name}.rs"))).unwrap());
+    let tutorial = fs::read_to_string("../../docs/tutorial.md").unwrap();
+    for (fence, whole) in [("```rust\n", sources.concat()), ("```text\n", run(&dir, "lock search", 10))] {
+        assert!(tutorial.contains(fence));
+        for block in tutorial.split(fence).skip(1).map(|rest| rest.split_once("```").unwrap().0) {
+            assert!(whole.contains(block), "{block}\nis not in\n{whole}");
+        }
+    }
+    let why = run(&dir, "everyorder show target/traces/lock-violated.json --plain -c why", 0);
+    assert!(why.contains("mutual exclusion is false since step 9"), "{why}");
+}
+
+#[test]
+fn traces_of_searches_and_tests_replay_over_their_links() {
+    let dir = tempdir().unwrap();
+    run(&dir, "lock search --links fifo", 0);
+    run(&dir, "lock search --links fifo --crashes 1 --trace search.json", 10);
+    let report = Check::of(&PROTOCOL, Options::default()).links(Links::Fifo).crashes(1).run();
+    fs::copy(&report.traces[0], dir.path().join("test.json")).unwrap();
+    let itf: serde_json::Value =
+        serde_json::from_str(&run(&dir, "everyorder export search.json --to itf", 0)).unwrap();
+    // An `Acquire` is consumed, and a `Grant` takes its place.
+    assert_eq!(itf["states"][1]["network"]["#set"].as_array().unwrap().len(), 3);
+    for file in ["search.json", "test.json"] {
+        assert!(
+            run(&dir, &format!("lock replay {file} --plain -c duplicate"), 64).contains("fifo links do not")
+        );
+        assert!(run(&dir, &format!("everyorder show {file}"), 0).starts_with("lock: violated"));
+        assert!(
+            run(&dir, &format!("lock replay {file} --check"), 10)
+                .contains("every step does what was recorded")
+        );
+    }
+}
+
+#[test]
+fn the_program_examines_explores_and_deploys() {
+    struct Down<'a>(&'a TempDir);
+    impl Drop for Down<'_> {
+        fn drop(&mut self) {
+            run(self.0, "everyorder down --dir cluster", 0);
+        }
+    }
+    let dir = tempdir().unwrap();
+    assert!(run(&dir, "lock doctor", 0).contains("holder"));
+    assert!(run(&dir, "lock explore --clients 4 --plain", 0).contains("5 nodes"));
+    let down = Down(&dir);
+    run(&dir, "lock up --dir cluster --detach", 0);
+    assert!(run(&dir, "everyorder status --dir cluster", 0).contains("worker3"));
+    drop(down);
+    run(&dir, "everyorder replay --run cluster", 0);
+}

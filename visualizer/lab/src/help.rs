@@ -1,0 +1,100 @@
+//! Answers `--help` without a build: from the last build of a program, or else from the manual's command reference.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::{env, fs};
+
+use shell::{Console, ExitCode, Workspace};
+
+use crate::{launch, supervise};
+
+/// The lab whose options the command reference shows.
+const REFERENCE_LAB: &str = "raft";
+
+pub(crate) fn is_asked(args: &[OsString]) -> bool {
+    args.iter().take_while(|arg| *arg != "--").any(|arg| arg == "--help" || arg == "-h")
+}
+
+/// Prints the help of a driver's command, which is the first argument.
+pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    if let Err(error) = Workspace::find(&console.here).and_then(|workspace| workspace.check(lab)) {
+        console.error(error);
+        return ExitCode::Usage;
+    }
+    let verb = args[0].to_string_lossy();
+    // Without a manual, only the driver can answer.
+    let driver = match reference(console) {
+        Some(_) => built(&format!("{lab}-driver")),
+        None => match launch::driver_of(lab, "", console) {
+            Ok(driver) => Some(driver),
+            Err(code) => return code,
+        },
+    };
+    match driver {
+        Some(driver) if verb == "up" || verb == "serve" => launch::become_program(&driver, args, console),
+        Some(driver) => supervise::run(&driver, args, console),
+        None => from_manual(&verb, Some(lab), console),
+    }
+}
+
+/// Prints the help of a viewer's command, which is the first argument.
+pub(crate) fn of_viewer(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    match built("viewer") {
+        Some(viewer) => launch::become_program(&viewer, args, console),
+        None => from_manual(&args[0].to_string_lossy(), None, console),
+    }
+}
+
+pub(crate) fn of_benchmark(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    let labs = Workspace::find(&console.here).map(|workspace| workspace.labs()).unwrap_or_default();
+    match labs.iter().find_map(|lab| built(&format!("{lab}-bench"))) {
+        Some(benchmark) => launch::become_program(&benchmark, args, console),
+        None => from_manual("bench", None, console),
+    }
+}
+
+/// Returns the newest build of a program in this program's target folder.
+fn built(name: &str) -> Option<PathBuf> {
+    let target = env::current_exe().ok()?.parent()?.parent()?.to_owned();
+    let builds = ["debug", "release"].into_iter().map(|profile| target.join(profile).join(name));
+    builds.filter_map(|path| Some((path.metadata().ok()?.modified().ok()?, path))).max().map(|(_, path)| path)
+}
+
+fn reference(console: &Console<'_>) -> Option<String> {
+    fs::read_to_string(Workspace::find(&console.here).ok()?.root.join("docs/commands.md")).ok()
+}
+
+fn from_manual(verb: &str, lab: Option<&str>, console: &mut Console<'_>) -> ExitCode {
+    let Some(text) = reference(console).and_then(|page| excerpt(&page.replace('\r', ""), verb, lab)) else {
+        console.error(format_args!(
+            "`{verb}` is not compiled yet, and `docs/commands.md` does not describe it; run it once"
+        ));
+        return ExitCode::BadFile;
+    };
+    let note = "note: this is from `docs/commands.md`; all options are listed once a first run has compiled the command";
+    let written = console.print(&text.lines().chain(["", note]).collect::<Vec<_>>());
+    console.written(written, ExitCode::Success)
+}
+
+/// Returns the section of a command, without the options of another lab.
+fn excerpt(page: &str, verb: &str, lab: Option<&str>) -> Option<String> {
+    let section = |title: &str| {
+        let (_, rest) = page.split_once(&format!("## cargo lab {title}\n\n```text\n"))?;
+        Some(rest.split_once("\n```")?.0.to_owned())
+    };
+    let Some(lab) = lab.filter(|lab| *lab != REFERENCE_LAB) else { return section(verb) };
+    section(&format!("{verb} {lab}")).or_else(|| {
+        let text = section(verb)?.replace(&format!("{verb} {REFERENCE_LAB}"), &format!("{verb} {lab}"));
+        // The first paragraph describes the lab, and a lab's own options all take a `<VALUE>`.
+        let common: Vec<&str> =
+            text.split("\n\n").skip(1).filter(|part| !part.starts_with("Bounds:")).collect();
+        Some(
+            common
+                .join("\n\n")
+                .lines()
+                .filter(|line| !line.contains("<VALUE>"))
+                .collect::<Vec<_>>()
+                .join("\n"),
+        )
+    })
+}
