@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use ahash::AHashMap;
 use framework::testing::Links;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ComponentId, EventId, Space};
 use crate::outbox::Outbox;
-use crate::visited::mix;
 
 /// A message of some sender: its receiver, and its number on that link.
 type Message = (u16, u32);
@@ -201,4 +201,8 @@ impl Space {
             |table: &Outboxes| table.bytes + table.changes.capacity() * 24 + table.sends.capacity() * 16;
         self.outboxes.iter().map(bytes).sum()
     }
+}
+
+fn mix(hash: u64) -> u64 {
+    xxh3_64(&hash.to_le_bytes())
 }
