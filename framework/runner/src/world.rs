@@ -757,6 +757,9 @@ impl World {
 }
 
 impl Locals for World {
+    fn consumes_messages(&self) -> bool {
+        self.links.consume()
+    }
     fn len(&self) -> usize {
         self.nodes.len()
     }
@@ -804,6 +807,9 @@ struct Before<'a> {
 }
 
 impl Locals for Before<'_> {
+    fn consumes_messages(&self) -> bool {
+        self.world.links.consume()
+    }
     fn len(&self) -> usize {
         self.world.nodes.len()
     }

@@ -55,6 +55,10 @@ pub trait Locals {
     fn local(&self, i: usize) -> &Local;
     /// Calls `visit` with every message in the network until it breaks, in no particular order.
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>);
+    /// Whether a delivery takes its message out of the network.
+    fn consumes_messages(&self) -> bool {
+        false
+    }
 }
 
 impl<L: Locals> Source for L {
@@ -79,6 +83,15 @@ impl<L: Locals> Source for L {
         local.up && !matches!(local.suspended(), Some(Stimulus::Init | Stimulus::Restart))
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
+        // A handler that waits for a choice has had no effect yet, so its message must not be missing either.
+        for i in (0..Locals::len(self)).filter(|_| self.consumes_messages()) {
+            if let Some(Stimulus::Message { from, message }) = self.local(i).suspended()
+                && visit(&Envelope { from, to: Locals::address(self, i), message: message.clone() })
+                    .is_break()
+            {
+                return;
+            }
+        }
         Locals::messages(self, visit);
     }
 }

@@ -117,7 +117,7 @@ pub(super) fn begin(
 ) -> World {
     let nodes = nodes.iter().enumerate();
     let nodes: Vec<_> = nodes.map(|(i, node)| tables.node(i, node.clone(), rules, counts)).collect();
-    let mut world = World::new(nodes, residuals.to_vec());
+    let mut world = World::new(nodes, residuals.to_vec(), rules.links);
     for i in 0..start.locals.len() {
         counts.timers_set(i, &world.nodes[i], 0, rules.fires[i]);
         for (to, message) in start.in_flight(i) {

@@ -53,6 +53,7 @@ pub(super) struct World {
     timers: Vec<Choices<Rc<Timer>>>,
     /// For each monitor what it knows.
     pub(super) residuals: Vec<Vec<u8>>,
+    links: Links,
     used: Used,
     /// The number of the probe among those of its thread, from 1.
     pub(super) probe: u64,
@@ -63,7 +64,7 @@ pub(super) struct World {
 
 impl World {
     /// Returns a state without messages.
-    pub(super) fn new(nodes: Vec<Rc<Known>>, residuals: Vec<Vec<u8>>) -> Self {
+    pub(super) fn new(nodes: Vec<Rc<Known>>, residuals: Vec<Vec<u8>>, links: Links) -> Self {
         let count = nodes.len();
         let mut world = Self {
             sum: nodes.iter().fold(0, |sum, node| sum.wrapping_add(node.hash)),
@@ -73,6 +74,7 @@ impl World {
             inboxes: vec![Choices::default(); count],
             timers: vec![Choices::default(); count],
             residuals,
+            links,
             used: Used::default(),
             probe: 0,
         };
@@ -329,6 +331,9 @@ impl<'a> Scene<'a> {
 }
 
 impl Locals for Scene<'_> {
+    fn consumes_messages(&self) -> bool {
+        self.world.links.consume()
+    }
     fn len(&self) -> usize {
         self.world.nodes.len()
     }

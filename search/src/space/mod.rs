@@ -730,6 +730,9 @@ pub(crate) struct StateRef<'a> {
 }
 
 impl Locals for StateRef<'_> {
+    fn consumes_messages(&self) -> bool {
+        self.space.links.consume()
+    }
     fn len(&self) -> usize {
         self.space.len()
     }

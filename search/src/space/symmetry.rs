@@ -338,8 +338,8 @@ impl Space {
         ids: &[Vec<ComponentId>],
         settings: &Settings,
     ) -> Result<(), String> {
-        if self.links.consume() {
-            return Err("it needs duplicating links".to_owned());
+        if let Some(reason) = self.coupling {
+            return Err(reason.to_owned());
         }
         if !settings.step_invariants.is_empty() {
             return Err("properties of steps may tell servers apart".to_owned());

@@ -712,6 +712,9 @@ fn framed(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 impl Locals for State {
+    fn consumes_messages(&self) -> bool {
+        self.links.consume()
+    }
     fn len(&self) -> usize {
         self.addresses.len()
     }

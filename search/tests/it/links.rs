@@ -237,3 +237,39 @@ fn a_profile_blames_messages_in_flight_and_no_duplicates() {
     let messages = profile.rows.iter().find(|row| matches!(row.item, search::ProfileItem::Message { .. }));
     assert!(messages.unwrap().without < profile.states && profile.repeats.is_empty());
 }
+
+/// Passes a token to a node of its choice.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Passer;
+
+impl Node for Passer {
+    type Message = ();
+    type Timer = ();
+    const CHOOSES: bool = true;
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        if ctx.address() == address(0) {
+            ctx.send(address(1), ());
+        }
+    }
+
+    fn on_message(&mut self, _: Address, (): (), ctx: &mut Context<(), ()>) {
+        let next = ctx.choose([address(0), address(1)]);
+        ctx.send(next, ());
+    }
+}
+
+#[test]
+fn a_token_is_not_missing_while_its_receiver_chooses() {
+    let mut system = System::new();
+    system.set_links(Links::Fifo);
+    (0..2).for_each(|me| system.add(address(me), Passer).unwrap());
+    let start = State::initial(&system).unwrap();
+    let settings =
+        Settings::default().invariant(Predicate::holds("one token", |view| view.envelopes().len() == 1));
+    let results = search::bfs(&start, &settings);
+    assert_eq!((results.verdict, results.stats.states), (Verdict::Exhausted, 8));
+    assert!(search::random_dfs(&start, &settings, RandomDfs { seed: 0, probes: Some(2) }).trace.is_none());
+    let choosing = start.step(&start.events(&settings.delivery)[0], &settings.delivery).unwrap();
+    assert_eq!((choosing.network().len(), choosing.view().envelopes().len()), (0, 1));
+}
