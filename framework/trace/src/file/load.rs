@@ -389,7 +389,7 @@ mod tests {
         let mut has: Vec<&str> =
             schema["properties"].as_object().unwrap().keys().map(String::as_str).collect();
         has.sort_unstable();
-        let mut known = [&KNOWN[..], &["code", "test"]].concat();
+        let mut known = [&KNOWN[..], &["code", "links", "test"]].concat();
         known.sort_unstable();
         assert_eq!(known, has);
     }
