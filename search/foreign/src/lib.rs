@@ -1,7 +1,7 @@
 //! Checks sans-IO libraries whose objects are neither `Clone` nor `Serialize`.
 //!
 //! An adapter implements [`Foreign`]. The search stores each node's input history and a serializable view, and gets an object
-//! back by replaying the history. [`check`] runs a search, audits the views and confirms the counterexample on new objects.
+//! back by replaying the history. [`check()`] runs a search, audits the views and confirms the counterexample on new objects.
 //!
 //! ```
 //! use foreign::{Foreign, Host, Identity, Outputs};
