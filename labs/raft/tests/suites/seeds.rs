@@ -16,7 +16,7 @@ const COUNT: &str = "RAFT_SUITES_SEEDS";
 /// The default number of seeds: some seconds for most parts.
 const DEFAULT: u64 = 5;
 
-/// Seeds with which guided tests meet a stall that is no bug: its name, the design, the part and the seed.
+/// Seeds with which guided tests meet a benign stall: its name, the design, the part and the seed.
 pub(crate) const BENIGN_STALLS: [(&str, &str, &str, u64); 2] =
     [("long_split_vote", "reference", "part7", 3), ("learner_has_the_newest_log", "quiet", "part8", 3)];
 
