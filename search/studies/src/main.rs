@@ -137,7 +137,10 @@ impl Options {
             !matches!(checked.results.verdict, Verdict::Nondeterministic(_))
                 && checked.audit.as_ref().is_none_or(|audit| audit.difference.is_none())
         });
-        Ok(is_sound && missing.is_empty() && found.failures.is_empty() == scenario.findings.is_empty())
+        // A failure that no search gets past, such as a hung handler, is not among `failures`.
+        let is_known =
+            found.rest.trace.is_none() && found.failures.is_empty() == scenario.findings.is_empty();
+        Ok(is_sound && missing.is_empty() && is_known)
     }
 
     /// Prints and saves the trace, if there is one.
