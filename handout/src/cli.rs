@@ -151,14 +151,10 @@ struct Bugs {
     #[arg(long, conflicts_with_all = ["out", "jobs", "fresh"])]
     locate: bool,
     /// Instead of the matrix, measure the CPU time to each bug without a scenario, for BFS, random and guided search
-    #[arg(long, conflicts_with_all = ["out", "jobs", "fresh", "named", "locate"])]
+    #[arg(long, conflicts_with_all = ["out", "fresh", "named", "locate"])]
     time_to_bug: bool,
-    /// The number of seeds for each bug and strategy
-    #[arg(long, value_name = "N", default_value_t = 5, requires = "time_to_bug", value_parser = clap::value_parser!(u8).range(1..))]
-    seeds: u8,
-    /// The limit of each search, at most 60
-    #[arg(long, value_name = "N", default_value_t = 10, requires = "time_to_bug", value_parser = clap::value_parser!(u8).range(1..=60))]
-    cpu_seconds: u8,
+    #[command(flatten)]
+    effort: bugs::Effort,
     /// Run only the tests that a bug names: faster, but the matrix lacks the other tests that find it
     #[arg(long, conflicts_with = "out")]
     named: bool,
@@ -373,9 +369,7 @@ pub(crate) fn main() -> ExitCode {
             fresh: command.fresh,
             oldest: command.oldest,
             locate: command.locate,
-            time_to_bug: command
-                .time_to_bug
-                .then_some(bugs::Effort { seeds: command.seeds, cpu_seconds: command.cpu_seconds }),
+            time_to_bug: command.time_to_bug.then_some(command.effort),
             out: command.out,
         }),
         Command::Grade(command) => command.run(),

@@ -218,8 +218,8 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     if let Some(count) = options.sample {
         bugs = sample(bugs, count, &options.seed);
     }
-    if let Some(effort) = options.time_to_bug {
-        return hunt::run(&root, &bugs, effort);
+    if let Some(effort) = &options.time_to_bug {
+        return hunt::run(&root, &bugs, effort, options.jobs);
     }
     if options.locate {
         return locate::run(&root, &bugs, options.named);

@@ -68,26 +68,36 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
             reference_passes(root, &reference, suite, how)?;
         }
     }
+    let finished = AtomicUsize::new(0);
+    in_jobs(&all, how.jobs, |job, work| {
+        let kill = run_one(root, job, work, how).with_context(|| work.bug.name.clone())?;
+        if !how.quiet {
+            let word = if kill.problem().is_none() { "killed" } else { "NOT KILLED" };
+            let number = finished.fetch_add(1, Ordering::Relaxed) + 1;
+            note(format!("[{number}/{}] {} {word} ({:.1} s)", bugs.len(), kill.bug.name, kill.seconds));
+        }
+        Ok(kill)
+    })
+}
+
+/// Maps items on `jobs` threads, keeping their order. `run` gets the number of its job, which selects a workspace.
+pub(super) fn in_jobs<T: Sync, R: Send>(
+    items: &[T],
+    jobs: usize,
+    run: impl Fn(usize, &T) -> Result<R> + Sync,
+) -> Result<Vec<R>> {
     let next = AtomicUsize::new(0);
     let done = Mutex::new(BTreeMap::new());
     let job = |job: usize| -> Result<()> {
-        while let Some((at, work)) = {
+        loop {
             let at = next.fetch_add(1, Ordering::Relaxed);
-            all.get(at).map(|work| (at, work))
-        } {
-            let kill = run_one(root, job, work, how).with_context(|| work.bug.name.clone())?;
-            let mut done = done.lock().unwrap_or_else(PoisonError::into_inner);
-            if !how.quiet {
-                let word = if kill.problem().is_none() { "killed" } else { "NOT KILLED" };
-                let number = done.len() + 1;
-                note(format!("[{number}/{}] {} {word} ({:.1} s)", bugs.len(), kill.bug.name, kill.seconds));
-            }
-            done.insert(at, kill);
+            let Some(item) = items.get(at) else { return Ok(()) };
+            let result = run(job, item)?;
+            done.lock().unwrap_or_else(PoisonError::into_inner).insert(at, result);
         }
-        Ok(())
     };
     std::thread::scope(|scope| {
-        let workers = how.jobs.clamp(1, bugs.len().max(1));
+        let workers = jobs.clamp(1, items.len().max(1));
         let threads: Vec<_> = (0..workers).map(|number| scope.spawn(move || job(number))).collect();
         threads.into_iter().try_for_each(|thread| match thread.join() {
             Ok(result) => result,
