@@ -1,6 +1,7 @@
 //! Names the nodes of a system: `server1`, `client2`, `viewserver`.
 
 use std::cell::{Cell, RefCell};
+use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
@@ -26,7 +27,7 @@ const LABEL_MAX: usize = 14;
 ///
 /// Source: DSLabs `Address`. Sub-addresses are not needed: an embedded node shares its host's address
 /// ([`Context::embed`](crate::Context::embed)).
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Address {
     label: [u8; LABEL_MAX],
     number: Option<u16>,
@@ -70,6 +71,41 @@ impl Address {
     /// The number, if the address has one: `1` of `server1`.
     pub const fn number(&self) -> Option<u16> {
         self.number
+    }
+
+    /// The label as a little-endian integer, which is compared and encoded in registers.
+    #[inline]
+    fn label_bits(&self) -> u128 {
+        let (Some(low), Some(high)) = (self.label.first_chunk(), self.label.last_chunk()) else {
+            unreachable!()
+        };
+        u128::from(u64::from_le_bytes(*low)) | u128::from(u64::from_le_bytes(*high)) << (8 * (LABEL_MAX - 8))
+    }
+
+    /// Writes the canonical bytes to the start of `out`, and returns them.
+    fn encode<'o>(&self, out: &'o mut [u8; LABEL_MAX + 3]) -> &'o [u8] {
+        let mut bits = self.label_bits();
+        // All bytes after the label are zero.
+        let mut len = 16 - bits.leading_zeros() as usize / 8;
+        if let Some(number) = self.number {
+            bits |= u128::from(number) << (8 * (len + 1));
+            out[16] = number.to_le_bytes()[1];
+            len += 3;
+        }
+        out[..16].copy_from_slice(&bits.to_le_bytes());
+        &out[..len]
+    }
+}
+
+impl Ord for Address {
+    fn cmp(&self, other: &Self) -> Ordering {
+        (self.label_bits().swap_bytes(), self.number).cmp(&(other.label_bits().swap_bytes(), other.number))
+    }
+}
+
+impl PartialOrd for Address {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
     }
 }
 
@@ -146,16 +182,7 @@ impl Serialize for Address {
         if serializer.is_human_readable() {
             return serializer.serialize_newtype_struct(SERDE_NAME, &self.to_string());
         }
-        let mut bytes = [0_u8; LABEL_MAX + 3];
-        bytes[..LABEL_MAX].copy_from_slice(&self.label);
-        // All bytes after the label are zero.
-        let mut len =
-            16 - u128::from_le_bytes(*bytes.first_chunk().expect("17 bytes")).leading_zeros() as usize / 8;
-        if let Some(number) = self.number {
-            [bytes[len + 1], bytes[len + 2]] = number.to_le_bytes();
-            len += 3;
-        }
-        serializer.serialize_bytes(&bytes[..len])
+        serializer.serialize_bytes(self.encode(&mut [0; LABEL_MAX + 3]))
     }
 }
 
@@ -299,6 +326,25 @@ mod tests {
             prop_assert_eq!(postcard::from_bytes::<Address>(&bytes).unwrap(), address);
             let value = crate::testing::Value::of(&address);
             prop_assert_eq!(value, crate::testing::Value::Address(address.to_string()));
+        }
+    }
+
+    #[test]
+    fn bytes_and_order_follow_the_label_and_then_the_number() {
+        let mut all = Vec::new();
+        for len in 1..=LABEL_MAX {
+            for label in [&"abcdefghijklmn"[..len], &format!("{}Z", &"abcdefghijklmn"[..len - 1])] {
+                all.push(Address::named(label));
+                all.extend([0, 2, 0x101, u16::MAX].map(|number| Address::numbered(label, number)));
+            }
+        }
+        for a in &all {
+            let mut bytes = a.label().as_bytes().to_vec();
+            bytes.extend(a.number().into_iter().flat_map(|number| [0, number as u8, (number >> 8) as u8]));
+            assert_eq!(crate::encoding::encode(a).unwrap()[1..], bytes);
+            for b in &all {
+                assert_eq!(a.cmp(b), (a.label(), a.number()).cmp(&(b.label(), b.number())));
+            }
         }
     }
 }

@@ -50,12 +50,21 @@ pub fn encode_into<T: Serialize>(value: &T, out: &mut Vec<u8>) -> Result<(), Enc
 /// A vector to which bytes are appended slice by slice. (`postcard::to_extend` appends them one by one.)
 struct Appended(Vec<u8>);
 
+/// Most slices are varints of one byte, for which a call of `memcpy` costs more than the copy.
+#[inline]
+fn append(out: &mut Vec<u8>, data: &[u8]) {
+    match data {
+        [byte] => out.push(*byte),
+        _ => out.extend_from_slice(data),
+    }
+}
+
 impl Flavor for Appended {
     type Output = Vec<u8>;
 
     #[inline]
     fn try_extend(&mut self, data: &[u8]) -> postcard::Result<()> {
-        self.0.extend_from_slice(data);
+        append(&mut self.0, data);
         Ok(())
     }
 
@@ -132,7 +141,7 @@ impl Flavor for Chunked<'_> {
         if self.chunk.len() + data.len() > self.size {
             return self.overflow(data);
         }
-        self.chunk.extend_from_slice(data);
+        append(&mut self.chunk, data);
         Ok(())
     }
 

@@ -126,7 +126,7 @@ impl Subject {
                     let (text, digest) = named(i);
                     noted.next(Activity::Handler, &self.address, &text, digest);
                 }
-                let effect = self.compare(|| Ok(copy.clone()), event, &mut lent);
+                let effect = self.compare(|_| Ok(copy.clone()), event, &mut lent);
                 let effect = effect.unwrap_or_else(Effect::Unsound);
                 if let (true, Effect::Change { local, sent, .. }) = (supervision.try_debug, &effect) {
                     try_debug(local.as_ref().map_or(&self.local, |(local, _)| local), sent);
@@ -147,9 +147,10 @@ impl Subject {
     /// copy itself is only compared to find the reason: that would be one more encoding for each event.
     pub(crate) fn try_alone(&self, event: &Event, lent: &mut Lent) -> Effect {
         let mut rebuilt = lent.rebuilt.take();
-        let copy = || match &rebuilt {
-            Some(rebuilt) => Ok(rebuilt.clone()),
-            None => Ok(rebuilt.insert(self.decoded()?).clone()),
+        let copy = |changes| {
+            let copy = rebuilt.take().map_or_else(|| self.decoded(), Ok)?;
+            // After a change, a walk has no more events for this node.
+            Ok(if changes { copy } else { rebuilt.insert(copy).clone() })
         };
         let effect = self.compare(copy, event, lent).unwrap_or_else(Effect::Unsound);
         lent.rebuilt = rebuilt;
@@ -165,24 +166,24 @@ impl Subject {
         }
     }
 
-    /// Runs the handler twice and compares the results.
+    /// Runs the handler twice and compares the results. `copy` is told whether the first run changed the node.
     fn compare(
         &self,
-        copy: impl FnOnce() -> Result<Local, String>,
+        copy: impl FnOnce(bool) -> Result<Local, String>,
         event: &Event,
         lent: &mut Lent,
     ) -> Result<Effect, String> {
         let used = lent.unchanged.take();
         let first_copy = || Ok(used.unwrap_or_else(|| Local::clone(&self.local)));
         let first = self.run(first_copy, event, std::mem::take(&mut lent.bytes.0))?;
-        let second = self.run(copy, event, std::mem::take(&mut lent.bytes.1))?;
+        let changed = first.as_ref().is_ok_and(|run| run.bytes[..] != self.bytes[..]);
+        let second = self.run(|| copy(changed), event, std::mem::take(&mut lent.bytes.1))?;
         match (first, second) {
             (Ok(first), Ok(second)) => {
                 if first.bytes != second.bytes || first.sent != second.sent {
                     return Err(difference(&first, &second));
                 }
                 let Run { local, bytes, sent, interruptions } = first;
-                let changed = bytes[..] != self.bytes[..];
                 let cancelled = self.cancelled(event, &local);
                 let effect = if changed {
                     let local = Some((Arc::new(local), bytes[..].into()));
@@ -261,7 +262,8 @@ impl Subject {
     }
 
     fn compared_self(&self) -> Option<String> {
-        let bytes = self.local.encode().ok()?;
+        let mut bytes = Vec::with_capacity(self.bytes.len());
+        self.local.encode_into(&mut bytes).ok()?;
         (bytes[..] != self.bytes[..]).then(|| {
             let after = self.local.node.value();
             let before = self.local.node.rebuild(Local::node_bytes(&self.bytes)).map(|node| node.value());

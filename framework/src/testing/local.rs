@@ -326,7 +326,7 @@ impl Local {
     ///
     /// When the node has no canonical bytes.
     pub fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        debug_assert!(out.is_empty(), "the length of the node's own bytes is counted from the beginning");
+        assert!(out.is_empty(), "the length of the node's own bytes is counted from the beginning");
         self.node.encode_into(out)?;
         self.encode_rest(out)
     }

@@ -39,6 +39,11 @@ pub trait Source {
     }
     /// Calls `visit` with every message in the network until it breaks, in no particular order.
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>);
+    /// The index of an address, in one virtual call instead of one for each node.
+    #[doc(hidden)]
+    fn index_of_address(&self, address: Address) -> Option<usize> {
+        (0..self.len()).find(|i| self.address(*i) == address)
+    }
 }
 
 /// A [`Source`] whose nodes are [`Local`]s, as in searches and in runs.
@@ -141,6 +146,7 @@ pub struct View<'a> {
 
 impl<'a> View<'a> {
     /// A view of a system.
+    #[inline]
     pub fn new(source: &'a dyn Source) -> Self {
         Self { source, read: Cell::new(ReadSet::default()) }
     }
@@ -150,6 +156,7 @@ impl<'a> View<'a> {
         self.read.get()
     }
 
+    #[inline]
     fn reading(&self, i: usize) {
         let mut read = self.read.get();
         match 1_u64.checked_shl(u32::try_from(i).unwrap_or(u32::MAX)) {
@@ -163,8 +170,9 @@ impl<'a> View<'a> {
         self.read.set(ReadSet { network: true, ..self.read.get() });
     }
 
+    #[inline]
     fn index(&self, address: Address) -> Option<usize> {
-        (0..self.source.len()).find(|i| self.source.address(*i) == address)
+        self.source.index_of_address(address)
     }
 
     /// The addresses of all nodes, in the order in which they were added.

@@ -1,9 +1,9 @@
 //! The answers of the predicates at the state of a probe. After an event, only those that may have changed are asked.
 
-use ahash::AHashSet;
 use framework::Address;
 use framework::testing::{Parts, Predicate, ReadSet, View};
 
+use super::random::mix;
 use super::tables::Known;
 use super::world::{Scene, World};
 use crate::guard;
@@ -33,7 +33,7 @@ struct Pair {
 }
 
 /// The greatest number of pairs of nodes that are remembered.
-const PAIRS_MAX: usize = 1 << 16;
+const PAIRS_MAX: usize = 1 << 14;
 
 /// The predicates of a search, arranged by the nodes that they are about.
 pub(super) struct Questions {
@@ -86,8 +86,8 @@ pub(super) struct Answers {
     of_nodes: Vec<Vec<Option<bool>>>,
     /// For each invariant about whole states all that it read in the probes so far.
     ever_read: Vec<ReadSet>,
-    /// Pairs of nodes, by their [numbers](Known::id), for which all invariants about two nodes hold.
-    pairs: AHashSet<(u64, u64)>,
+    /// Pairs of nodes, by their [numbers](Known::id), for which all invariants about two nodes hold: a direct-mapped cache.
+    pairs: Vec<(u64, u64)>,
 }
 
 impl Answers {
@@ -97,7 +97,7 @@ impl Answers {
             read: vec![None; count],
             of_nodes: vec![vec![None; nodes]; count],
             ever_read: vec![ReadSet::default(); settings.invariants.len()],
-            pairs: AHashSet::new(),
+            pairs: vec![(0, 0); PAIRS_MAX],
         }
     }
 
@@ -184,9 +184,12 @@ impl Answers {
                 node.holds.set(true);
             }
         }
-        for Pair { nodes: (i, j), invariants } in &questions.pairs {
+        for Pair { nodes: (i, j), invariants } in
+            questions.pairs.iter().filter(|pair| affected(pair.nodes.0) || affected(pair.nodes.1))
+        {
             let (a, b): (&Known, &Known) = (&nodes[*i], &nodes[*j]);
-            if !(affected(*i) || affected(*j)) || self.pairs.contains(&(a.id, b.id)) {
+            let cached = &mut self.pairs[mix(a.id, b.id) as usize % PAIRS_MAX];
+            if *cached == (a.id, b.id) {
                 continue;
             }
             let view = View::new(scene);
@@ -199,10 +202,7 @@ impl Answers {
             if invariants.iter().any(fails) {
                 return false;
             }
-            if self.pairs.len() >= PAIRS_MAX {
-                self.pairs.clear();
-            }
-            self.pairs.insert((a.id, b.id));
+            *cached = (a.id, b.id);
         }
         for number in &questions.whole {
             if !self.is_open(*number, changed) {

@@ -536,7 +536,13 @@ impl<'p> Walker<'p> {
         let settings = &self.plan.settings;
         let (was, is) =
             (Scene { world: &self.world, before: Some((node, before)), messages }, Scene::now(&self.world));
+        let checked = &self.world.nodes[node].checked_step;
+        let this_step = self.path.last().map(|(_, cause)| (before.id, cause.key()));
+        let is_repeat = checked.get() == this_step && !settings.supervision.thorough;
         for (number, invariant) in settings.step_invariants.iter().enumerate() {
+            if is_repeat && invariant.is_of_node() {
+                continue;
+            }
             let (before, after) = (View::new(&was), View::new(&is));
             let step = Step { before: &before, event, after: &after };
             let check = || invariant.check(&step).is_ok();
@@ -549,6 +555,7 @@ impl<'p> Walker<'p> {
                 Err((predicate, panic)) => return Err(self.panicked(predicate, panic)),
             }
         }
+        checked.set(this_step);
         Ok(())
     }
 

@@ -38,7 +38,12 @@ pub(super) struct Known {
     pub(super) holds: Cell<bool>,
     /// Its abstraction, once a guided search has asked for it.
     pub(super) shape: OnceCell<Rc<Shape>>,
+    /// The last step to here that satisfied the step invariants about one node.
+    pub(super) checked_step: Cell<Option<Input>>,
 }
+
+/// The id of a node, and the [key](Cause::key) of an event at it.
+type Input = (u64, (u64, usize));
 
 /// A message with its sender and its receiver.
 pub(super) struct Sent {
@@ -155,7 +160,7 @@ pub(super) struct Tables {
     nodes: Vec<HashTable<Rc<Known>>>,
     messages: HashTable<Rc<Sent>>,
     timers: Vec<AHashMap<PendingTimer, Rc<Timer>>>,
-    effects: AHashMap<(u64, (u64, usize)), Outcome>,
+    effects: AHashMap<Input, Outcome>,
     bytes: usize,
 }
 
@@ -231,6 +236,7 @@ impl Tables {
             mark,
             holds: Cell::new(false),
             shape: OnceCell::new(),
+            checked_step: Cell::new(None),
         });
         self.nodes[i].insert_unique(hash, Rc::clone(&known), |known| known.hash);
         known

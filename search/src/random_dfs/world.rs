@@ -334,12 +334,15 @@ impl Locals for Scene<'_> {
     fn consumes_messages(&self) -> bool {
         self.world.links.consume()
     }
+    #[inline]
     fn len(&self) -> usize {
         self.world.nodes.len()
     }
+    #[inline]
     fn address(&self, i: usize) -> Address {
         self.world.nodes[i].subject.address
     }
+    #[inline]
     fn local(&self, i: usize) -> &Local {
         match self.before {
             Some((node, known)) if node == i => &known.subject.local,

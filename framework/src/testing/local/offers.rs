@@ -79,6 +79,7 @@ impl Local {
     }
 
     /// The event whose handler waits for a choice.
+    #[inline]
     pub fn suspended(&self) -> Option<Stimulus<'_>> {
         self.choosing.as_ref().map(|choosing| choosing.input.stimulus())
     }

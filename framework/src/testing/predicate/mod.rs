@@ -56,6 +56,7 @@ pub const PROGRESS_MAX: u32 = 1_000_000;
 
 impl Outcome {
     /// It holds.
+    #[inline]
     pub fn holds() -> Self {
         Self { holds: true, ..Self::default() }
     }
@@ -103,6 +104,7 @@ impl Outcome {
     }
 
     /// Whether it holds.
+    #[inline]
     pub fn is_ok(&self) -> bool {
         self.holds
     }
@@ -272,6 +274,7 @@ impl Predicate {
     }
 
     /// Its structure.
+    #[inline]
     pub fn parts(&self) -> &Parts {
         &self.0.parts
     }

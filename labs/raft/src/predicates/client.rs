@@ -1,6 +1,6 @@
 //! The results of clients, compared with the logs.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use clientserver::{KvCommand, KvResponse};
 use framework::testing::{Outcome, Predicate};
@@ -22,10 +22,9 @@ pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
             .workers()
             .flat_map(|worker| {
                 let results = worker.results::<KvResponse>().unwrap_or_default().iter().enumerate();
-                let writes = results
+                results
                     .filter(|(_, r)| matches!(r, KvResponse::PutOk | KvResponse::AppendResult { .. }))
-                    .map(|(i, _)| (worker.address(), i));
-                writes.collect::<Vec<_>>()
+                    .map(move |(i, _)| (worker.address(), i))
             })
             .collect();
         if writes.is_empty() {
@@ -35,29 +34,28 @@ pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         let discarded: BTreeSet<Address> =
             servers.iter().filter(|(_, node)| node.first_index() > 1).map(|(server, _)| *server).collect();
         let is_hidden = |configuration| is_quorum(configuration, |server| discarded.contains(&server));
-        if is_hidden(&group.bootstrap)
-            || servers.iter().any(|(_, node)| is_hidden(group.latest_configuration(node)))
+        if !discarded.is_empty()
+            && (is_hidden(&group.bootstrap)
+                || servers.iter().any(|(_, node)| is_hidden(group.latest_configuration(node))))
         {
             return Outcome::holds();
         }
-        let mut places: BTreeMap<(Address, u64), BTreeSet<(u64, u64)>> = BTreeMap::new();
-        for (_, node) in &servers {
-            for index in node.first_index()..=node.last_index() {
-                let Some(entry) = node.entry(index) else { continue };
-                if let EntryKind::Command(command) = entry.kind {
-                    places.entry((command.client, command.sequence)).or_default().insert((index, entry.term));
-                }
-            }
-        }
-        let copies = |(index, term): &(u64, u64)| Group::holders(&servers, *index, *term);
+        let copies = |(index, term): (u64, u64)| Group::holders(&servers, index, term);
         for (client, index) in writes {
             // The first command of a client has number 1.
-            let places = places.get(&(client, index as u64 + 1)).into_iter().flatten();
+            let sequence = index as u64 + 1;
+            let places = servers.iter().flat_map(|(_, node)| {
+                (node.first_index()..=node.last_index()).filter_map(move |index| {
+                    let entry = node.entry(index)?;
+                    let EntryKind::Command(command) = entry.kind else { return None };
+                    (command.sequence == sequence && command.client == client).then_some((index, entry.term))
+                })
+            });
             // Logs that have the entry are the same up to there, so any of them shows its configuration.
             let committed = places.clone().any(|(index, term)| {
                 let mut holders = servers.iter().map(|(_, node)| node);
-                let holder = holders.find(|node| node.entry(*index).is_some_and(|entry| entry.term == *term));
-                holder.is_some_and(|node| group.is_stored(&servers, node, *index, *term))
+                let holder = holders.find(|node| node.entry(index).is_some_and(|entry| entry.term == term));
+                holder.is_some_and(|node| group.is_stored(&servers, node, index, term))
             });
             if !committed {
                 let most = places.map(|place| copies(place).len()).max().unwrap_or(discarded.len());

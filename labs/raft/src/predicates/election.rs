@@ -33,20 +33,20 @@ pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
             }
             let term = node.current_term();
             let Some(configuration) = group.electing(node) else { continue };
+            let is_against = |voter: &N| {
+                voter.current_term() < term
+                    || (voter.current_term() == term && voter.voted_for() != Some(leader))
+            };
+            if is_quorum(configuration, |voter| {
+                !group.look(view, voter).is_some_and(|voter| is_against(&voter))
+            }) {
+                continue;
+            }
             let mut servers = group.look_at_all(view);
             servers.retain(|(server, _)| {
                 configuration.voters.contains(server) || configuration.outgoing.contains(server)
             });
-            let against: Vec<_> = servers
-                .iter()
-                .filter(|(_, voter)| {
-                    voter.current_term() < term
-                        || (voter.current_term() == term && voter.voted_for() != Some(leader))
-                })
-                .collect();
-            if is_quorum(configuration, |voter| !against.iter().any(|(other, _)| *other == voter)) {
-                continue;
-            }
+            let against: Vec<_> = servers.iter().filter(|(_, voter)| is_against(voter)).collect();
             let votes: Vec<String> = against
                 .iter()
                 .map(|(voter, node)| match (node.current_term(), node.voted_for()) {

@@ -17,7 +17,7 @@ pub(crate) fn is_quorum(configuration: &Configuration, contains: impl Fn(Address
 }
 
 fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address) -> bool) -> bool {
-    2 * voters.iter().filter(|voter| contains(**voter)).count() > voters.len()
+    voters.iter().filter(|voter| contains(**voter)).nth(voters.len() / 2).is_some()
 }
 
 /// Returns all configurations in a log with the indexes of their entries, from the newest back. That of the snapshot is the
