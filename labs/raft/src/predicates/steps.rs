@@ -45,7 +45,14 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
         let new_leader = after.role() == Role::Leader
             && (before.role() != Role::Leader || before.current_term() != after.current_term());
         let elected = before.role() == Role::Candidate && before.current_term() == after.current_term();
-        if !new_leader || elected || is_quorum(group.latest_configuration(before), |voter| voter == server) {
+        // The same event may bring the configuration in which it is the only voter.
+        let is_alone = || {
+            let electing = group.electing(after).unwrap_or_else(|| group.latest_configuration(after));
+            [group.latest_configuration(before), electing]
+                .iter()
+                .any(|voters| is_quorum(voters, |voter| voter == server))
+        };
+        if !new_leader || elected || is_alone() {
             return Outcome::holds();
         }
         let reason = format!(

@@ -87,6 +87,9 @@ impl Inspect for Fake {
     fn store(&self) -> &KvStore {
         &self.store
     }
+    fn configuration(&self) -> Option<&Configuration> {
+        self.snapshot()?.configuration
+    }
 }
 
 fn append(sequence: u64, value: &str) -> AmoCommand<KvCommand> {
@@ -125,6 +128,11 @@ impl Fake {
     fn after(self, index: u64, term: u64) -> Self {
         Self { snapshot: Some((index, term, None)), discarded: index, last_applied: index, ..self }
             .commits(index)
+    }
+    /// Has a snapshot of one entry, in whose configuration these servers vote.
+    fn among(self, voters: &[u16]) -> Self {
+        let configuration = Configuration::of(voters.iter().copied().map(server));
+        Self { snapshot: Some((1, 1, Some(configuration))), ..self.after(1, 1) }
     }
     /// Applies entries to the store, even twice.
     fn applies(mut self, indexes: &[u64]) -> Self {
@@ -457,6 +465,20 @@ fn leaders_were_candidates() {
     insta::assert_snapshot!(step_fails(&predicate, fake(1, ""), fake(1, "").leads()), @"server1 became leader in term 1, in which it was no candidate before [server1.role]");
     step_fails(&predicate, fake(1, "").stands(), fake(2, "").leads());
     step_fails(&predicate, fake(1, "").leads(), fake(2, "").leads());
+    step_holds(&predicate, fake(1, ""), fake(2, "").among(&[1]).leads());
+    step_fails(&predicate, fake(1, ""), fake(2, "").among(&[1, 2]).leads());
+}
+
+#[test]
+fn progress_is_demanded_only_if_a_connected_voter_is_electable() {
+    let guidance = group(4).guidance();
+    // server2 does not know that it votes, so it never campaigns; server1 and server3 need its vote.
+    let is_demanded = |log| {
+        let voter = fake(1, "1a").among(&[1, 2, 3, 4]);
+        let world = World::new(&[voter.clone(), fake(1, log).among(&[1, 3, 4]), voter.clone(), voter]);
+        guidance.healing().unwrap().applies(&View::new(&world), &[1, 2, 3].map(server))
+    };
+    assert!(is_demanded("1a") && !is_demanded("1a 1b"));
 }
 
 #[test]
