@@ -38,7 +38,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 32,
                 "guided_with_crashes",
                 "The same while servers crash and restart, for courses that want it",
-                guided::replication::<D, 3>,
+                guided::replication::<D, 6>,
             )
             .states(30_000),
         )

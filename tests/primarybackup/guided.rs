@@ -15,7 +15,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 26,
                 "guided_with_crashes",
                 "The same while servers crash and restart",
-                drawn::<D, 3>,
+                drawn::<D, 6>,
             )
             .points(5)
             .states(100_000),

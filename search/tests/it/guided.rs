@@ -84,6 +84,8 @@ enum Bug {
     NeverRetries,
     /// The server applies a command only when the next one arrives.
     Lags,
+    /// No bug: the server answers only every so many requests.
+    Slow(u32),
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -99,6 +101,12 @@ impl Node for Server {
     type Timer = u32;
 
     fn on_message(&mut self, from: Address, number: u32, ctx: &mut Context<u32, u32>) {
+        if let Bug::Slow(period) = self.bug {
+            self.duplicates = (self.duplicates + 1) % period;
+            if self.duplicates > 0 {
+                return;
+            }
+        }
         if number <= self.received && matches!(self.bug, Bug::AnswersOnce | Bug::CountsDuplicates) {
             self.duplicates += u32::from(self.bug == Bug::CountsDuplicates);
             return;
@@ -200,6 +208,15 @@ fn a_stall_without_a_cycle_names_what_repeats() {
         round == 0 && reason.ends_with("from the start; then no message is in flight and no timer is set"),
         "{reason}"
     );
+}
+
+#[test]
+fn a_late_run_fails_only_if_it_stays_stuck() {
+    // With ten retries a second, the response takes 200 s or 400 s.
+    let late = heal(Bug::Slow(2_000), Settings::default());
+    assert_eq!(late.results.verdict, Verdict::BudgetSpent(Budget::States));
+    assert!(late.reach.healed > Some(0));
+    assert!(stall(Bug::Slow(4_000)).0.starts_with("client1 gets no response"));
 }
 
 #[test]

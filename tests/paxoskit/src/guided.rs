@@ -9,8 +9,8 @@ use testkit::{Drawn, Failed, Reached, SearchTest};
 use crate::Setup;
 
 /// The sizes of groups with their steps, in turn, so that every seed has all of them.
-const SIZES: [(u16, u64); 7] =
-    [(3, 8_000), (5, 32_000), (1, 500), (2, 2_000), (4, 8_000), (3, 8_000), (5, 32_000)];
+const SIZES: [(u16, u64); 8] =
+    [(3, 8_000), (2, 2_000), (3, 8_000), (5, 32_000), (1, 500), (4, 8_000), (3, 8_000), (5, 32_000)];
 
 /// A group whose members stay, with up to `CRASHES` crashes in a walk.
 ///
@@ -23,8 +23,8 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
     search.guided(|search, random, number| {
         let (servers, steps) = SIZES[number % SIZES.len()];
         // Large groups are there for their many majorities, which short logs leave the most steps for.
-        let (clients, length) = if servers == 5 { (2, 1) } else { (random.pick(&[2, 3]), 2) };
-        let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 30))?;
+        let (clients, length) = if servers == 5 { (2, 1) } else { random.pick(&[(2, 3), (3, 2)]) };
+        let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 60))?;
         search.monitor(store_linearizable());
         let description = format!("{}, {clients} clients", counted(servers, "server"));
         Ok(Drawn::new(description, setup.start(search)?, setup.group.guidance(), steps).crashes(CRASHES))
@@ -54,6 +54,6 @@ pub fn changes<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<R
         search.monitor(store_linearizable());
         let drawn =
             Drawn::new(description, setup.start(search)?, setup.group.guidance(), 2_000 * u64::from(servers));
-        Ok(drawn.crashes(random.pick(&[0, 3])))
+        Ok(drawn.crashes(random.pick(&[0, 6])))
     })
 }

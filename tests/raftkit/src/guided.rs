@@ -135,7 +135,7 @@ impl Plan {
         let (clients, length) =
             (if read_index { random.pick(&[1, 2]) } else { 2 }, if read_index { 4 } else { 3 });
         let workloads = drawn_workloads(random, clients, length, if read_index { 95 } else { 40 });
-        Self { members, options, workloads, crashes: if crashes { 4 } else { 0 } }
+        Self { members, options, workloads, crashes: if crashes { 6 } else { 0 } }
     }
 
     fn administered<D: Reconfigurable + Default>(

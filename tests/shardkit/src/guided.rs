@@ -24,7 +24,7 @@ pub fn movement<D: Design, const TRANSACTIONS: bool>(search: &mut SearchTest) ->
     search.guided(|search, random, number| {
         let (groups, servers) = LAYOUTS[number % LAYOUTS.len()];
         let layout = Layout { groups, servers };
-        let shards = &SHARDS[..usize::from(TRANSACTIONS) + random.pick(&[1, 1, 2])];
+        let shards = &SHARDS[..random.pick(if TRANSACTIONS { &[2, 3, 3] } else { &[1, 1, 2] })];
         let orders = drawn_orders(random, groups, shards);
         let description = format!("{groups} groups of {}, {}", counted(servers, "server"), orders.join(";"));
         let workloads = ["abcd", "wxyz"].map(|values| {

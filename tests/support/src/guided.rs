@@ -19,6 +19,9 @@ use crate::stage::{Covering, stage_record};
 /// The variable that turns a guided test into a measurement, such as `random,10`: a strategy and a limit in CPU seconds.
 const HUNT: &str = "TESTKIT_HUNT";
 
+/// The number of first systems, and the most steps for each. A shallow bug of one group size then does not wait for deep searches of others.
+const FIRST_PASS: (usize, u64) = (8, 1_000);
+
 /// One system of a [guided](SearchTest::guided) test.
 #[derive(Clone, Debug)]
 pub struct Drawn {
@@ -30,7 +33,7 @@ pub struct Drawn {
 }
 
 impl Drawn {
-    /// A system that is searched for `steps` steps. The description names the stage, so it should say what was drawn.
+    /// A system that is searched for up to `steps` steps. The description names the stage, so it should say what was drawn.
     pub fn new(description: impl Into<String>, start: State, guidance: Guidance, steps: u64) -> Self {
         Self {
             description: description.into(),
@@ -76,7 +79,10 @@ impl SearchTest {
             if hunt.map_or(left == 0, |hunt| cpu_time() >= hunt.until) {
                 break;
             }
-            let drawn = draw(self, &mut random, number)?;
+            let mut drawn = draw(self, &mut random, number)?;
+            if number < FIRST_PASS.0 {
+                drawn.steps = drawn.steps.min(FIRST_PASS.1);
+            }
             let steps = if hunt.is_some() { drawn.steps } else { drawn.steps.min(left) };
             left = left.saturating_sub(steps);
             let settings = std::mem::replace(&mut self.common, common.clone());

@@ -85,10 +85,6 @@ fn main() -> ExitCode {
     let record = record::Record::default();
     let mut trials = tables::trials();
     trials.extend(blocks::trials());
-    trials.extend(seeds::BENIGN_STALLS.map(|(name, design, part, seed)| {
-        let check = move || seeds::right(design, part, std::iter::once(Only::GuidedWith(seed)));
-        ("benign", Trial::test(format!("benign::{name}"), check))
-    }));
     let sample = Sample(designs::sample());
     for part in PARTS {
         for design in chosen::right_in(part) {

@@ -16,10 +16,6 @@ const COUNT: &str = "RAFT_SUITES_SEEDS";
 /// The default number of seeds: some seconds for most parts.
 const DEFAULT: u64 = 5;
 
-/// Seeds with which guided tests meet a benign stall: its name, the design, the part and the seed.
-pub(crate) const BENIGN_STALLS: [(&str, &str, &str, u64); 2] =
-    [("long_split_vote", "reference", "part7", 3), ("learner_has_the_newest_log", "quiet", "part8", 3)];
-
 /// The seeds to try: `RAFT_SUITES_SEEDS` of them, different for every commit.
 pub(crate) fn chosen(commit: usize) -> impl Iterator<Item = u64> + Clone {
     let count = env::var(COUNT).ok().and_then(|count| count.parse().ok()).unwrap_or(DEFAULT);

@@ -27,6 +27,9 @@ const CONFIRMATION: u32 = 10;
 /// The number of events after which a run ends. It is undecided unless it has missed its deadline by then.
 const EVENTS_MAX: usize = 100_000;
 
+/// A multiple of the deadline and a number of events that together confirm a stall earlier. A busy run has had many chances.
+const OVERDUE: (u32, usize) = (4, 20_000);
+
 /// The number of events after which duplicates of messages in flight are dropped. A storm that grows with every heartbeat would
 /// otherwise keep the run from reaching its deadline.
 const STORM: usize = 5_000;
@@ -93,7 +96,8 @@ pub(super) fn run(
     let mut judged = None;
     loop {
         let next = run.agenda.pop();
-        let is_spent = run.events.len() >= EVENTS_MAX || cursor.walker.is_too_large();
+        let events_max = if run.agenda.now() / OVERDUE.0 > deadline { OVERDUE.1 } else { EVENTS_MAX };
+        let is_spent = run.events.len() >= events_max || cursor.walker.is_too_large();
         let is_over = next.is_none() || run.agenda.now() > if is_spent { deadline } else { patience };
         // Judging only before timers saves most evaluations, and skips states in the middle of an exchange.
         let is_pause = judged.is_none() || matches!(next, Some((_, Cause::Timer(_))));

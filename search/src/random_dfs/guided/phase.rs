@@ -37,6 +37,8 @@ struct Phase {
     /// Whether responses reach their clients at once.
     responsive: bool,
     crashing: bool,
+    /// The chance that a server which does not tick crashes and restarts right after a reply. It may have saved less than it promised.
+    bounce: usize,
     /// Whether events that would reshape a bystander are skipped. It still votes, if the abstraction hides votes.
     confined: bool,
 }
@@ -72,6 +74,12 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
         // Fruitless events mostly pile up terms and retries, which slow down all later steps.
         let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
         let has_advanced = phase.advance(cursor)?;
+        if let Some((client, Cause::Message(response))) = cursor.walker.path.last()
+            && has_advanced
+            && cursor.is_client(*client)
+        {
+            sweep::second_opinions(cursor, *client, response.from)?;
+        }
         let suspect = match cursor.walker.path.last() {
             _ if !has_advanced => Some(focus),
             // A client's next command tests the servers that missed its last one.
@@ -162,6 +170,7 @@ impl Phase {
             responsive: random.percent(70),
             in_order: random.percent(30),
             crashing: random.percent(30),
+            bounce: random.pick(&[0, 0, 0, 60]),
         }
     }
 
@@ -172,6 +181,20 @@ impl Phase {
         }
         let interrupt = self.crashing && matches!(cause, Cause::Message(_) | Cause::Timer(_));
         let effects = cursor.perform(node, cause, interrupt)?;
+        let walker = &mut *cursor.walker;
+        if effects.local.is_some()
+            && effects.sent.is_some()
+            && !self.ticking.contains(&node)
+            && walker.world.may_crash(node, &walker.plan.rules)
+            && walker.world.may_restart(&walker.plan.rules)
+            && walker.random.percent(self.bounce)
+            && cursor.is_up(node)
+        {
+            for fault in [Cause::Crash, Cause::Restart] {
+                cursor.within_limits()?;
+                cursor.perform(node, fault, false)?;
+            }
+        }
         if self.responsive && cursor.is_up(node) { cursor.respond(&effects) } else { Ok(()) }
     }
 

@@ -57,6 +57,38 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
     Ok(())
 }
 
+/// Offers a client's new request to each server but the one that answered its last. A server that reacts, such as a deposed
+/// leader, hears only the peers that leave it in its shape. All of it is undone.
+pub(super) fn second_opinions(
+    cursor: &mut Cursor<'_, '_>,
+    client: usize,
+    answered: usize,
+) -> Result<(), Stop> {
+    for server in cursor.servers.clone().into_iter().filter(|server| *server != answered) {
+        let request = cursor.in_flight.iter().rfind(|sent| sent.link() == (client, server));
+        let Some(request) = request.filter(|_| cursor.is_up(server)).cloned() else { continue };
+        if !cursor.walker.counted_effects(server, &Cause::Message(Rc::clone(&request)))?.is_effective() {
+            continue;
+        }
+        let before = cursor.save();
+        let effects = cursor.deliver(&request)?.unwrap_or_default();
+        if cursor.walker.random.percent(50) {
+            run(cursor, server)?;
+        }
+        for question in effects.sent() {
+            let replies = cursor.deliver(question)?.unwrap_or_default();
+            for reply in replies.sent().iter().filter(|reply| reply.receiver == server) {
+                match cursor.preview(server, &Cause::Message(Rc::clone(reply)))? {
+                    Impact::Reshapes => aside(cursor, reply, server)?,
+                    Impact::Hidden | Impact::None => exchange(cursor, reply, server)?,
+                }
+            }
+        }
+        cursor.restore(&before);
+    }
+    Ok(())
+}
+
 /// Checks and archives an exchange, and undoes it.
 fn aside(cursor: &mut Cursor<'_, '_>, sent: &Rc<Sent>, node: usize) -> Result<(), Stop> {
     let before = cursor.save();
