@@ -29,6 +29,8 @@ fn lab_with(workspace: &str, library: &str, driver: &str, args: &[&str]) -> (i32
         .args(args)
         .current_dir(here)
         .env_remove("CARGO_TARGET_DIR")
+        // Otherwise the output depends on what is already built.
+        .env("CARGO_TERM_QUIET", "true")
         .output()
         .expect("the program was built");
     let text = |bytes| String::from_utf8(bytes).expect("it prints UTF-8");
