@@ -48,8 +48,12 @@ impl Survey {
         self.reached.len() >= ABSTRACT_MAX
     }
 
-    /// Returns the number of abstract states that were first reached at `step` or later.
-    pub(super) fn since(&self, step: u64) -> u64 {
-        self.reached.iter().rev().take_while(|(_, first)| *first >= step).count() as u64
+    pub(super) fn count(&self) -> u64 {
+        self.reached.len() as u64
+    }
+
+    /// Returns whether an abstract state was first reached at `step` or later.
+    pub(super) fn has_grown(&self, step: u64) -> bool {
+        self.reached.last().is_some_and(|(_, first)| *first >= step)
     }
 }

@@ -159,6 +159,12 @@ impl World {
         self.used.restart_left(rules.budget)
     }
 
+    /// Returns whether the budget allows another crash, and a restart if it allows any.
+    pub(super) fn has_faults_left(&self, rules: &Rules) -> bool {
+        self.used.crash_left(rules.budget)
+            && self.may_restart(rules) == Used::default().restart_left(rules.budget)
+    }
+
     /// Counts a crash or a restart.
     pub(super) fn use_up(&mut self, cause: &Cause) {
         self.used = match cause {

@@ -24,6 +24,12 @@ const FRESH_PERCENT: usize = 3;
 /// The share of uniform walks.
 const UNIFORM_PERCENT: usize = 4;
 
+/// The steps without a new abstract state after which the archive has little more to offer.
+const STAGNANT_STEPS: u64 = 400;
+
+/// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
+const STAGNANT_PERCENT: usize = 50;
+
 /// Runs the campaign with this number for `steps` steps, or until it has a finding.
 pub(super) fn run(walker: &mut Walker<'_>, guidance: &Guidance, number: u64, steps: u64) -> Walked {
     walker.random = Random::of_probe(walker.plan.seed, number);
@@ -57,6 +63,14 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
 }
 
 fn walk(cursor: &mut Cursor<'_, '_>, start: &World) -> Result<(), Stop> {
+    let walked = &cursor.walker.walked;
+    if walked.states >= STAGNANT_STEPS
+        && !walked.survey.has_grown(walked.states - STAGNANT_STEPS)
+        && cursor.walker.random.percent(STAGNANT_PERCENT)
+    {
+        cursor.enter(start)?;
+        return (0..20).try_for_each(|_| cursor.wander());
+    }
     let random = &mut cursor.walker.random;
     // With fewer than five servers, the small scope leaves out too much.
     let confined = random.percent(if cursor.servers.len() < 5 { 25 } else { 80 });

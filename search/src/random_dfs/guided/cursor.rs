@@ -135,8 +135,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
         !self.is_client(node) && self.shapes[node] == self.initial[node] && self.scope().is_ge()
     }
 
-    /// Runs a handler without taking its step.
-    pub(super) fn preview(&mut self, node: usize, cause: &Cause) -> Result<Impact, End> {
+    /// Runs a handler without taking its step. A panic is a finding, so the step must be within the limits.
+    pub(super) fn preview(&mut self, node: usize, cause: &Cause) -> Result<Impact, Stop> {
+        self.within_limits()?;
         Ok(match self.walker.counted_effects(node, cause)?.local {
             None => Impact::None,
             Some(after) if self.shape(&after)? == self.shapes[node] => Impact::Hidden,
@@ -296,8 +297,10 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let path = &walker.path;
         let size = shapes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         let mut saved = None;
+        // States that have used up their faults must not displace those that can still crash.
+        let faults_left = walker.world.has_faults_left(&walker.plan.rules).into();
         let mut visit = |level, feature| {
-            archive.visit(level, feature, Extent { depth: path.len(), size }, || {
+            archive.visit(level, mix(feature, faults_left), Extent { depth: path.len(), size }, || {
                 let saved = saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes)));
                 (Rc::clone(saved), walker.world.bytes_of_copy() + size_of_val(&path[..]))
             });

@@ -84,8 +84,8 @@ pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64
     }
     let survey = std::mem::take(&mut all.survey);
     let reach = Reach {
-        abstract_states: survey.since(0),
-        growing: survey.is_full() || survey.since(all.states - all.states.div_ceil(10)) > 0,
+        abstract_states: survey.count(),
+        growing: survey.is_full() || survey.has_grown(all.states - all.states.div_ceil(10)),
         healed: healing::property(guidance, &plan.rules).map(|_| survey.healed),
     };
     let mut results = finish(&plan, all, begun);

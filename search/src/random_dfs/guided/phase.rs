@@ -82,11 +82,11 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
         }
         let suspect = match cursor.walker.path.last() {
             _ if !has_advanced => Some(focus),
-            // A client's next command tests the servers that missed its last one.
-            Some((node, _)) if cursor.is_client(*node) => cursor
-                .walker
-                .random
-                .choose(cursor.servers.iter().copied().filter(|server| !phase.connected[*server])),
+            // A client's next command tests the servers that missed its last one. The one that answered may still wait for others.
+            Some((node, cause)) if cursor.is_client(*node) => {
+                let absent = cursor.servers.iter().copied().filter(|server| !phase.connected[*server]);
+                cursor.walker.random.choose(absent.chain(cause.message().map(|response| response.from)))
+            }
             last => last.map(|(node, _)| *node).filter(|node| *node == focus && changes <= 4),
         };
         if let Some(node) = suspect.filter(|_| cursor.walker.random.percent(50)) {

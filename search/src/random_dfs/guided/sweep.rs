@@ -67,6 +67,7 @@ pub(super) fn second_opinions(
     for server in cursor.servers.clone().into_iter().filter(|server| *server != answered) {
         let request = cursor.in_flight.iter().rfind(|sent| sent.link() == (client, server));
         let Some(request) = request.filter(|_| cursor.is_up(server)).cloned() else { continue };
+        cursor.within_limits()?;
         if !cursor.walker.counted_effects(server, &Cause::Message(Rc::clone(&request)))?.is_effective() {
             continue;
         }
