@@ -15,3 +15,6 @@ mod simulation {}
 
 #[doc = include_str!("../../../docs/library.md")]
 mod library {}
+
+#[doc = include_str!("../../../docs/own-tests.md")]
+mod own_tests {}
