@@ -60,9 +60,9 @@ enum Half {
 }
 
 impl Half {
-    /// Bugs that a guided test must kill are never held out.
+    /// Bugs that only a guided test kills are never held out: the search was built to find them.
     fn of(bug: &Bug) -> Self {
-        let is_required = bug.kills.iter().any(|kill| kill.test.contains("_guided"));
+        let is_required = bug.kills.iter().all(|kill| kill.test.contains("_guided"));
         if hash(bug.name.as_bytes()).as_str() >= "8" && !is_required { Self::HeldOut } else { Self::Tuning }
     }
 }

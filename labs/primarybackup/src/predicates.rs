@@ -134,14 +134,22 @@ pub fn views_follow_each_other<V: Node + InspectViewServer>() -> StepPredicate {
     })
 }
 
-/// Returns the guidance for searches without a scenario. Progress needs all servers, since a view may wait for any of them,
-/// and all waiting clients, since a primary may forward a command again only when its client retries.
+/// Returns the guidance for searches without a scenario. Progress needs a member of an acknowledged view, or else all members of
+/// the view. It also needs all waiting clients, since a primary may forward a command again only when its client retries.
 pub fn guidance<V: Node + InspectViewServer, S: Node + InspectServer>() -> Guidance {
     Guidance::default()
         .with_healing(Healing::new("connected servers answer clients").when(|view, connected| {
-            view.addresses().all(|node| {
-                connected.contains(&node) || view.worker(node).is_some_and(|client| client.is_done())
-            })
+            let is_connected = |node: Address| connected.contains(&node);
+            let can_continue = |server: &V| {
+                let mut members = server.view().primary.into_iter().chain(server.view().backup).peekable();
+                match members.peek() {
+                    None => view.nodes::<S>().any(|(node, _)| is_connected(node)),
+                    Some(_) if server.is_acknowledged() => members.any(is_connected),
+                    Some(_) => members.all(is_connected),
+                }
+            };
+            view.nodes::<V>().any(|(node, server)| is_connected(node) && can_continue(server))
+                && view.workers().all(|client| is_connected(client.address()) || client.is_done())
         }))
         .abstracting(|server: &V, shape| {
             shape

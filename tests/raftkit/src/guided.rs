@@ -2,10 +2,12 @@
 //! options of its own and earlier parts.
 
 use clientserver::{KvWorkload, store_linearizable};
+use framework::CommandParser;
 use raft::predicates::{
-    handover_stops_commands, matching_entries_stay, reads_make_no_entries, snapshot_is_persisted,
+    changes_happen_once, handover_stops_commands, matching_entries_stay, pre_votes_keep_the_term,
+    reads_make_no_entries, snapshot_is_persisted,
 };
-use raft::{Design, Options, Reconfigurable};
+use raft::{AdminParser, Design, Options, Reconfigurable};
 use search::Random;
 use storekit::{counted, drawn_workloads};
 use testkit::{Drawn, Failed, Reached, SearchTest};
@@ -94,11 +96,18 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
         plan.options.noop = true;
         plan.workloads.truncate(if plan.options.read_index { 2 } else { random.below(3) });
         // A second administrator does not wait for the first one's change, and many of its commands are refused.
-        let admins = (0..random.pick(&[1, 1, 2]))
-            .map(|admin| drawn_changes(random, members, servers, COMBINED && admin == 0));
-        let commands: Vec<Vec<String>> = admins.collect();
+        let commands: Vec<Vec<String>> = if COMBINED && random.percent(25) {
+            let transfers = [(); 2].map(|()| format!("TRANSFER:{}", 1 + random.below(servers.into())));
+            vec![drawn_changes(random, members, servers, false), transfers.into()]
+        } else {
+            (0..random.pick(&[1, 1, 2]))
+                .map(|admin| drawn_changes(random, members, servers, COMBINED && admin == 0))
+                .collect()
+        };
         let setup = plan.administered::<D>(search, servers, &commands)?;
         setup.group.membership_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
+        let parsed = commands.iter().flatten().map(|text| AdminParser.command(text).map_err(Failed::because));
+        search.invariant(changes_happen_once(&setup.group, parsed.collect::<Result<_, _>>()?));
         // A server that waits to be added need not set a timer.
         let start = search.start(&setup.system)?;
         Ok(plan.finish(&setup, search, start, &commands))
@@ -168,6 +177,9 @@ impl Plan {
         commands: &[Vec<String>],
     ) -> Drawn {
         search.step_invariant(matching_entries_stay::<D::Server>());
+        if self.options.pre_vote {
+            search.step_invariant(pre_votes_keep_the_term::<D::Server>());
+        }
         if !self.workloads.is_empty() {
             search.monitor(store_linearizable());
         }

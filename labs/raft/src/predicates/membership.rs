@@ -231,3 +231,38 @@ pub fn finished_changes_are_committed<N: Node + Inspect>(group: &Group<N>) -> Pr
         Outcome::holds()
     })
 }
+
+/// No log has a change more often than `commands`, those of all administrators, ask for it. Changes inside a snapshot are not seen.
+pub fn changes_happen_once<N: Node + Inspect>(group: &Group<N>, commands: Vec<AdminCommand>) -> Predicate {
+    let group = group.clone();
+    Predicate::for_each("an administrator's command is executed once", move |server: Address, node: &N| {
+        let mut unused: Vec<&AdminCommand> = commands.iter().collect();
+        let bootstrap = (node.first_index() == 1).then_some((0, &group.bootstrap));
+        let all: Vec<(u64, &Configuration)> = configurations(node).chain(bootstrap).collect();
+        for [(index, new), (_, old)] in all.array_windows().rev() {
+            if old.is_joint() || new == old {
+                continue;
+            }
+            let is_cause = |command: &&AdminCommand| match command {
+                AdminCommand::ChangeMembership { voters, .. } => new.is_joint() && *voters == new.voters,
+                _ if new.is_joint() => false,
+                AdminCommand::AddLearner(learner) => {
+                    new.learners.contains(learner) && !old.learners.contains(learner)
+                }
+                AdminCommand::RemoveLearner(learner) => {
+                    old.learners.contains(learner) && !new.learners.contains(learner)
+                }
+                _ => false,
+            };
+            if let Some(place) = unused.iter().position(is_cause) {
+                unused.swap_remove(place);
+            } else if commands.iter().any(|command| is_cause(&command)) {
+                return Outcome::fails(format!(
+                    "at index {index}, {server} goes from {old} to {new}, but the command for that was executed earlier in its log"
+                ))
+                .blaming(server, "log");
+            }
+        }
+        Outcome::holds()
+    })
+}

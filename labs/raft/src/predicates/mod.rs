@@ -37,8 +37,8 @@ pub use log::{
     committed_on_majority, indexes_in_order, leader_completeness, log_matching, state_machine_safety,
 };
 pub use membership::{
-    configurations_are_well_formed, earlier_configurations_are_committed, finished_changes_are_committed,
-    newest_configuration_is_used, one_active_leader, only_voters_campaign,
+    changes_happen_once, configurations_are_well_formed, earlier_configurations_are_committed,
+    finished_changes_are_committed, newest_configuration_is_used, one_active_leader, only_voters_campaign,
 };
 pub use persistence::{durable_state_is_current, durable_state_survives};
 pub use progress::describe_shape;
@@ -49,7 +49,7 @@ pub use snapshot::{
 pub use steps::{
     commit_index_never_decreases, committed_entries_never_change, entries_are_made_by_leaders,
     last_applied_never_decreases, leader_append_only, leaders_were_candidates, matching_entries_stay,
-    one_vote_a_term, only_own_term_is_counted, terms_never_decrease,
+    one_vote_a_term, only_own_term_is_counted, pre_votes_keep_the_term, terms_never_decrease,
 };
 pub use store::{store_matches_log, stores_agree};
 pub use transfer::handover_stops_commands;

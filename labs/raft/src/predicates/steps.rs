@@ -218,3 +218,15 @@ pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
         .blaming(server, "last_applied")
     })
 }
+
+/// A timeout after which a server asks for pre-votes leaves its term as it is. (Part 7)
+pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::for_each("asking for pre-votes keeps the term", |server, before: &N, after: &N, event| {
+        let (old, new) = (before.current_term(), after.current_term());
+        if new == old || after.role() != Role::PreCandidate || !matches!(event, Event::Fire { .. }) {
+            return Outcome::holds();
+        }
+        Outcome::fails(format!("{server} only asks for pre-votes, but went from term {old} to term {new}"))
+            .blaming(server, "current_term")
+    })
+}

@@ -8,7 +8,7 @@ use clientserver::KvStore;
 use framework::testing::{Predicate, System};
 use framework::{Address, Context, Node};
 use raft::predicates::{self as p, Group};
-use raft::{Configuration, EntryKind, EntryView, Inspect, Role, SnapshotView};
+use raft::{AdminCommand, Configuration, EntryKind, EntryView, Inspect, Role, SnapshotView};
 use search::State;
 use serde::{Deserialize, Serialize};
 
@@ -152,4 +152,22 @@ fn entries_in_a_snapshot_may_be_kept() {
     // Nothing was discarded or covered: C_new follows the initial configuration.
     let jumps = Holder { log: vec![Some(settled())], ..Holder::default() };
     assert!(!holds(p::configurations_are_well_formed, &[jumps]));
+}
+
+#[test]
+fn a_change_may_repeat_as_often_as_it_was_asked_for() {
+    let with = |learners: &[u16]| {
+        Some(Configuration { learners: servers(learners), ..Configuration::of(servers(&[1, 2, 3])) })
+    };
+    let holders = [Holder {
+        log: vec![with(&[4]), with(&[]), with(&[4]), Some(joint()), Some(settled())],
+        ..Holder::default()
+    }];
+    let is_explained = |additions| {
+        let mut commands = vec![AdminCommand::AddLearner(server(4)); additions];
+        commands.push(AdminCommand::RemoveLearner(server(4)));
+        commands.push(AdminCommand::ChangeMembership { voters: settled().voters, retain: false });
+        holds(|group| p::changes_happen_once(group, commands), &holders)
+    };
+    assert!(is_explained(2) && !is_explained(1));
 }
