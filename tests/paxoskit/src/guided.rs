@@ -22,6 +22,8 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
 ) -> Result<Reached, Failed> {
     search.guided(|search, random, number| {
         let (servers, steps) = SIZES[number % SIZES.len()];
+        // What a crash loses shows in small groups.
+        let steps = if CRASHES > 0 && servers > 3 { steps.min(2_000) } else { steps };
         // Large groups are there for their many majorities, which short logs leave the most steps for.
         let (clients, length) = if servers == 5 { (2, 1) } else { random.pick(&[(2, 3), (3, 2)]) };
         let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 60))?;

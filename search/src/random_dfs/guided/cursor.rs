@@ -298,9 +298,13 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let size = shapes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         let mut saved = None;
         // States that have used up their faults must not displace those that can still crash.
-        let faults_left = walker.world.has_faults_left(&walker.plan.rules).into();
+        let faults_left = walker.world.has_faults_left(&walker.plan.rules);
+        // Shapes hide what a node has lost in a crash, and its next step may repair that.
+        let is_fresh = |node| matches!(path.iter().rfind(|(at, _)| *at == node), Some((_, Cause::Restart)));
+        let has_fresh = !walker.plan.settings.faults.is_off() && (0..shapes.len()).any(is_fresh);
+        let faults = u64::from(faults_left) + 2 * u64::from(has_fresh);
         let mut visit = |level, feature| {
-            archive.visit(level, mix(feature, faults_left), Extent { depth: path.len(), size }, || {
+            archive.visit(level, mix(feature, faults), Extent { depth: path.len(), size }, || {
                 let saved = saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes)));
                 (Rc::clone(saved), walker.world.bytes_of_copy() + size_of_val(&path[..]))
             });
