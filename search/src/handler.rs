@@ -166,7 +166,7 @@ impl Subject {
         }
     }
 
-    /// Runs the handler twice and compares the results. `copy` is told whether the first run changed the node.
+    /// Runs the handler twice and compares the results. The argument of `copy` is whether the first run changed the node.
     fn compare(
         &self,
         copy: impl FnOnce(bool) -> Result<Local, String>,
