@@ -40,17 +40,20 @@ pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         {
             return Outcome::holds();
         }
+        let mut places = BTreeSet::new();
+        for (_, node) in &servers {
+            for index in node.first_index()..=node.last_index() {
+                let Some(entry) = node.entry(index) else { continue };
+                if let EntryKind::Command(command) = entry.kind {
+                    places.insert(((command.sequence, command.client), (index, entry.term)));
+                }
+            }
+        }
         let copies = |(index, term): (u64, u64)| Group::holders(&servers, index, term);
         for (client, index) in writes {
             // The first command of a client has number 1.
-            let sequence = index as u64 + 1;
-            let places = servers.iter().flat_map(|(_, node)| {
-                (node.first_index()..=node.last_index()).filter_map(move |index| {
-                    let entry = node.entry(index)?;
-                    let EntryKind::Command(command) = entry.kind else { return None };
-                    (command.sequence == sequence && command.client == client).then_some((index, entry.term))
-                })
-            });
+            let id = (index as u64 + 1, client);
+            let places = places.range((id, (0, 0))..=(id, (u64::MAX, u64::MAX))).map(|(_, place)| *place);
             // Logs that have the entry are the same up to there, so any of them shows its configuration.
             let committed = places.clone().any(|(index, term)| {
                 let mut holders = servers.iter().map(|(_, node)| node);
