@@ -122,7 +122,7 @@ impl<T> Archive<T> {
     pub(super) fn draw(&mut self, level: Level, random: &mut Random) -> Option<Rc<T>> {
         // Each size is a fixed factor less likely than the one before; the least has little but the start.
         let shelves = &mut self.shelves[level as usize];
-        let larger = if level == Level::Small { 45 } else { 80 };
+        let larger = if level == Level::Small { 30 } else { 80 };
         let rank = (1..)
             .find(|_| !random.percent(larger))
             .and_then(|rank: usize| rank.checked_rem(shelves.len()))?;

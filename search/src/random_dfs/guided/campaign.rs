@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use framework::testing::Guidance;
+use framework::testing::{Guidance, Healing};
 
 use super::archive::Level;
 use super::cursor::{Cursor, Stop};
@@ -17,6 +17,9 @@ const BARREN_MAX: u32 = 1_000;
 
 /// The share of events that goes to healing runs.
 const HEALING_PERCENT: u64 = 30;
+
+/// The most healing runs after one walk.
+const HEALINGS_MAX: u32 = 4;
 
 /// The share of walks that begin at the start, and not in the archive.
 const FRESH_PERCENT: usize = 3;
@@ -44,20 +47,37 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
     while !cursor.is_spent() && barren < BARREN_MAX && !start.nodes.is_empty() {
         let before = cursor.walker.walked.states;
         cursor.walker.walked.probes += 1;
-        let mut walked = walk(cursor, &start);
-        let calls = cursor.walker.walked.calls;
-        if let (Ok(()), Some(property)) = (&walked, property)
-            && 100 * healing_calls <= HEALING_PERCENT * calls
-        {
-            walked = healing::check(cursor, property);
-            healing_calls += cursor.walker.walked.calls - calls;
-        }
+        let walked = walk(cursor, &start)
+            .and_then(|()| property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls)));
         if let Err(Stop::Search(end)) = walked {
             return Err(end);
         }
         let steps = cursor.walker.walked.states - before;
         plan.steps.fetch_add(steps, Ordering::Relaxed);
         barren = if steps == 0 { barren + 1 } else { 0 };
+    }
+    Ok(())
+}
+
+/// Heals the end of a walk, and then archived states, while healing is within its share of the calls. Those states directly follow a
+/// rare change, whose messages the healing loses.
+fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64) -> Result<(), Stop> {
+    for run in 0..HEALINGS_MAX {
+        let calls = cursor.walker.walked.calls;
+        if 100 * *healing_calls > HEALING_PERCENT * calls || run > 0 && cursor.is_spent() {
+            break;
+        }
+        if run > 0 {
+            let random = &mut cursor.walker.random;
+            let level = random.pick(&[Level::Step, Level::Pair, Level::Whole]);
+            let Some(saved) = cursor.archive.draw(level, random) else { break };
+            cursor.restore(&saved);
+        }
+        let healed = healing::check(cursor, property);
+        *healing_calls += cursor.walker.walked.calls - calls;
+        if matches!(healed, Err(Stop::Search(_))) {
+            return healed;
+        }
     }
     Ok(())
 }
@@ -73,7 +93,7 @@ fn walk(cursor: &mut Cursor<'_, '_>, start: &World) -> Result<(), Stop> {
     }
     let random = &mut cursor.walker.random;
     // With fewer than five servers, the small scope leaves out too much.
-    let confined = random.percent(if cursor.servers.len() < 5 { 25 } else { 80 });
+    let confined = random.percent(if cursor.servers.len() < 5 { 25 } else { 90 });
     let level = if confined {
         Level::Small
     } else {

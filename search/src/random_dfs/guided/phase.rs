@@ -18,6 +18,9 @@ const LOSS_PERCENT: usize = 35;
 /// The share of phases whose fruitless end is undone.
 const UNDO_PERCENT: usize = 70;
 
+/// The share of changes of shape after which the stale messages of all servers are tried.
+const STALE_PERCENT: usize = 30;
+
 /// The timeouts for each ticking node after which a phase is fruitless.
 const TIMEOUTS_MAX: usize = 4;
 
@@ -96,6 +99,9 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             before.inspect(|saved| cursor.restore(saved));
             break;
         }
+        if cursor.walker.random.percent(STALE_PERCENT) {
+            sweep::stale_messages(cursor)?;
+        }
     }
     Ok(())
 }
@@ -153,7 +159,8 @@ impl Phase {
         // Bare majorities overlap least, and so diverge most.
         let connected = partition(cursor, Some(focus), |all| {
             let majority = all / 2 + 1;
-            vec![2, majority, majority, majority, majority, all.saturating_sub(1), all, all]
+            let larger = if confined { [majority; 3] } else { [all.saturating_sub(1), all, all] };
+            [&[2, majority, majority, majority, majority][..], &larger].concat()
         });
         let all_tick = cursor.walker.random.percent(30);
         let ticks =

@@ -1,5 +1,5 @@
-//! Tries the old messages of one node systematically. A walk would rarely draw the one stale reply that it mishandles, at the one
-//! moment when that matters.
+//! Tries old messages systematically. A walk would rarely draw the one stale message that a node mishandles, at the one moment
+//! when that matters.
 
 use std::rc::Rc;
 
@@ -54,6 +54,26 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
         requests.iter().take(REQUESTS_MAX).try_for_each(|request| aside(cursor, request, node))?;
     }
     before.inspect(|saved| cursor.restore(saved));
+    Ok(())
+}
+
+/// Delivers each message that is no longer in flight and would still reshape its server, and undoes it. Correct servers ignore most
+/// of these, so the few that matter are suspects, such as a deposed leader's proposal that overwrites a newer one.
+pub(super) fn stale_messages(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
+    let is_stale = |sent: &&Rc<Sent>| {
+        cursor.walker.plan.rules.lets_through(sent.from, sent.receiver)
+            && cursor.is_up(sent.receiver)
+            && !cursor.is_client(sent.receiver)
+            && !cursor.is_bystander(sent.receiver)
+            && !cursor.in_flight.iter().any(|other| Rc::ptr_eq(other, sent))
+    };
+    let mut stale: Vec<Rc<Sent>> = cursor.walker.world.messages.iter().filter(is_stale).cloned().collect();
+    cursor.walker.random.shuffle(&mut stale);
+    for sent in stale.iter().take(MESSAGES_MAX) {
+        if cursor.preview(sent.receiver, &Cause::Message(Rc::clone(sent)))? == Impact::Reshapes {
+            aside(cursor, sent, sent.receiver)?;
+        }
+    }
     Ok(())
 }
 
