@@ -1,6 +1,6 @@
 //! Runs the suites of seeded bugs: several at a time, and nothing twice.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -30,7 +30,7 @@ pub(crate) struct How {
     pub(crate) named: bool,
     /// Whether to run again what ran on the same bytes before.
     pub(crate) fresh: bool,
-    /// Whether to run the suites on the reference itself first.
+    /// Whether to run the same tests on the reference itself first.
     pub(crate) reference: bool,
     /// Whether a line is printed for each bug.
     pub(crate) quiet: bool,
@@ -65,7 +65,10 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
     if how.reference {
         let used: BTreeMap<&str, &Suite> = all.iter().map(|work| (&*work.suite.name, work.suite)).collect();
         for suite in used.values() {
-            reference_passes(root, &reference, suite, how)?;
+            let kills =
+                bugs.iter().filter(|bug| how.named && bug.part == suite.name).flat_map(|bug| &bug.kills);
+            let only: BTreeSet<String> = kills.map(|expected| expected.test.clone()).collect();
+            reference_passes(root, &reference, suite, &Vec::from_iter(only), how)?;
         }
     }
     let finished = AtomicUsize::new(0);
@@ -137,8 +140,8 @@ fn run_one(root: &Path, job: usize, work: &Work<'_>, how: How) -> Result<Kill> {
     Ok(Kill { bug: (*bug).clone(), outcome, seconds })
 }
 
-fn reference_passes(root: &Path, reference: &Tree, suite: &Suite, how: How) -> Result<()> {
-    let (outcome, seconds) = run_suite(root, 0, suite, reference, &[], how.fresh)?;
+fn reference_passes(root: &Path, reference: &Tree, suite: &Suite, only: &[String], how: How) -> Result<()> {
+    let (outcome, seconds) = run_suite(root, 0, suite, reference, only, how.fresh)?;
     match outcome.all_pass() {
         Ok(details) if how.quiet => drop(details),
         Ok(details) => note(format!("the reference passes {}: {details} ({seconds:.1} s)", suite.name)),
