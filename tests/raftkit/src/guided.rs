@@ -4,8 +4,8 @@
 use clientserver::{KvWorkload, store_linearizable};
 use framework::CommandParser;
 use raft::predicates::{
-    changes_happen_once, handover_stops_commands, matching_entries_stay, pre_votes_keep_the_term,
-    reads_make_no_entries, snapshot_is_persisted,
+    changes_happen_once, handover_stops_commands, matching_entries_stay, new_voters_have_caught_up,
+    pre_votes_keep_the_term, reads_make_no_entries, snapshot_is_persisted,
 };
 use raft::{AdminParser, Design, Options, Reconfigurable};
 use search::Random;
@@ -108,6 +108,7 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
         setup.group.membership_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
         let parsed = commands.iter().flatten().map(|text| AdminParser.command(text).map_err(Failed::because));
         search.invariant(changes_happen_once(&setup.group, parsed.collect::<Result<_, _>>()?));
+        search.step_invariant(new_voters_have_caught_up(&setup.group));
         // A server that waits to be added need not set a timer.
         let start = search.start(&setup.system)?;
         Ok(plan.finish(&setup, search, start, &commands))

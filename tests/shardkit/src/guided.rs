@@ -10,7 +10,7 @@ use testkit::{Drawn, Failed, Reached, SearchTest};
 use crate::{M1, start};
 
 /// The numbers of groups and of their servers, in turn. Most have one server: lab 3 has tested replication.
-const LAYOUTS: [(u16, u16); 6] = [(2, 1), (3, 1), (2, 1), (2, 3), (2, 1), (2, 2)];
+const LAYOUTS: [(u16, u16); 6] = [(2, 1), (3, 1), (2, 1), (2, 3), (3, 1), (2, 2)];
 
 /// The shards in use. Balancing usually puts the first and the last in different groups.
 const SHARDS: [u16; 3] = [1, 10, 5];
@@ -66,10 +66,11 @@ fn drawn_command(random: &mut Random, shards: &[u16], value: Option<char>, trans
     }
 }
 
-/// Two groups join; then groups join and leave, and shards move.
+/// Two or all groups join; then groups join and leave, and shards move.
 fn drawn_orders(random: &mut Random, groups: u16, shards: &[u16]) -> Vec<String> {
-    let mut joined = vec![1, 2];
-    let mut orders = vec!["JOIN:1".to_owned(), "JOIN:2".to_owned()];
+    // With three, a group that leaves gives shards to two others at once.
+    let mut joined: Vec<u16> = (1..=random.pick(&[2, groups, groups])).collect();
+    let mut orders: Vec<String> = joined.iter().map(|group| format!("JOIN:{group}")).collect();
     for _ in 0..random.below(5) {
         let group = random.choose((1..=groups).filter(|group| joined != [*group])).unwrap_or(1);
         orders.push(if !joined.contains(&group) {

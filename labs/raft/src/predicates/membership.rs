@@ -1,13 +1,13 @@
 //! The members of the group, and the ways in which they may change. (Section 6; Ongaro's dissertation, chapter 4)
 
-use framework::testing::{Outcome, Predicate};
+use framework::testing::{Outcome, Predicate, StepPredicate};
 use framework::{Address, Node};
 
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
-use crate::predicates::Group;
 use crate::predicates::quorum::{configurations, is_quorum};
+use crate::predicates::{Group, has_entry, term_at};
 
 /// A server uses the newest configuration in its log, committed or not, or else that of its snapshot. (Section 6, "a server
 /// always uses the latest configuration in its log")
@@ -189,6 +189,33 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         ))
         .blaming(server, "role")
         .blaming(server, "log")
+    })
+}
+
+/// A leader promotes only learners that have caught up. (Dissertation, 4.2.1)
+///
+/// Only the entries up to the previous configuration are required, since leaders may measure a learner's lag in different ways.
+pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
+    let group = group.clone();
+    StepPredicate::new("new voters have caught up", move |step| {
+        let leader = step.event.node();
+        let problem = || {
+            let after = step.after.node::<N>(leader).filter(|node| node.role() == Role::Leader)?;
+            let before = step.before.node::<N>(leader)?;
+            let (_, joint) = configurations(after)
+                .next()
+                .filter(|(index, new)| *index > before.last_index() && new.is_joint())?;
+            let index = configurations(before).next()?.0.min(before.commit_index());
+            let term = term_at(before, index)?;
+            let lags = |voter: &&Address| {
+                group.look(step.after, **voter).is_some_and(|node| !has_entry(node.as_ref(), index, term))
+            };
+            let voter = *joint.voters.difference(&joint.outgoing).find(lags)?;
+            let reason =
+                format!("{leader} makes {voter} a voter, which lacks the committed entry at index {index}");
+            Some(Outcome::fails(reason).blaming(leader, "log").blaming(voter, "log"))
+        };
+        problem().unwrap_or_else(Outcome::holds)
     })
 }
 

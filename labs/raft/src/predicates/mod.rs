@@ -38,7 +38,8 @@ pub use log::{
 };
 pub use membership::{
     changes_happen_once, configurations_are_well_formed, earlier_configurations_are_committed,
-    finished_changes_are_committed, newest_configuration_is_used, one_active_leader, only_voters_campaign,
+    finished_changes_are_committed, new_voters_have_caught_up, newest_configuration_is_used,
+    one_active_leader, only_voters_campaign,
 };
 pub use persistence::{durable_state_is_current, durable_state_survives};
 pub use progress::describe_shape;

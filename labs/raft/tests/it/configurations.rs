@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 
 use clientserver::KvStore;
-use framework::testing::{Predicate, System};
+use framework::testing::{Event, Predicate, Step, System};
 use framework::{Address, Context, Node};
 use raft::predicates::{self as p, Group};
 use raft::{AdminCommand, Configuration, EntryKind, EntryView, Inspect, Role, SnapshotView};
@@ -23,6 +23,7 @@ struct Holder {
     /// The last index that the snapshot covers, and its configuration.
     snapshot: Option<(u64, Option<Configuration>)>,
     commit_index: u64,
+    leads: bool,
 }
 
 impl Node for Holder {
@@ -40,7 +41,7 @@ impl Inspect for Holder {
         None
     }
     fn role(&self) -> Role {
-        Role::Follower
+        if self.leads { Role::Leader } else { Role::Follower }
     }
     fn commit_index(&self) -> u64 {
         self.commit_index
@@ -88,14 +89,18 @@ fn settled() -> Configuration {
     Configuration::of(servers(&[2, 3, 4]))
 }
 
-/// Whether a predicate holds for these servers, of which the first three are the initial group.
-fn holds(predicate: impl FnOnce(&Group<Holder>) -> Predicate, holders: &[Holder]) -> bool {
+/// These servers, of which the first three are the initial group.
+fn state(holders: &[Holder]) -> (Group<Holder>, State) {
     let mut system = System::new();
     for (number, holder) in (1..).zip(holders) {
         system.add(server(number), holder.clone()).unwrap();
     }
-    let group = Group::of(&system).with_members((1..=3).map(server));
-    predicate(&group).check(&State::initial(&system).unwrap().view()).is_ok()
+    (Group::of(&system).with_members((1..=3).map(server)), State::initial(&system).unwrap())
+}
+
+fn holds(predicate: impl FnOnce(&Group<Holder>) -> Predicate, holders: &[Holder]) -> bool {
+    let (group, state) = state(holders);
+    predicate(&group).check(&state.view()).is_ok()
 }
 
 /// The joint configuration is at index 1, then an entry, then perhaps C_new.
@@ -134,6 +139,7 @@ fn entries_in_a_snapshot_may_be_kept() {
         discarded: 1,
         snapshot: snapshot(3, settled()),
         commit_index: 3,
+        leads: false,
     };
     // C_old,new was discarded; it is in the snapshot.
     let discarded = Holder {
@@ -141,6 +147,7 @@ fn entries_in_a_snapshot_may_be_kept() {
         discarded: 1,
         snapshot: snapshot(2, joint()),
         commit_index: 2,
+        leads: false,
     };
     for holder in [keeps_joint, keeps_settled, discarded] {
         assert!(holds(p::configurations_are_well_formed, std::slice::from_ref(&holder)), "{holder:?}");
@@ -170,4 +177,20 @@ fn a_change_may_repeat_as_often_as_it_was_asked_for() {
         holds(|group| p::changes_happen_once(group, commands), &holders)
     };
     assert!(is_explained(2) && !is_explained(1));
+}
+
+#[test]
+fn only_new_voters_need_the_previous_configuration() {
+    let learning = Configuration { learners: servers(&[4]), ..Configuration::of(servers(&[1, 2, 3])) };
+    let all = [None, Some(learning), None, Some(joint())];
+    let has = |length: usize| Holder { log: all[..length].to_vec(), ..Holder::default() };
+    let may_promote = |learner: usize| {
+        let leader = |length| Holder { leads: true, commit_index: 3, ..has(length) };
+        let [(group, before), (_, after)] =
+            [3, 4].map(|length| state(&[leader(length), has(3), has(0), has(learner)]));
+        let event = Event::Restart { node: server(1) };
+        let step = Step { before: &before.view(), event: &event, after: &after.view() };
+        p::new_voters_have_caught_up(&group).check(&step).is_ok()
+    };
+    assert_eq!([0, 1, 2, 3].map(may_promote), [false, false, true, true]);
 }
