@@ -40,7 +40,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 "The same while servers crash and restart, for courses that want it",
                 guided::replication::<D, 6>,
             )
-            .states(100_000),
+            .states(200_000),
         )
 }
 
