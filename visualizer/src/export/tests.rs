@@ -321,6 +321,27 @@ fn mermaid_has_an_arrow_for_every_delivery() {
     }
 }
 
+/// Closes a page's void elements, and cuts out the scripts and styles, which XML would look into. Returns the scripts, too.
+/// (An unoptimized regex takes a second a page.)
+fn as_xml(mut page: &str) -> (String, Vec<&str>) {
+    let (mut xml, mut scripts) = (String::new(), Vec::new());
+    while let Some((text, rest)) = page.split_once('<') {
+        let (tag, rest) = rest.split_once('>').expect("the tag ends");
+        page = rest;
+        xml += &match tag.split(' ').next() {
+            Some(name @ ("script" | "style")) => {
+                let content;
+                (content, page) = rest.split_once(&format!("</{name}>")).expect("the element ends");
+                scripts.extend((name == "script").then_some(content));
+                format!("{text}<{name}/>")
+            }
+            Some("meta" | "input") => format!("{text}<{tag}/>"),
+            _ => format!("{text}<{tag}>"),
+        };
+    }
+    ((xml + page).replace(" hidden>", " hidden=\"\">"), scripts)
+}
+
 /// Checks a page with a parser of XML, which it is but for its first line. Returns the text of
 /// every row of the table.
 pub(super) fn check_page(page: &str, steps: usize) -> Vec<String> {
@@ -330,15 +351,10 @@ pub(super) fn check_page(page: &str, steps: usize) -> Vec<String> {
         "button", "kbd", "form", "label", "input", "dialog", "table", "article", "thead", "tbody", "tr",
         "th", "td", "script", "strong", "del", "ins", "em",
     ];
-    // Elements without an end, and two that XML would look into.
-    let void = Regex::new(r"<(meta|input)( [^>]*)?>").unwrap();
-    let raw = Regex::new(r"(?s)<(script|style)( [^>]*)?>(.*?)</(script|style)>").unwrap();
-    let data =
-        raw.captures_iter(page).find(|block| block.get(2).is_some()).expect("there is data")[3].to_owned();
-    let scripts = raw.captures_iter(page).filter(|block| &block[1] == "script").count();
-    assert_eq!(scripts, 2, "the data and the script");
-    let page = raw.replace_all(page, "<$1/>");
-    let page = void.replace_all(&page, "<$1$2/>").replace(" hidden>", " hidden=\"\">");
+    let (page, scripts) = as_xml(page);
+    let [data, _] = scripts[..] else {
+        panic!("{} scripts instead of the data and the script", scripts.len())
+    };
     let page = page.strip_prefix("<!DOCTYPE html>\n").unwrap();
     let xml = roxmltree::Document::parse(page).unwrap_or_else(|error| panic!("{error}\n{page}"));
     for element in xml.descendants().filter(roxmltree::Node::is_element) {
@@ -349,7 +365,7 @@ pub(super) fn check_page(page: &str, steps: usize) -> Vec<String> {
             assert!(name != "href" || value.starts_with('#'), "{value}");
         }
     }
-    let data: serde_json::Value = serde_json::from_str(&data).unwrap();
+    let data: serde_json::Value = serde_json::from_str(data).unwrap();
     assert_eq!(data["steps"].as_array().unwrap().len(), steps + 1);
     let of_tag = |name: &'static str| xml.descendants().filter(move |n| n.has_tag_name(name));
     let rows: Vec<String> = of_tag("tr")
