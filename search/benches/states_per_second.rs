@@ -355,7 +355,8 @@ fn measure(case: &Case, number: usize, quick: bool) -> Measured {
     let (mut one, mut two) = (Vec::new(), Vec::new());
     let mut stats = Stats::default();
     let mut waited = Some(0.0);
-    for _ in 0..3 {
+    let runs = if quick { 1 } else { 3 };
+    for _ in 0..runs {
         let waited_before = waited_for_core();
         let (elapsed, found) = search(case, 1);
         let waited_now = waited_before.zip(waited_for_core()).map(|(before, now)| now.saturating_sub(before));
@@ -370,7 +371,7 @@ fn measure(case: &Case, number: usize, quick: bool) -> Measured {
     let peer = |count: &dyn Fn(SharedNodes) -> u64| {
         case.compared.then(|| {
             let mut elapsed = Vec::new();
-            while elapsed.is_empty() || elapsed.len() < 3 && elapsed[0] < LONG / 10 {
+            while elapsed.is_empty() || elapsed.len() < runs && elapsed[0] < LONG / 10 {
                 let model = SharedNodes::new(&case.system, &case.invariants);
                 let begun = Instant::now();
                 let states = count(model);
