@@ -160,7 +160,7 @@ fn moves_are_finished<S: Node + Inspect>(view: &View<'_>) -> Outcome {
 /// Larger groups are checked for safety only. Their Raft need not begin a term with an entry, so a new leader may wait for the next command
 /// before it commits earlier ones.
 pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
-    let healing = Healing::new("connected groups answer clients").when(|view, connected| {
+    let healing = Healing::new("groups answer clients and finish moves").when(|view, connected| {
         let orders = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
         orders.is_some_and(|results| results.contains(&MasterResponse::Ok))
             && view.addresses().all(|node| {
