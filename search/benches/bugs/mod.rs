@@ -2,6 +2,8 @@
 //!
 //! All three check the invariants of states only, so healing is off.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use clientserver::append_same_key_workload;
@@ -58,10 +60,18 @@ pub(crate) fn run(quick: bool) {
                 .is_some()
         });
         let stateright = median(&|seed| {
-            let mut model = SharedNodes::new(&system, std::slice::from_ref(&all));
+            // `discoveries` panics on a simulated path in which an action had no effect, so the invariant records its failure.
+            let found = Arc::new(AtomicBool::new(false));
+            let (all, flag) = (all.clone(), Arc::clone(&found));
+            let watched = Predicate::new("all invariants", move |view| {
+                let outcome = all.check(view);
+                flag.fetch_or(!outcome.is_ok(), Ordering::Relaxed);
+                outcome
+            });
+            let mut model = SharedNodes::new(&system, &[watched]);
             model.steps_max = Some(DEPTH);
-            let checker = model.checker().threads(1).timeout(limit).spawn_simulation(seed, UniformChooser);
-            !checker.join().discoveries().is_empty()
+            model.checker().threads(1).timeout(limit).spawn_simulation(seed, UniformChooser).join();
+            found.load(Ordering::Relaxed)
         });
         say(&format!("| {flaw:?} | {guided} | {random} | {stateright} |"));
     }
