@@ -97,6 +97,7 @@ fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> 
         corpus: request.corpus.clone(),
         width: request.width,
         notes: request.notes,
+        verdict_only: request.verdict_only,
         traces: Some(request),
         stages: 0,
         is_guided: false,

@@ -42,6 +42,8 @@ pub(crate) struct Context {
     pub(crate) width: usize,
     /// Whether failures contain notes for the author of the test.
     pub(crate) notes: bool,
+    /// Whether failures go without traces.
+    pub(crate) verdict_only: bool,
     /// The folder of traces; `None` if none are saved.
     pub(crate) traces: Option<Request>,
     pub(crate) stages: usize,

@@ -87,7 +87,7 @@ impl SearchTest {
             left = left.saturating_sub(steps);
             let settings = std::mem::replace(&mut self.common, common.clone());
             let mut settings = Settings { faults: drawn.faults.clone(), ..settings }.max_states(steps);
-            settings.minimize &= hunt.is_none();
+            settings.minimize &= hunt.is_none() && !self.context.verdict_only;
             let seed = random.below(u32::MAX as usize) as u64;
             let recovered = self.guided_stage(number, &drawn, &settings, seed, hunt)?;
             reached = reached.or(recovered);

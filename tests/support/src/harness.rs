@@ -49,6 +49,7 @@ const INTERNAL: u8 = 70;
 /// |---|---|
 /// | `TESTKIT_OUT=DIR` | the folder of results and traces, instead of `target/grades/<part>` and `target/traces` |
 /// | `TESTKIT_FAILURES=off` | failing traces of earlier runs are neither tried nor kept |
+/// | `TESTKIT_TRACES=off` | failures have their verdict and cause, but no trace |
 /// | `TESTKIT_SEED=N` | the seed of all tests, instead of each test's own. Results depend on the code *and* the seed |
 /// | `TESTKIT_RESUME=1` | tests with a record of the same executable in `results.jsonl` do not run again |
 /// | `TESTKIT_TIME=F` | a factor for all time limits |
@@ -256,6 +257,7 @@ impl Session {
             corpus: self.corpus(test),
             width: self.width,
             notes: self.notes,
+            verdict_only: env::var_os("TESTKIT_TRACES").is_some_and(|word| word == "off"),
             graded: self.channel.is_some(),
         };
         let outcome = supervise::run(&request, test.backstop.mul_f64(self.time), progress);

@@ -232,6 +232,9 @@ pub(crate) fn save_trace(
     results: &Results,
     strategy: &str,
 ) -> Option<TraceFile> {
+    if context.verdict_only {
+        return None;
+    }
     let origin = Origin { lab: context.lab.clone(), command: context.command(), ..Origin::default() };
     let mut file = record(results, settings, origin, strategy)?;
     if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {

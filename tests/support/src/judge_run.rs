@@ -41,7 +41,8 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
         }
         _ => violation(kind),
     };
-    let shown = verdict.and_then(|verdict| shortened(test, run, verdict));
+    let shown =
+        verdict.filter(|_| !test.context.verdict_only).and_then(|verdict| shortened(test, run, verdict));
     let message = shown.as_ref().map_or_else(|| kind.to_string(), |(verdict, _)| verdict.to_string());
     let mut failure = Failure::fail(word(kind), message);
     failure.detector = detector(kind);
@@ -68,6 +69,9 @@ fn describe(
     let events = run.trace().len() as u64 + run.trace().left_out;
     let after = counted(events, "event");
     failure.lines.push(format!("After {} and {after}, with seed {}.", time(run.at()), run.seed()));
+    if test.context.verdict_only {
+        return failure;
+    }
     let settings = settings(test);
     match shown {
         Some((verdict, trace)) => {

@@ -30,6 +30,8 @@ pub(crate) struct Request {
     pub(crate) width: usize,
     /// Whether failures contain notes for the author of the test.
     pub(crate) notes: bool,
+    /// Whether failures go without traces, which take seconds to shorten and save.
+    pub(crate) verdict_only: bool,
     /// Whether the outcome goes to a grader that does not trust the tested code.
     pub(crate) graded: bool,
 }

@@ -106,6 +106,19 @@ fn every_test_gets_its_verdict() {
     insta::assert_snapshot!(verdicts.join("\n"));
 }
 
+#[test]
+fn without_traces_the_verdicts_are_the_same() {
+    let traced: Vec<&TestRecord> = whole().records.iter().filter(|record| record.trace.is_some()).collect();
+    let names: Vec<&str> = traced.iter().map(|record| record.test.as_str()).collect();
+    assert!(["_run_", "_search_"].iter().all(|kind| names.iter().any(|name| name.contains(kind))));
+    let root = folder();
+    suite(root.path(), &names).env("TESTKIT_TRACES", "off").output().unwrap();
+    let bare = records(&root.path().join("target/grades/fixture"));
+    let verdict = |record: &TestRecord| (record.test.clone(), record.cause.clone(), record.detector.clone());
+    assert_eq!(Vec::from_iter(bare.iter().map(verdict)), Vec::from_iter(traced.into_iter().map(verdict)));
+    assert!(bare.iter().all(|record| record.trace.is_none()));
+}
+
 /// The records that the suite sends to a grader when some of its tests run, without the grader's word; and its exit
 /// code.
 fn told(mut suite: Command) -> (Vec<TestRecord>, Option<i32>) {
