@@ -124,7 +124,7 @@ impl Log {
     /// now. Only an entry that conflicts with a new one is removed, with all after it. (Figure 2, AppendEntries RPC,
     /// receiver implementation, 3 and 4)
     pub(crate) fn store(&mut self, prev_log_index: u64, entries: Vec<Part<Entry>>) -> bool {
-        debug_assert!(prev_log_index <= self.last_index(), "there must be no gap in a log");
+        assert!(prev_log_index <= self.last_index(), "there must be no gap in a log");
         let mut changed = false;
         for (index, entry) in (prev_log_index + 1..).zip(entries) {
             // Entries inside the snapshot are committed, so they are the same.
