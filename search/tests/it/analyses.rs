@@ -14,6 +14,7 @@ use crate::brute_force::{
     enumerate_some, follow, table,
 };
 use crate::random_systems::{Naming, cap, fingerprint, initial, matrix, settings};
+use crate::sample::{seeds, share};
 
 /// Every step between the states of an answer that changes something, except from the last level of a limited search.
 /// The numbers of faults are omitted, because a view does not show them.
@@ -35,7 +36,7 @@ fn edges(table: &Table, question: &Question, answer: &Answer) -> Vec<(World, Hap
 #[test]
 fn step_invariants_see_every_step_that_changes_something() {
     let mut seen_in_all = 0;
-    for seed in 0..400 {
+    for seed in seeds(400) {
         let _naming = Naming("edges", seed);
         let table = table(seed ^ 0x7777_0000);
         let dice = &mut Dice::new(seed);
@@ -65,7 +66,7 @@ fn step_invariants_see_every_step_that_changes_something() {
         }
         seen_in_all += expected.len();
     }
-    assert!(seen_in_all > 10_000, "{seen_in_all}");
+    assert!(seen_in_all > share(10_000), "{seen_in_all}");
 }
 
 /// The number of parts missing in a state, and their distance from holding.
@@ -81,7 +82,7 @@ fn distance(claims: &[Claim], table: &Table, world: &World) -> (usize, u64) {
 #[test]
 fn the_nearest_miss_is_the_one_that_brute_force_finds() {
     let (mut missed, mut several) = (0, 0);
-    for seed in 0..1500 {
+    for seed in seeds(1500) {
         let _naming = Naming("missed", seed);
         let table = table(seed ^ 0x8888_0000);
         let dice = &mut Dice::new(seed);
@@ -152,7 +153,7 @@ fn the_nearest_miss_is_the_one_that_brute_force_finds() {
         let near = World::of(&near.state);
         assert!(answer.states.keys().any(|world| world.shown() == near));
     }
-    assert!(missed > 700 && several > 300, "{missed} {several}");
+    assert!(missed > share(700) && several > share(300), "{missed} {several}");
 }
 
 #[test]
@@ -180,7 +181,7 @@ fn the_verdict_of_a_step_invariant_names_the_event() {
 #[test]
 fn traps_are_where_brute_force_finds_no_way_to_the_goal() {
     let (mut always, mut trapped, mut undecided, mut cut_traps) = (0, 0, 0, 0);
-    for seed in 0..700 {
+    for seed in seeds(700) {
         let _naming = Naming("finish", seed);
         let table = table(seed ^ 0x9999_0000);
         let dice = &mut Dice::new(seed);
@@ -259,13 +260,16 @@ fn traps_are_where_brute_force_finds_no_way_to_the_goal() {
         }
     }
     let all = (always, trapped, undecided, cut_traps);
-    assert!(always > 100 && trapped > 200 && undecided > 50 && cut_traps > 20, "{all:?}");
+    assert!(
+        always > share(100) && trapped > share(200) && undecided > share(50) && cut_traps > share(20),
+        "{all:?}"
+    );
 }
 
 #[test]
 fn a_profile_counts_what_brute_force_counts() {
     let (mut rows, mut items) = (0, BTreeMap::new());
-    for seed in 0..500 {
+    for seed in seeds(500) {
         let _naming = Naming("profile", seed);
         let table = table(seed ^ 0xaaaa_0000);
         let dice = &mut Dice::new(seed);
@@ -307,7 +311,7 @@ fn a_profile_counts_what_brute_force_counts() {
         assert_eq!(profile.states, profile.search.stats.states);
         assert!(profile.rows.iter().all(|row| row.without <= profile.states));
     }
-    assert!(rows > 2_000 && items.len() == 5, "{rows} {items:?}");
+    assert!(rows > share(2_000) && items.len() == 5, "{rows} {items:?}");
 }
 
 /// The number of repeated deliveries that had changed a node before, and the number of those that changed it again: for
@@ -331,7 +335,7 @@ fn second_deliveries(table: &Table, question: &Question, answer: &Answer) -> (u6
 #[test]
 fn repeated_effects_are_those_of_brute_force() {
     let (mut some, mut none) = (0, 0);
-    for seed in 0..800 {
+    for seed in seeds(800) {
         let _naming = Naming("repeats", seed);
         let table = table(seed ^ 0xbbbb_0000);
         let dice = &mut Dice::new(seed);
@@ -353,7 +357,7 @@ fn repeated_effects_are_those_of_brute_force() {
         }
         *if expected.1 > 0 { &mut some } else { &mut none } += 1;
     }
-    assert!(some > 50 && none > 50, "{some} {none}");
+    assert!(some > share(50) && none > share(50), "{some} {none}");
 }
 
 /// Sends a request to all servers and gives up, although it could do more.

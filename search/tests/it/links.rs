@@ -19,6 +19,7 @@ use crate::brute_force::{
 use crate::random_systems::{
     Naming, cap, check_steps, claims, compare, fingerprint, initial, settings, tally,
 };
+use crate::sample::{seeds, share};
 use crate::together::run_together;
 
 fn drawn(seed: u64) -> (Table, Question) {
@@ -42,7 +43,7 @@ fn drawn(seed: u64) -> (Table, Question) {
 #[test]
 fn breadth_first_search_agrees_with_the_enumerator() {
     let mut ends = [0; 7];
-    for seed in 0..1200 {
+    for seed in seeds(1200) {
         let _naming = Naming("links", seed);
         let (table, mut question) = drawn(seed);
         let (start, worlds) = initial(&table);
@@ -56,7 +57,7 @@ fn breadth_first_search_agrees_with_the_enumerator() {
             assert_eq!(fingerprint(shared), fingerprint(&search::bfs_from(&starts, &settings)));
         }
     }
-    assert!(ends.iter().all(|count| *count > 15), "{ends:?}");
+    assert!(ends.iter().all(|count| *count > share(15)), "{ends:?}");
 }
 
 #[test]

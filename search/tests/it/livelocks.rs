@@ -11,6 +11,7 @@ use crate::brute_force::{
     Claim, Dice, End, Happening, Mishaps, Question, Switches, Table, World, enumerate_some, follow, table,
 };
 use crate::random_systems::{Naming, initial, matrix, settings};
+use crate::sample::{seeds, share};
 
 /// Returns how many of `states` a run can start from and stay among them, although every event has its turn: again and again it
 /// happens or is impossible.
@@ -52,7 +53,7 @@ fn endless(table: &Table, question: &Question, states: &[&World]) -> usize {
 #[test]
 fn livelocks_are_where_brute_force_finds_runs_without_end() {
     let (mut none, mut stuck, mut endless_runs, mut cut) = (0, 0, 0, 0);
-    for seed in 0..3000 {
+    for seed in seeds(3000) {
         let _naming = Naming("livelock", seed);
         let table = table(seed ^ 0xbbbb_0000);
         let dice = &mut Dice::new(seed);
@@ -136,5 +137,8 @@ fn livelocks_are_where_brute_force_finds_runs_without_end() {
         }
     }
     let all = (none, stuck, endless_runs, cut);
-    assert!(none > 100 && stuck > 100 && endless_runs > 100 && cut > 100, "{all:?}");
+    assert!(
+        none > share(100) && stuck > share(100) && endless_runs > share(100) && cut > share(100),
+        "{all:?}"
+    );
 }

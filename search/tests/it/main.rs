@@ -20,6 +20,7 @@ mod on_disk;
 mod oracles;
 mod random_systems;
 mod reduced;
+mod sample;
 mod starts;
 mod stateright_agrees;
 mod step_predicates;

@@ -11,6 +11,7 @@ use crate::brute_force::{
     enumerate, enumerate_some, follow, table,
 };
 use crate::on_disk::search_on_disk;
+use crate::sample::{seeds, share};
 
 /// Numbers of threads, and whether commuting events are tried in one order only.
 const MATRIX: [(usize, bool); 8] =
@@ -236,7 +237,7 @@ pub(crate) fn tally(ends: &mut [u32; 7], end: &End) {
 #[test]
 fn visits_the_states_of_brute_force() {
     let mut ends = [0; 7];
-    for seed in 0..1200 {
+    for seed in seeds(1200) {
         let _naming = Naming("plain", seed);
         let table = table(seed);
         let dice = &mut Dice::new(seed);
@@ -259,13 +260,13 @@ fn visits_the_states_of_brute_force() {
         assert_eq!(seen.len(), answer.states.len());
         assert!(seen.iter().collect::<BTreeSet<_>>().into_iter().eq(answer.states.keys()));
     }
-    assert!(ends[0] > 100 && ends[1] > 100, "{ends:?}");
+    assert!(ends[0] > share(100) && ends[1] > share(100), "{ends:?}");
 }
 
 #[test]
 fn findings_agree_with_brute_force() {
     let mut ends = [0; 7];
-    for seed in 0..3000 {
+    for seed in seeds(3000) {
         let _naming = Naming("predicates", seed);
         let dice = &mut Dice::new(seed);
         let table = Table { panics: if dice.once_in(3) { 60 } else { 0 }, ..table(seed ^ 0x1111_0000) };
@@ -280,14 +281,21 @@ fn findings_agree_with_brute_force() {
         tally(&mut ends, &answer.end);
         compare(seed, &table, &[start], &question, &answer);
     }
-    assert!(ends[0] > 100 && ends[1] > 50 && ends[2] > 50 && ends[3] > 100 && ends[5] > 100, "{ends:?}");
+    assert!(
+        ends[0] > share(100)
+            && ends[1] > share(50)
+            && ends[2] > share(50)
+            && ends[3] > share(100)
+            && ends[5] > share(100),
+        "{ends:?}"
+    );
 }
 
 #[test]
 fn prunes_and_checks_steps_as_brute_force_does() {
     let mut ends = [0; 7];
     let mut pruned = 0;
-    for seed in 0..2500 {
+    for seed in seeds(2500) {
         let _naming = Naming("prunes and steps", seed);
         let dice = &mut Dice::new(seed);
         let table = Table { panics: if dice.once_in(6) { 60 } else { 0 }, ..table(seed ^ 0x2222_0000) };
@@ -305,15 +313,22 @@ fn prunes_and_checks_steps_as_brute_force_does() {
         pruned += u32::from(answer.pruned.iter().any(|count| *count > 0));
         compare(seed, &table, &[start], &question, &answer);
     }
-    assert!(ends[0] > 100 && ends[2] > 20 && ends[3] > 50 && ends[4] > 100 && ends[5] > 50, "{ends:?}");
-    assert!(pruned > 200, "{pruned}");
+    assert!(
+        ends[0] > share(100)
+            && ends[2] > share(20)
+            && ends[3] > share(50)
+            && ends[4] > share(100)
+            && ends[5] > share(50),
+        "{ends:?}"
+    );
+    assert!(pruned > share(200), "{pruned}");
 }
 
 #[test]
 fn crashes_and_restarts_as_brute_force_does() {
     let mut ends = [0; 7];
     let mut in_handlers = 0;
-    for seed in 0..1500 {
+    for seed in seeds(1500) {
         let _naming = Naming("crashes", seed);
         let dice = &mut Dice::new(seed);
         let panics = if dice.once_in(6) { 60 } else { 0 };
@@ -352,14 +367,21 @@ fn crashes_and_restarts_as_brute_force_does() {
         };
         in_handlers += u32::from(expected.iter().any(in_handler));
     }
-    assert!(ends[0] > 100 && ends[2] > 20 && ends[3] > 100 && ends[4] > 10 && ends[5] > 100, "{ends:?}");
-    assert!(in_handlers > 100, "{in_handlers}");
+    assert!(
+        ends[0] > share(100)
+            && ends[2] > share(20)
+            && ends[3] > share(100)
+            && ends[4] > share(10)
+            && ends[5] > share(100),
+        "{ends:?}"
+    );
+    assert!(in_handlers > share(100), "{in_handlers}");
 }
 
 #[test]
 fn finds_the_stuck_states_of_brute_force() {
     let mut ends = [0; 7];
-    for seed in 0..2500 {
+    for seed in seeds(2500) {
         let _naming = Naming("stuck", seed);
         let dice = &mut Dice::new(seed);
         let table = Table { panics: if dice.once_in(6) { 60 } else { 0 }, ..table(seed ^ 0x6666_0000) };
@@ -378,12 +400,19 @@ fn finds_the_stuck_states_of_brute_force() {
         tally(&mut ends, &answer.end);
         compare(seed, &table, &[start], &question, &answer);
     }
-    assert!(ends[0] > 50 && ends[1] > 50 && ends[2] > 50 && ends[3] > 50 && ends[6] > 500, "{ends:?}");
+    assert!(
+        ends[0] > share(50)
+            && ends[1] > share(50)
+            && ends[2] > share(50)
+            && ends[3] > share(50)
+            && ends[6] > share(500),
+        "{ends:?}"
+    );
 }
 
 #[test]
 fn a_state_budget_is_spent_exactly_and_the_same_with_any_number_of_threads() {
-    for seed in 0..400 {
+    for seed in seeds(400) {
         let _naming = Naming("budgets", seed);
         let dice = &mut Dice::new(seed);
         let table = Table { panics: if dice.once_in(8) { 200 } else { 0 }, ..table(seed ^ 0x3333_0000) };
@@ -438,7 +467,7 @@ fn a_state_budget_is_spent_exactly_and_the_same_with_any_number_of_threads() {
 #[test]
 fn a_second_stage_starts_from_all_goal_states() {
     let mut staged = 0;
-    for seed in 0..2500 {
+    for seed in seeds(2500) {
         let _naming = Naming("stages", seed);
         let dice = &mut Dice::new(seed);
         let table = table(seed ^ 0x4444_0000);
@@ -490,13 +519,13 @@ fn a_second_stage_starts_from_all_goal_states() {
         let answer = enumerate_some(&table, &worlds, &mut second, cap(seed));
         compare(seed, &table, &states, &second, &answer);
     }
-    assert!(staged > 400, "{staged}");
+    assert!(staged > share(400), "{staged}");
 }
 
 #[test]
 fn a_random_search_does_not_depend_on_threads_and_finds_only_what_is_there() {
     let mut found = 0;
-    for seed in 0..800 {
+    for seed in seeds(800) {
         let _naming = Naming("random", seed);
         let dice = &mut Dice::new(seed);
         let table = Table { panics: if dice.once_in(4) { 60 } else { 0 }, ..table(seed ^ 0x5555_0000) };
@@ -566,7 +595,7 @@ fn a_random_search_does_not_depend_on_threads_and_finds_only_what_is_there() {
             }
         }
     }
-    assert!(found > 200, "{found}");
+    assert!(found > share(200), "{found}");
 }
 
 /// Every step of a probe is one that the obvious model allows, leads to the same state there, and changes something; and a
@@ -574,7 +603,7 @@ fn a_random_search_does_not_depend_on_threads_and_finds_only_what_is_there() {
 #[test]
 fn a_probe_takes_the_steps_of_brute_force() {
     let (mut ended, mut pruned, mut crashed, mut crashed_in_handlers, mut restarted) = (0, 0, 0, 0, 0);
-    for seed in 0..1500 {
+    for seed in seeds(1500) {
         let _naming = Naming("probes", seed);
         let dice = &mut Dice::new(seed);
         let careful = !dice.once_in(2);
@@ -626,7 +655,11 @@ fn a_probe_takes_the_steps_of_brute_force() {
         }
     }
     assert!(
-        ended > 100 && pruned > 100 && crashed > 100 && crashed_in_handlers > 20 && restarted > 100,
+        ended > share(100)
+            && pruned > share(100)
+            && crashed > share(100)
+            && crashed_in_handlers > share(20)
+            && restarted > share(100),
         "{ended} {pruned} {crashed} {crashed_in_handlers} {restarted}"
     );
 }

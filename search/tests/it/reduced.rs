@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::brute_force::{Dice, End, Mishaps, Question, StepClaim, Switches, Table, World, enumerate, table};
 use crate::on_disk::run_on_disk;
 use crate::random_systems::{Naming, check_steps, claims, end_of, initial, settings};
+use crate::sample::{seeds, share};
 use crate::together::{report, run_together};
 
 fn reduce(starts: &[State], settings: &Settings) -> Searched {
@@ -114,7 +115,7 @@ fn reaches_the_tuples_of_brute_force() {
 #[test]
 fn has_the_verdicts_of_brute_force() {
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
-    for seed in 0..2000 {
+    for seed in seeds(2000) {
         let _naming = Naming("reduced verdicts", seed);
         let dice = &mut Dice::new(seed);
         // One kind of finding at a time: which of several comes first depends on the order of states.
@@ -148,7 +149,7 @@ fn has_the_verdicts_of_brute_force() {
             }
         }
     }
-    assert!(counts.len() == 4 && counts.values().all(|count| *count > 40), "{counts:?}");
+    assert!(counts.len() == 4 && counts.values().all(|count| *count > share(40)), "{counts:?}");
 }
 
 /// The lab's Raft with one command for each client, up to a term.
