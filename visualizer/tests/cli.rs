@@ -1,5 +1,8 @@
 //! Runs the built `lab` from outside: exit codes, streams, and the demo for newcomers.
 
+#[path = "../fuzz/fuzz_targets/exercise.rs"]
+mod exercise;
+
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
@@ -130,4 +133,11 @@ fn the_readme_shows_what_the_demo_prints() {
     for line in shown.lines().filter(|line| !line.contains("states/s") && !line.contains('…')) {
         assert!(demo.lines().any(|printed| printed == line), "the demo does not print `{line}`");
     }
+}
+
+#[test]
+fn the_fuzz_target_shows_a_trace_and_rejects_half_of_one() {
+    let bytes = include_bytes!("../../framework/trace/samples/double_vote.json");
+    assert!(exercise::exercise(bytes).is_some_and(|screen| screen.contains("server1")));
+    assert_eq!(exercise::exercise(&bytes[..bytes.len() / 2]), None);
 }
