@@ -100,8 +100,9 @@ impl Cargo {
         command.args(arguments).current_dir(&self.dir).stdin(Stdio::null());
         for (name, _) in std::env::vars() {
             // Variables of a surrounding `cargo run` or `cargo test` are about another package.
+            // `CARGO_INCREMENTAL` would override the profile, which compiles labs incrementally and the engine not.
             if name.starts_with("CARGO_PKG_")
-                || matches!(name.as_str(), "CARGO_MANIFEST_DIR" | "CARGO_TARGET_DIR")
+                || matches!(name.as_str(), "CARGO_MANIFEST_DIR" | "CARGO_TARGET_DIR" | "CARGO_INCREMENTAL")
             {
                 command.env_remove(name);
             }

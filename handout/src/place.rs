@@ -41,7 +41,7 @@ impl Place {
 
     /// Returns cargo for the workspace.
     pub(crate) fn cargo(&self) -> Cargo {
-        Cargo::new(&self.work).target_dir(&self.target).offline().variable("CARGO_INCREMENTAL", "1")
+        Cargo::new(&self.work).target_dir(&self.target).offline()
     }
 }
 
