@@ -84,13 +84,21 @@ fn a_newcomer_implements_lab_0() {
         assert_eq!(code, Some(0), "{text}");
     }
 
-    // The first run: it compiles, fails, and says where to begin.
-    let (code, text) = copy.cargo("test --test pingpong");
+    // Cargo also reads the folder above the copy. Lab 0 is too small to repay optimizing the engine.
+    fs::create_dir(dir.path().join(".cargo")).unwrap();
+    let unoptimized =
+        "[profile.dev]\nopt-level = 0\npackage.search.opt-level = 0\npackage.framework.opt-level = 0\n";
+    fs::write(dir.path().join(".cargo/config.toml"), unoptimized).unwrap();
+
+    // The first run: it compiles without warnings, fails, and says where to begin.
+    let (code, text) = copy.cargo("test --locked --test pingpong");
     assert_eq!(code, Some(101), "{text}");
+    assert!(!text.contains("warning"), "{text}");
     assert!(text.contains("0/10 points"), "{text}");
     assert!(text.contains("nothing passes yet. Begin with \"The server\" and \"The client\" in"), "{text}");
-    let (code, text) = copy.lab("submit");
+    let (code, text) = copy.cargo("lab submit");
     assert_eq!(code, Some(66), "{text}");
+    assert!(!text.contains("warning") && !text.contains("Compiling framework"), "{text}");
     assert!(text.contains("nothing to hand in"), "{text}");
 
     // A mistake: the search shows it, and the command that it prints steps through it.
