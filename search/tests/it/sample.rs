@@ -1,4 +1,4 @@
-//! The seeds of the slow property tests. A run takes the quarter that `LAB_SAMPLE` selects; `SEARCH_SEEDS=all` takes all.
+//! The seeds of the slow property tests. A run takes the quarter that [`designs::sample`] selects; `SEARCH_SEEDS=all` takes all.
 
 use std::env;
 use std::ops::{Div, Range};
@@ -12,7 +12,7 @@ pub(crate) fn seeds(count: u64) -> Range<u64> {
     if is_whole() {
         return 0..count;
     }
-    let quarter = env::var("LAB_SAMPLE").unwrap_or_default().bytes().map(u64::from).sum::<u64>() % 4;
+    let quarter = designs::sample() as u64 % 4;
     count * quarter / 4..count * (quarter + 1) / 4
 }
 
