@@ -71,45 +71,21 @@
 //!   their own.
 //! - How it works: `ARCHITECTURE.md`, then the modules `space` and `visited`.
 
-mod agenda;
-mod bfs;
-mod breadth_first;
-mod checkpoint;
-mod digest;
-mod disk;
-mod engine;
-mod explored;
-mod failure;
-mod faults;
-mod finish;
-mod handler;
-mod keep_going;
-mod livelock;
-mod minimize;
-mod missed;
-mod near_miss;
-mod observe;
-mod outbox;
-mod peers;
-mod plan;
-mod pool;
-mod predecessors;
-mod prefetch;
-mod profile;
-mod properties;
-mod random_dfs;
-pub mod record;
-mod reduce;
-mod replay;
+// From the top down: each module uses those below it.
+mod query;
+
+mod analysis;
+
+mod strategy;
+
+mod counterexample;
+
+mod storage;
+
+mod model;
+
 mod results;
 mod settings;
-mod shorten;
-mod space;
-mod stand_in;
-mod state;
-mod stuck;
-mod tally;
-mod visited;
 
 /// Pages on the questions that a search can answer.
 pub mod guide {
@@ -119,33 +95,32 @@ pub mod guide {
     pub mod linearizability {}
 }
 
-use framework::testing::guard;
-
 pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
-pub use breadth_first::{BreadthFirst, Reduction, Searched, bfs, bfs_from, bfs_on_disk, bfs_with};
-pub use disk::{Disk, DiskError};
-pub use faults::Faults;
-pub use finish::{
+pub use analysis::livelock::livelock;
+pub use analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
+pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
+pub use analysis::trap::{
     CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from, can_always_finish_within,
 };
-pub use keep_going::{Findings, keep_going};
-pub use livelock::livelock;
-pub use minimize::{Target, is_one_minimal, minimize};
-pub use near_miss::{GoalPart, Held, Missed, NearMiss, Obstacles};
-pub use observe::Follower;
-pub use peers::{Lost, PROCESSES_MAX, Peers, Share};
-pub use profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
-pub use random_dfs::guided::{GUIDED_STEPS, Guided, Reach, guided};
-pub use random_dfs::random::Random;
-pub use random_dfs::{RandomDfs, random_dfs};
-pub use replay::{ReplayError, replay};
+pub use counterexample::minimize::{Target, is_one_minimal, minimize};
+pub use counterexample::record;
+pub use counterexample::replay::{ReplayError, replay};
+pub use counterexample::shorten;
+pub use model::faults::Faults;
+pub use model::observe::Follower;
+pub use model::state::{State, StepError};
+pub use query::keep_going::{Findings, keep_going};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;
-pub use shorten::shorten;
-pub use space::NODES_MAX;
-pub use state::{State, StepError};
+pub use storage::disk::{Disk, DiskError};
+pub use storage::peers::{Lost, PROCESSES_MAX, Peers, Share};
+pub use storage::space::NODES_MAX;
+pub use strategy::exhaustive::{BreadthFirst, Reduction, Searched, bfs, bfs_from, bfs_on_disk, bfs_with};
+pub use strategy::guided::{GUIDED_STEPS, Guided, Reach, guided};
+pub use strategy::walk::random::Random;
+pub use strategy::walk::{RandomDfs, random_dfs};
 
 // Former paths, kept for existing programs.
 #[doc(hidden)]

@@ -7,8 +7,8 @@ pub use framework::testing::HandlerFault;
 use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
 
-use crate::near_miss::Missed;
-use crate::state::State;
+use crate::analysis::missed::report::Missed;
+use crate::model::state::State;
 
 /// The verdict of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]

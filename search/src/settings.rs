@@ -8,7 +8,7 @@ use framework::testing::Delivery;
 use framework::testing::{Predicate, StepPredicate};
 use supervisor::{CancelToken, ProgressCallback, Supervision};
 
-use crate::faults::Faults;
+use crate::model::faults::Faults;
 
 /// The settings of one search. Start from [`Settings::default`] and set the fields that matter, or chain the methods.
 #[derive(Clone)]

@@ -1,0 +1,330 @@
+//! Runs one handler once for the search and once more to check it: deterministic, copy rebuilt from bytes, input
+//! untouched, panics caught.
+
+use std::sync::Arc;
+
+use framework::Address;
+use framework::testing::{EncodeError, Event, Local, Payload, PendingTimer, Stimulus, Value};
+use supervisor::{Activity, Supervision};
+
+use crate::model::digest::{self, HandlerName};
+use framework::testing::guard::{self, Panic};
+
+/// The effect of an event on a node.
+#[derive(Clone, Debug)]
+pub(crate) enum Effect {
+    /// Nothing: the node is as before, and nothing was sent.
+    None,
+    /// A change.
+    Change {
+        /// The node afterwards with its bytes, unless they are unchanged.
+        local: Option<(Arc<Local>, Arc<[u8]>)>,
+        /// The messages that were sent, in order.
+        sent: Vec<(Address, Payload)>,
+        /// The number of calls of persist, from the first, before which a crash has to be considered.
+        interruptions: usize,
+        /// The pending timers that were cancelled. A reset may leave the bytes as they are, but it moves a deadline.
+        cancelled: Vec<PendingTimer>,
+    },
+    /// The handler panicked.
+    Panicked(String),
+    /// The handler fails a check.
+    Unsound(String),
+}
+
+/// A node on which events are tried.
+#[derive(Clone)]
+pub(crate) struct Subject {
+    pub(crate) address: Address,
+    pub(crate) local: Arc<Local>,
+    pub(crate) bytes: Arc<[u8]>,
+}
+
+/// The memory that the trials of one node share.
+#[derive(Default)]
+pub(crate) struct Lent {
+    bytes: (Vec<u8>, Vec<u8>),
+    /// The node after the last first run, if it did not change. The next first run uses it, which saves a copy. The
+    /// second run never does, so hidden state that is not in the bytes makes the two runs differ.
+    unchanged: Option<Local>,
+    /// The node as its bytes say. Each second run uses a copy of it.
+    rebuilt: Option<Local>,
+}
+
+impl Lent {
+    /// Forgets the node. It has changed.
+    pub(crate) fn forget(&mut self) {
+        (self.unchanged, self.rebuilt) = (None, None);
+    }
+}
+
+/// The outcome of one run of a handler.
+struct Run {
+    local: Local,
+    bytes: Vec<u8>,
+    sent: Vec<(Address, Payload)>,
+    interruptions: usize,
+}
+
+impl Subject {
+    /// Runs the handler on a node that `copy` makes. `bytes` is memory to reuse.
+    fn run(
+        &self,
+        copy: impl FnOnce() -> Result<Local, String>,
+        event: &Event,
+        mut bytes: Vec<u8>,
+    ) -> Result<Result<Run, Panic>, String> {
+        // Cloning and encoding may run student code as well.
+        let run = guard::catch(|| -> Result<Run, String> {
+            let text = |error: EncodeError| error.to_string();
+            let mut local = copy()?;
+            let (sent, interruptions) = event
+                .with_stimulus(|stimulus| local.handle_and_count(self.address, stimulus))
+                .map_err(text)?;
+            bytes.clear();
+            local.encode_into(&mut bytes).map_err(text)?;
+            Ok(Run { local, bytes, sent, interruptions })
+        });
+        match run {
+            Ok(run) => run.map(Ok),
+            Err(panic) => Ok(Err(panic)),
+        }
+    }
+
+    /// Tries every event on the node. Calls `before` with the number of each event just before its handler runs, and
+    /// notes the handler. Preparing the node is noted as part of the first handler.
+    ///
+    /// Every handler runs twice, the second time on a copy rebuilt from the node's bytes: a field that serde skips, the
+    /// order of a hash map, a shared or static variable, a clock or a random number shows as a difference.
+    pub(crate) fn try_all(
+        &self,
+        events: &[Event],
+        supervision: &Supervision,
+        before: impl Fn(usize),
+    ) -> Vec<Effect> {
+        let digest =
+            if supervision.journal.is_some() { digest::of_local(self.address, &self.bytes) } else { 0 };
+        let named = |i: usize| {
+            events[i]
+                .with_stimulus(|stimulus| (HandlerName::of(stimulus), digest::of_input(digest, stimulus)))
+        };
+        let noted = supervision.journal.as_ref().filter(|_| !events.is_empty()).map(|journal| {
+            let (text, digest) = named(0);
+            journal.begin(Activity::Handler, &self.address, &text, digest)
+        });
+        let copy = match self.rebuild() {
+            Ok(copy) => copy,
+            Err(problem) => return vec![Effect::Unsound(problem); events.len()],
+        };
+        let mut lent = Lent::default();
+        let mut effects: Vec<Effect> = events
+            .iter()
+            .enumerate()
+            .map(|(i, event)| {
+                before(i);
+                if let Some(noted) = noted.as_ref().filter(|_| i > 0) {
+                    let (text, digest) = named(i);
+                    noted.next(Activity::Handler, &self.address, &text, digest);
+                }
+                let effect = self.compare(|_| Ok(copy.clone()), event, &mut lent);
+                let effect = effect.unwrap_or_else(Effect::Unsound);
+                if let (true, Effect::Change { local, sent, .. }) = (supervision.try_debug, &effect) {
+                    try_debug(local.as_ref().map_or(&self.local, |(local, _)| local), sent);
+                }
+                effect
+            })
+            .collect();
+        if let Some(problem) = self.touched() {
+            effects.fill(Effect::Unsound(problem));
+        }
+        effects
+    }
+
+    /// Tries a single event on the node, with the same checks as [`try_all`](Self::try_all), but without notes. `lent` is
+    /// used with this node only.
+    ///
+    /// A copy that differs from the node makes the two runs differ, unless the handler overwrites the difference. So the
+    /// copy itself is only compared to find the reason: that would be one more encoding for each event.
+    pub(crate) fn try_alone(&self, event: &Event, lent: &mut Lent) -> Effect {
+        let mut rebuilt = lent.rebuilt.take();
+        let copy = |changes| {
+            let copy = rebuilt.take().map_or_else(|| self.decoded(), Ok)?;
+            // After a change, a walk has no more events for this node.
+            Ok(if changes { copy } else { rebuilt.insert(copy).clone() })
+        };
+        let effect = self.compare(copy, event, lent).unwrap_or_else(Effect::Unsound);
+        lent.rebuilt = rebuilt;
+        if matches!(effect, Effect::Unsound(_) | Effect::Panicked(_))
+            && let Err(problem) = self.rebuild()
+        {
+            return Effect::Unsound(problem);
+        }
+        match effect {
+            // If the node shared memory with the copy, and that had changed, the copy would have other bytes now.
+            Effect::None | Effect::Change { local: None, .. } => effect,
+            effect => self.touched().map_or(effect, Effect::Unsound),
+        }
+    }
+
+    /// Runs the handler twice and compares the results. The argument of `copy` is whether the first run changed the node.
+    fn compare(
+        &self,
+        copy: impl FnOnce(bool) -> Result<Local, String>,
+        event: &Event,
+        lent: &mut Lent,
+    ) -> Result<Effect, String> {
+        let used = lent.unchanged.take();
+        let first_copy = || Ok(used.unwrap_or_else(|| Local::clone(&self.local)));
+        let first = self.run(first_copy, event, std::mem::take(&mut lent.bytes.0))?;
+        let changed = first.as_ref().is_ok_and(|run| run.bytes[..] != self.bytes[..]);
+        let second = self.run(|| copy(changed), event, std::mem::take(&mut lent.bytes.1))?;
+        match (first, second) {
+            (Ok(first), Ok(second)) => {
+                if first.bytes != second.bytes || first.sent != second.sent {
+                    return Err(difference(&first, &second));
+                }
+                let Run { local, bytes, sent, interruptions } = first;
+                let cancelled = self.cancelled(event, &local);
+                let effect = if changed {
+                    let local = Some((Arc::new(local), bytes[..].into()));
+                    Effect::Change { local, sent, interruptions, cancelled }
+                } else {
+                    lent.unchanged = Some(local);
+                    // A handler that saves two values and ends with the one saved before can be interrupted in between.
+                    if sent.is_empty() && interruptions == 0 && cancelled.is_empty() {
+                        Effect::None
+                    } else {
+                        Effect::Change { local: None, sent, interruptions, cancelled }
+                    }
+                };
+                lent.bytes = (bytes, second.bytes);
+                Ok(effect)
+            }
+            (Err(first), Err(second)) if first == second => Ok(Effect::Panicked(first.text)),
+            (Err(first), Err(second)) => Err(format!(
+                "it panicked in two ways on the same input: `{}`, then `{}`; {CAUSES}",
+                first.text, second.text
+            )),
+            (Ok(_), Err(panic)) | (Err(panic), Ok(_)) => {
+                Err(format!("it panicked in one of two runs on the same input: `{}`; {CAUSES}", panic.text))
+            }
+        }
+    }
+
+    /// Returns those of the node's timers that an event cancelled.
+    fn cancelled(&self, event: &Event, after: &Local) -> Vec<PendingTimer> {
+        if after.cancelled().is_empty() || matches!(event, Event::Crash { .. }) {
+            return Vec::new();
+        }
+        let mut queue = self.local.timers.clone();
+        if let (Some(Stimulus::Timer(timer)), _) | (_, Event::Fire { timer, .. }) =
+            (self.local.suspended(), event)
+        {
+            queue.remove(timer);
+        }
+        let (mut timers, mut cancelled) = (queue.timers().to_vec(), Vec::new());
+        for &place in after.cancelled() {
+            // Later places are those of timers that the same handler set.
+            cancelled.extend((place < timers.len()).then(|| timers.remove(place)));
+        }
+        cancelled
+    }
+
+    /// Returns a copy of the node made from its bytes, or the problem with it.
+    fn rebuild(&self) -> Result<Local, String> {
+        guard::catch(|| self.compared_copy())
+            .unwrap_or_else(|panic| Err(format!("the node cannot be copied: {}", panic.text)))
+    }
+
+    /// Returns the node as its bytes say.
+    fn decoded(&self) -> Result<Local, String> {
+        let node = self.local.node.rebuild(Local::node_bytes(&self.bytes));
+        let node = node.map_err(|error| format!("the node cannot be rebuilt from its bytes: {error}"))?;
+        Ok(self.local.with_node(node))
+    }
+
+    fn compared_copy(&self) -> Result<Local, String> {
+        let copy = self.decoded()?;
+        let bytes = copy.encode().map_err(|error| error.to_string())?;
+        if bytes[..] == self.bytes[..] {
+            return Ok(copy);
+        }
+        let changes = self.local.node.value().changes(&copy.node.value());
+        let field = changes.first().map_or_else(String::new, |change| format!(" in `{change}`"));
+        Err(format!(
+            "a copy of the node differs from it{field}; use BTreeMap and BTreeSet (or im::OrdMap), whose order is the same in every copy, and derive Serialize and Deserialize"
+        ))
+    }
+
+    /// Returns the problem if the node changed although handlers ran on copies of it only.
+    fn touched(&self) -> Option<String> {
+        guard::catch(|| self.compared_self()).ok().flatten()
+    }
+
+    fn compared_self(&self) -> Option<String> {
+        let mut bytes = Vec::with_capacity(self.bytes.len());
+        self.local.encode_into(&mut bytes).ok()?;
+        (bytes[..] != self.bytes[..]).then(|| {
+            let after = self.local.node.value();
+            let before = self.local.node.rebuild(Local::node_bytes(&self.bytes)).map(|node| node.value());
+            let change = before.ok().and_then(|before| before.changes(&after).into_iter().next());
+            let field = change.map_or_else(String::new, |change| format!(" (`{change}`)"));
+            format!(
+                "it changed a node that it did not run on{field}: two copies of a node share memory; remove Rc, Arc, Cell and the like from its fields"
+            )
+        })
+    }
+}
+
+/// Formats a node and its messages as reports do. Reports catch panics themselves; this finds failures that cannot be
+/// caught.
+pub(crate) fn try_debug(local: &Local, sent: &[(Address, Payload)]) {
+    // The text does not matter, only that this returns.
+    let _text = guard::catch(|| {
+        for (_, message) in sent {
+            let _text = (format!("{message:?}"), message.value());
+        }
+        (format!("{:?}", local.timers), local.node.debug(), local.node.value())
+    });
+}
+
+/// The usual causes of a difference between two runs of a handler.
+pub(crate) const CAUSES: &str = "look for a static or shared variable, a field that is not serialized, HashMap or HashSet order, the clock, or randomness";
+
+/// Describes the difference between two runs of a handler on the same input.
+fn difference(first: &Run, second: &Run) -> String {
+    let local = |local: &Local| Value::Record {
+        name: String::new(),
+        fields: vec![
+            ("node".to_owned(), local.node.value()),
+            (
+                "timers".to_owned(),
+                Value::List(
+                    local.timers.as_slice().iter().map(|timer| Value::Text(format!("{timer:?}"))).collect(),
+                ),
+            ),
+            ("durable".to_owned(), local.durable.as_ref().map_or(Value::None, Payload::value)),
+        ],
+    };
+    let sent = |sent: &[(Address, Payload)]| -> Vec<String> {
+        sent.iter().map(|(to, message)| format!("{message:?} to {to}")).collect()
+    };
+    let what = match local(&first.local).changes(&local(&second.local)).first() {
+        Some(change) => {
+            let path = change.path.strip_prefix("node.").unwrap_or(&change.path);
+            let side = |value: &Option<Value>| value.as_ref().map_or("nothing".to_owned(), Value::to_string);
+            format!(
+                "`{path}` became {} in one run and {} in the other",
+                side(&change.before),
+                side(&change.after)
+            )
+        }
+        None => {
+            let (a, b) = (sent(&first.sent), sent(&second.sent));
+            let at = a.iter().zip(&b).take_while(|(a, b)| a == b).count();
+            let side = |list: &[String]| list.get(at).map_or("nothing more".to_owned(), |m| format!("`{m}`"));
+            format!("it sent {} in one run and {} in the other", side(&a), side(&b))
+        }
+    };
+    format!("two runs on the same input differ: {what}; {CAUSES}")
+}

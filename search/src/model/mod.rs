@@ -1,0 +1,10 @@
+//! The model of [`framework`], applied to whole systems: plain states, checked handler calls, crashes and monitors.
+
+pub(crate) mod agenda;
+pub(crate) mod deadlock;
+pub(crate) mod digest;
+pub(crate) mod faults;
+pub(crate) mod handler;
+pub(crate) mod observe;
+pub(crate) mod outbox;
+pub(crate) mod state;

@@ -1,0 +1,747 @@
+//! A complete state of a system: searches start from it, and traces are replayed on it.
+//!
+//! This is the obvious form, with one object per node. The engine has a more compact form for millions of states
+//! (`space`).
+
+mod network;
+
+use std::fmt;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use crossbeam::channel::{self, RecvTimeoutError};
+use framework::Address;
+use framework::testing::{
+    Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload,
+    PendingTimer, Stimulus, System, View, within_budget,
+};
+use supervisor::{Activity, FatalInput, Noted, Supervision};
+use xxhash_rust::xxh3::xxh3_128;
+
+use crate::model::digest::{self, HandlerName};
+use crate::model::faults::Faults;
+use crate::model::handler::{CAUSES, try_debug};
+use crate::model::outbox::Outbox;
+use framework::testing::guard::{self, Panic};
+
+/// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
+/// sent and that are still in the network; with the way that led there.
+///
+/// Two states are equal in a search if these parts have the same bytes. Depth, history and dropped messages do not
+/// count.
+///
+/// Source: DSLabs `SearchState`.
+#[derive(Clone)]
+pub struct State {
+    /// The nodes in the initial state; the same for all states of one system.
+    initial: Arc<Vec<Arc<Local>>>,
+    pub(crate) addresses: Arc<[Address]>,
+    pub(crate) locals: Vec<Arc<Local>>,
+    /// The distinct messages in the network, by sender.
+    pub(crate) sent: Vec<Sent>,
+    links: Links,
+    /// The same with their order and repetitions, if links consume messages; else empty.
+    outboxes: Vec<Arc<Outbox<Address, Payload>>>,
+    dropped: Arc<Vec<Envelope>>,
+    history: Option<Arc<Link>>,
+    depth: u32,
+    /// The supervision of every handler that runs in steps from here.
+    supervision: &'static Supervision,
+}
+
+/// Messages with their receivers. A long way has many states, which share most of them.
+pub(crate) type Sent = im::OrdSet<(Address, Payload)>;
+
+/// The time after which an `init` that has not returned is given up.
+const INIT_TIME: Duration = Duration::from_secs(5);
+
+/// One event of a state's past; states share their common past.
+struct Link {
+    event: Event,
+    before: Option<Arc<Link>>,
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        // Long histories would overflow the stack if every link dropped the one before.
+        let mut before = self.before.take();
+        while let Some(link) = before {
+            before = Arc::into_inner(link).and_then(|mut link| link.before.take());
+        }
+    }
+}
+
+/// The reason why an event cannot happen, or the problem that occurred when it did.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum StepError {
+    /// The system has no such node.
+    #[error("there is no node `{0}` in this system")]
+    NoSuchNode(Address),
+    /// The message is not in the network.
+    #[error("`{message}` from {from} to {to} is not in the network: it was not sent, or it was dropped")]
+    NotSent {
+        /// The sender.
+        from: Address,
+        /// The receiver.
+        to: Address,
+        /// The message.
+        message: String,
+    },
+    /// The settings do not let the message through.
+    #[error("the settings let no message from {from} to {to} through")]
+    Blocked {
+        /// The sender.
+        from: Address,
+        /// The receiver.
+        to: Address,
+    },
+    /// A reliable FIFO link has an earlier message.
+    #[error("`{first}` from {from} to {to} was sent earlier and must arrive first")]
+    OutOfOrder {
+        /// The sender.
+        from: Address,
+        /// The receiver.
+        to: Address,
+        /// The earlier message.
+        first: String,
+    },
+    /// A handler of the node waits for a choice.
+    #[error("{0} is in the middle of a handler and must choose first")]
+    Choosing(Address),
+    /// The budget of an action is spent.
+    #[error("the budget of the action `{0}` is spent")]
+    OverBudget(String),
+    /// The timer was not set.
+    #[error("the timer `{timer}` is not pending at {node}")]
+    NotPending {
+        /// The node.
+        node: Address,
+        /// The timer.
+        timer: String,
+    },
+    /// An earlier timer is certain to fire first.
+    #[error(
+        "the timer `{timer}` of {node} cannot fire yet: `{first}`, set earlier, is certain to fire before it"
+    )]
+    NotYet {
+        /// The node.
+        node: Address,
+        /// The timer.
+        timer: String,
+        /// The one before it.
+        first: String,
+    },
+    /// A node that is down handles nothing.
+    #[error("{0} is down; it has to restart first")]
+    Down(Address),
+    /// A node that is up cannot restart.
+    #[error("{0} is up, so it cannot restart")]
+    Up(Address),
+    /// A crash in a handler needs a call of `persist` after something was sent or saved.
+    #[error(
+        "a crash of {node} in {handler} before its call {persist} of `persist` (from 0) makes no difference here: nothing is sent or saved before it, or it saves nothing new"
+    )]
+    NoInterruption {
+        /// The node.
+        node: Address,
+        /// The handler.
+        handler: String,
+        /// Which call.
+        persist: usize,
+    },
+    /// The settings let no timer of the node fire.
+    #[error("the settings let no timer of {0} fire")]
+    TimersOff(Address),
+    /// The handler panicked.
+    #[error("{0}")]
+    Panicked(HandlerFault),
+    /// An `init` is not a function of the node's fields.
+    #[error("{0}")]
+    Nondeterministic(HandlerFault),
+    /// A handler did not return.
+    #[error("{0}")]
+    Hung(HandlerFault),
+    /// The handler is known to end the process, so it was not run.
+    #[error("{0}")]
+    Died(HandlerFault),
+    /// The handler produced something that cannot be serialized.
+    #[error("{0}")]
+    NotSerializable(HandlerFault),
+}
+
+impl State {
+    /// Returns the state in which every node has run its `init`, in the order in which they were added, and nothing
+    /// else has happened.
+    ///
+    /// # Errors
+    ///
+    /// When an `init` panics or does not return within five seconds, or a node has no canonical bytes.
+    pub fn initial(system: &System) -> Result<Self, StepError> {
+        Self::supervised(system, Supervision::none())
+    }
+
+    /// Returns the [initial](Self::initial) state in a process that has a supervisor: all code that steps from here run
+    /// is noted.
+    ///
+    /// # Errors
+    ///
+    /// As [`initial`](Self::initial), and when an `init` is known to end the process.
+    pub fn supervised(system: &System, supervision: &'static Supervision) -> Result<Self, StepError> {
+        for (address, node) in system.nodes() {
+            if let Some(fatal) =
+                supervision.fate(supervisor::digest_of_text(Activity::Init, &address.to_string()))
+            {
+                return Err(fatal_step(fatal, address, node.type_name(), "init"));
+            }
+        }
+        // On a separate thread, which is lost if an `init` does not return.
+        let (done, result) = channel::bounded(1);
+        let started = Arc::new(AtomicUsize::new(0));
+        let at = Arc::clone(&started);
+        let nodes = copied(system, supervision);
+        std::thread::spawn(move || {
+            // The receiver is gone if this took too long.
+            let _ = done.send(Self::run_inits_twice(&nodes, &at, supervision));
+        });
+        result.recv_timeout(INIT_TIME).unwrap_or_else(|error| {
+            let i = started.load(Ordering::Relaxed);
+            let (address, node) = system.nodes().nth(i).expect("some node was being started");
+            if error == RecvTimeoutError::Disconnected {
+                let problem = "its Clone, Debug or Serialize panicked".to_owned();
+                return Err(StepError::Panicked(HandlerFault::new(
+                    address,
+                    node.type_name(),
+                    "init",
+                    problem,
+                )));
+            }
+            Err(StepError::Hung(HandlerFault::new(
+                address,
+                node.type_name(),
+                "init",
+                format!("it has not returned for {INIT_TIME:?}; look for a loop that does not end"),
+            )))
+        })
+    }
+
+    /// Runs every `init` twice: like any handler, it must be a function of the node.
+    fn run_inits_twice(
+        system: &System,
+        started: &AtomicUsize,
+        supervision: &'static Supervision,
+    ) -> Result<Self, StepError> {
+        let (state, again) =
+            (Self::run_inits(system, started, supervision)?, Self::run_inits(system, started, supervision)?);
+        for (i, (local, other)) in state.locals.iter().zip(&again.locals).enumerate() {
+            let _noted = note_init(supervision, state.addresses[i]);
+            if supervision.try_debug {
+                let sent: Vec<_> = state.sent[i].iter().cloned().collect();
+                try_debug(local, &sent);
+            }
+            let fault = |problem: String| {
+                HandlerFault::new(state.addresses[i], local.node.type_name(), "init", problem)
+            };
+            let encode = |local: &Local| {
+                guard::catch(|| local.encode())
+                    .map_err(|panic| fault(panic.text))
+                    .and_then(|bytes| bytes.map_err(|error| fault(error.to_string())))
+                    .map_err(StepError::NotSerializable)
+            };
+            if encode(local)? != encode(other)? || state.in_flight(i).ne(again.in_flight(i)) {
+                let change = local.node.value().changes(&other.node.value()).into_iter().next();
+                let field = change.map_or_else(String::new, |change| format!(": `{change}`"));
+                return Err(StepError::Nondeterministic(fault(format!(
+                    "two runs on the same node differ{field}; {CAUSES}"
+                ))));
+            }
+        }
+        Ok(state)
+    }
+
+    /// Returns a state in the middle of a recorded run, with the messages that are on their way. It has no past.
+    pub fn of_run(
+        nodes: Vec<(Address, Local)>,
+        network: impl IntoIterator<Item = Envelope>,
+        supervision: &'static Supervision,
+    ) -> Self {
+        Self::of_run_over(Links::Duplicating, nodes, network, supervision)
+    }
+
+    /// As [`of_run`](Self::of_run), with other links. The messages of each link are in the order of sending.
+    pub fn of_run_over(
+        links: Links,
+        nodes: Vec<(Address, Local)>,
+        network: impl IntoIterator<Item = Envelope>,
+        supervision: &'static Supervision,
+    ) -> Self {
+        let (addresses, locals): (Vec<Address>, Vec<Arc<Local>>) =
+            nodes.into_iter().map(|(address, local)| (address, Arc::new(local))).unzip();
+        let mut state = Self {
+            initial: Arc::new(locals.clone()),
+            locals,
+            ..Self::empty(addresses.into(), links, supervision)
+        };
+        for Envelope { from, to, message } in network {
+            if let Some(i) = state.addresses.iter().position(|address| *address == from) {
+                state.send(i, vec![(to, message)]);
+            }
+        }
+        state
+    }
+
+    /// Returns a state that has no locals and no messages yet.
+    fn empty(addresses: Arc<[Address]>, links: Links, supervision: &'static Supervision) -> Self {
+        Self {
+            initial: Arc::default(),
+            locals: Vec::new(),
+            sent: vec![Sent::default(); addresses.len()],
+            links,
+            outboxes: addresses.iter().filter(|_| links.consume()).map(|_| Arc::default()).collect(),
+            dropped: Arc::default(),
+            history: None,
+            depth: 0,
+            supervision,
+            addresses,
+        }
+    }
+
+    fn run_inits(
+        system: &System,
+        started: &AtomicUsize,
+        supervision: &'static Supervision,
+    ) -> Result<Self, StepError> {
+        let addresses: Arc<[Address]> = system.nodes().map(|(address, _)| address).collect();
+        let mut state = Self::empty(addresses, system.links(), supervision);
+        for (i, (address, node)) in system.nodes().enumerate() {
+            started.store(i, Ordering::Relaxed);
+            let _noted = note_init(supervision, address);
+            if system.is_down(address) {
+                state.locals.push(Arc::new(Local::new_down(node.boxed())));
+            } else {
+                state.locals.push(Arc::new(Local::new(node.boxed())));
+                state.run(i, Stimulus::Init, "init")?;
+            }
+        }
+        state.initial = Arc::new(state.locals.clone());
+        Ok(state)
+    }
+
+    /// Returns whether both come from one call of [`initial`](Self::initial). A search does not mix systems, because
+    /// they may differ in things that are not part of a state, such as a workload.
+    pub(crate) fn is_of_same_system(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.initial, &other.initial)
+    }
+
+    /// Returns the nodes in the initial state.
+    pub(crate) fn initial_locals(&self) -> &[Arc<Local>] {
+        &self.initial
+    }
+
+    /// Repeats all events that led here, and calls `visit` with each step: the address of the node, its local before,
+    /// the event, and its local after it.
+    pub(crate) fn for_each_past_step(
+        &self,
+        mut visit: impl FnMut(Address, (&Local, &Event, &Local)) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let mut locals: Vec<Local> = self.initial.iter().map(|local| Local::clone(local)).collect();
+        for event in self.history() {
+            let address = event.node();
+            let Some(i) = self.addresses.iter().position(|a| *a == address) else { continue };
+            let mut after = locals[i].clone();
+            let handled = guard::catch(|| event.with_stimulus(|stimulus| after.handle(address, stimulus)));
+            handled.map_err(|panic| panic.text)?.map_err(|error| error.to_string())?;
+            visit(address, (&locals[i], &event, &after))?;
+            locals[i] = after;
+        }
+        Ok(())
+    }
+
+    /// Returns the addresses of the nodes, in the order in which they were added.
+    pub fn addresses(&self) -> &[Address] {
+        &self.addresses
+    }
+
+    /// Returns everything that belongs to node `i` itself: fields, timers, durable state.
+    ///
+    /// # Panics
+    ///
+    /// Panics if `i` is not the number of a node.
+    pub fn local(&self, i: usize) -> &Local {
+        &self.locals[i]
+    }
+
+    /// Returns a key of everything that belongs to node `i`. Along a way, two are equal if the node has the same fields,
+    /// timers and durable state, and has sent the same messages; different ones practically never are.
+    pub(crate) fn component(&self, i: usize) -> (u128, usize) {
+        // A node without canonical bytes ends a way, so this is only asked of others.
+        let bytes = self.locals[i].encode().unwrap_or_default();
+        // Sent messages only become more.
+        (xxh3_128(&bytes), self.sent[i].len())
+    }
+
+    /// Returns the number of events since the initial state.
+    pub fn depth(&self) -> u32 {
+        self.depth
+    }
+
+    /// Returns the events that led here from the initial state.
+    pub fn history(&self) -> Vec<Event> {
+        let mut events = Vec::with_capacity(self.depth as usize);
+        let mut link = self.history.as_ref();
+        while let Some(here) = link {
+            events.push(here.event.clone());
+            link = here.before.as_ref();
+        }
+        events.reverse();
+        events
+    }
+
+    /// Returns a view for predicates.
+    pub fn view(&self) -> View<'_> {
+        View::new(self)
+    }
+
+    /// Returns the reason why a step at one node can disable an event at another, if it can. Reductions assume that it cannot.
+    pub(crate) fn coupling(&self) -> Option<&'static str> {
+        if self.links.consume() {
+            Some("a delivery takes its message out of the network")
+        } else {
+            self.locals
+                .iter()
+                .any(|local| local.shares_budget())
+                .then_some("nodes share the budget of an action")
+        }
+    }
+
+    fn can_afford(&self, timer: &PendingTimer) -> bool {
+        within_budget(timer, self.locals.iter().map(Arc::as_ref))
+    }
+
+    /// Returns the events that may happen under these settings, including those that change nothing: for each node
+    /// first the messages to it, by sender and bytes, then its timers in the order in which they were set.
+    pub fn events(&self, delivery: &Delivery) -> Vec<Event> {
+        let mut events = Vec::new();
+        for (i, node) in self.addresses.iter().enumerate() {
+            if !self.locals[i].up {
+                continue;
+            }
+            for (j, from) in self.addresses.iter().enumerate() {
+                if !delivery.may_deliver(*from, *node) || self.locals[i].is_choosing() {
+                    continue;
+                }
+                let ready =
+                    self.sent[j].iter().filter(|sent| sent.0 == *node && self.blocker(j, sent).is_none());
+                events.extend(ready.map(|(to, message)| {
+                    Event::Deliver(Envelope { from: *from, to: *to, message: message.clone() })
+                }));
+            }
+            if delivery.may_fire(*node) || self.locals[i].is_choosing() {
+                let fireable = self.locals[i].timers.fireable().into_iter().filter(|t| self.can_afford(t));
+                events.extend(fireable.map(|t| Event::Fire { node: *node, timer: t.clone() }));
+            }
+        }
+        events
+    }
+
+    /// Returns the crashes and restarts that may happen here, if the budgets are not spent: for each node a crash, then
+    /// crashes in its handlers, or a restart.
+    ///
+    /// # Errors
+    ///
+    /// When a handler panics or has no canonical bytes, which is only known by running it.
+    pub fn fault_events(&self, faults: &Faults, delivery: &Delivery) -> Result<Vec<Event>, StepError> {
+        let mut found = Vec::new();
+        let events = self.events(delivery);
+        for (i, node) in self.addresses.iter().copied().enumerate() {
+            let local = &self.locals[i];
+            if !local.up {
+                found.push(Event::Restart { node });
+            } else if faults.may_crash(node, local.node.as_ref()) {
+                found.push(Event::Crash { node, during: None });
+                for event in events.iter().filter(|event| event.node() == node) {
+                    for persist in 0..self.interruptions(i, event)? {
+                        let during = Some(Interrupted { event: Box::new(event.clone()), persist });
+                        let crash = Event::Crash { node, during };
+                        match self.step(&crash, delivery) {
+                            Ok(_) => found.push(crash),
+                            Err(StepError::NoInterruption { .. }) => {}
+                            Err(error) => return Err(error),
+                        }
+                    }
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the number of calls of persist in the handler of `event` before which a crash may happen.
+    fn interruptions(&self, i: usize, event: &Event) -> Result<usize, StepError> {
+        let mut local = Local::clone(&self.locals[i]);
+        let fault = |problem: String| {
+            HandlerFault::new(self.addresses[i], self.locals[i].node.type_name(), event.handler(), problem)
+        };
+        match guard::catch(|| {
+            event.with_stimulus(|stimulus| local.handle_and_count(self.addresses[i], stimulus))
+        }) {
+            Ok(Ok((_, interruptions))) => Ok(interruptions),
+            Ok(Err(error)) => Err(StepError::NotSerializable(fault(error.to_string()))),
+            Err(Panic { text }) => Err(StepError::Panicked(fault(text))),
+        }
+    }
+
+    /// Returns the state after an event.
+    ///
+    /// # Errors
+    ///
+    /// When the event cannot happen here under these settings, or its handler panics.
+    pub fn step(&self, event: &Event, delivery: &Delivery) -> Result<Self, StepError> {
+        let i = self.can_happen(event, delivery)?;
+        let mut next = self.clone();
+        next.consume(event);
+        let _noted = event.with_stimulus(|stimulus| self.note_step(i, event, stimulus))?;
+        event.with_stimulus(|stimulus| next.run(i, stimulus, &event.handler()))?;
+        if let Event::Crash { node, during: Some(interrupted) } = event
+            && next.locals[i].up
+        {
+            let (handler, persist) = (interrupted.event.handler(), interrupted.persist);
+            return Err(StepError::NoInterruption { node: *node, handler, persist });
+        }
+        next.depth += 1;
+        next.history = Some(Arc::new(Link { event: event.clone(), before: self.history.clone() }));
+        Ok(next)
+    }
+
+    /// Notes the handler of a step at node `i`, unless it is known to end the process.
+    fn note_step(
+        &self,
+        i: usize,
+        event: &Event,
+        stimulus: Stimulus<'_>,
+    ) -> Result<Option<Noted<'static>>, StepError> {
+        let supervision = self.supervision;
+        if supervision.is_off() {
+            return Ok(None);
+        }
+        let (address, local) = (self.addresses[i], &self.locals[i]);
+        // A node without canonical bytes is reported when the step is taken.
+        let bytes = guard::catch(|| local.encode().unwrap_or_default()).unwrap_or_default();
+        let digest = digest::of_input(digest::of_local(address, &bytes), stimulus);
+        if let Some(fatal) = supervision.fate(digest) {
+            return Err(fatal_step(fatal, address, local.node.type_name(), &event.handler()));
+        }
+        Ok(supervision.note(Activity::Replay, &address, &HandlerName::of(stimulus), digest))
+    }
+
+    /// Returns the number of the node at which the event would happen.
+    fn can_happen(&self, event: &Event, delivery: &Delivery) -> Result<usize, StepError> {
+        let index = |address: Address| {
+            self.addresses.iter().position(|a| *a == address).ok_or(StepError::NoSuchNode(address))
+        };
+        match event {
+            Event::Restart { node } => {
+                let i = index(*node)?;
+                if self.locals[i].up { Err(StepError::Up(*node)) } else { Ok(i) }
+            }
+            _ if !self.locals[index(event.node())?].up => Err(StepError::Down(event.node())),
+            Event::Crash { node, during: None } => index(*node),
+            Event::Crash { node, during: Some(interrupted) } => {
+                let i = index(*node)?;
+                if interrupted.event.node() != *node
+                    || !matches!(*interrupted.event, Event::Deliver(_) | Event::Fire { .. })
+                {
+                    let (handler, persist) = (interrupted.event.handler(), interrupted.persist);
+                    return Err(StepError::NoInterruption { node: *node, handler, persist });
+                }
+                self.can_happen(&interrupted.event, delivery)?;
+                Ok(i)
+            }
+            Event::Deliver(e) => {
+                let (i, from) = (index(e.to)?, index(e.from)?);
+                let sent = (e.to, e.message.clone());
+                if !self.sent[from].contains(&sent) {
+                    let message = format!("{:?}", e.message);
+                    return Err(StepError::NotSent { from: e.from, to: e.to, message });
+                }
+                if !delivery.may_deliver(e.from, e.to) {
+                    return Err(StepError::Blocked { from: e.from, to: e.to });
+                }
+                if let Some(first) = self.blocker(from, &sent) {
+                    return Err(StepError::OutOfOrder {
+                        from: e.from,
+                        to: e.to,
+                        first: format!("{first:?}"),
+                    });
+                }
+                if self.locals[i].is_choosing() { Err(StepError::Choosing(e.to)) } else { Ok(i) }
+            }
+            Event::Fire { node, timer } => {
+                let i = index(*node)?;
+                let timers = &self.locals[i].timers;
+                let text = |timer: &PendingTimer| format!("{:?}", timer.timer);
+                let Some(position) = timers.as_slice().iter().position(|t| t == timer) else {
+                    return Err(StepError::NotPending { node: *node, timer: text(timer) });
+                };
+                if self.locals[i].is_choosing() {
+                    return if timer.is_choice() { Ok(i) } else { Err(StepError::Choosing(*node)) };
+                }
+                if !delivery.may_fire(*node) {
+                    return Err(StepError::TimersOff(*node));
+                }
+                if timer.is_action() {
+                    return if self.can_afford(timer) {
+                        Ok(i)
+                    } else {
+                        Err(StepError::OverBudget(text(timer)))
+                    };
+                }
+                let before = &timers.as_slice()[..position];
+                if let Some(first) = before.iter().find(|e| timer.length.at_least() >= e.length.at_most()) {
+                    return Err(StepError::NotYet { node: *node, timer: text(timer), first: text(first) });
+                }
+                Ok(i)
+            }
+        }
+    }
+
+    /// Runs a handler of node `i`, in place.
+    fn run(&mut self, i: usize, stimulus: Stimulus<'_>, handler: &str) -> Result<(), StepError> {
+        let address = self.addresses[i];
+        let fault = |local: &Local, problem: String| {
+            HandlerFault::new(address, local.node.type_name(), handler, problem)
+        };
+        let mut local = Local::clone(&self.locals[i]);
+        let sent = match guard::catch(|| local.handle(address, stimulus)) {
+            Ok(Ok(sent)) => sent,
+            Ok(Err(error)) => return Err(StepError::NotSerializable(fault(&local, error.to_string()))),
+            Err(Panic { text }) => return Err(StepError::Panicked(fault(&self.locals[i], text))),
+        };
+        self.send(i, sent);
+        self.locals[i] = Arc::new(local);
+        Ok(())
+    }
+
+    /// Returns the canonical bytes: two states are the same exactly if these are equal.
+    ///
+    /// # Errors
+    ///
+    /// When a node has no canonical bytes.
+    pub fn encode(&self) -> Result<Vec<u8>, EncodeError> {
+        let mut out = Vec::new();
+        if self.links.consume() {
+            framed(&mut out, self.links.name().as_bytes());
+        }
+        for (i, local) in self.locals.iter().enumerate() {
+            framed(&mut out, &local.encode()?);
+            out.extend_from_slice(&(self.in_flight(i).count() as u64).to_le_bytes());
+            for (to, message) in self.in_flight(i) {
+                framed(&mut out, to.to_string().as_bytes());
+                framed(&mut out, message.bytes());
+            }
+        }
+        Ok(out)
+    }
+
+    /// Returns whether both are the same state: whether their [canonical bytes](Self::encode) are equal. Nodes that
+    /// both states share are not compared, so this is cheap for a step, which changes one node.
+    pub fn is_same_state(&self, other: &Self) -> bool {
+        let same_local = |(a, b): (&Arc<Local>, &Arc<Local>)| Arc::ptr_eq(a, b) || a.encode() == b.encode();
+        let same_sent = |(a, b): (&Sent, &Sent)| {
+            let mut pairs = a.iter().zip(b.iter());
+            a.ptr_eq(b)
+                || (a.len() == b.len() && pairs.all(|(a, b)| a.0 == b.0 && a.1.bytes() == b.1.bytes()))
+        };
+        self.locals.len() == other.locals.len()
+            && self.outboxes == other.outboxes
+            && self.sent.iter().zip(&other.sent).all(same_sent)
+            && self.locals.iter().zip(&other.locals).all(same_local)
+    }
+
+    /// Returns a state of the same system with these nodes and messages, reached from this one by `events`.
+    pub(crate) fn assemble(
+        &self,
+        locals: Vec<Arc<Local>>,
+        sent: Vec<Vec<(Address, Payload)>>,
+        events: &[Event],
+    ) -> Self {
+        let history = events.iter().fold(self.history.clone(), |before, event| {
+            Some(Arc::new(Link { event: event.clone(), before }))
+        });
+        let depth = self.depth + u32::try_from(events.len()).expect("a depth fits 32 bits");
+        let mut state = Self { locals, history, depth, ..self.clone() };
+        state.clear_network();
+        sent.into_iter().enumerate().for_each(|(i, sent)| state.send(i, sent));
+        state
+    }
+}
+
+/// Notes the code that starts a node.
+fn note_init(supervision: &Supervision, address: Address) -> Option<Noted<'_>> {
+    let name = address.to_string();
+    supervision.note(Activity::Init, &name, &"init", supervisor::digest_of_text(Activity::Init, &name))
+}
+
+/// Copies a system, node by node, so that a `Clone` that ends the process is attributed to its node.
+fn copied(system: &System, supervision: &Supervision) -> System {
+    let mut copy = System::new();
+    copy.set_links(system.links());
+    for (address, node) in system.nodes() {
+        let _noted = note_init(supervision, address);
+        let copy_of_node = node.boxed();
+        let added = if system.is_down(address) {
+            copy.add_down(address, copy_of_node)
+        } else {
+            copy.add_any(address, copy_of_node)
+        };
+        added.expect("the nodes were in a system before");
+    }
+    copy
+}
+
+fn fatal_step(fatal: &FatalInput, node: Address, node_type: &str, handler: &str) -> StepError {
+    let fault = HandlerFault::new(node, node_type, handler, fatal.problem.clone());
+    if fatal.hangs { StepError::Hung(fault) } else { StepError::Died(fault) }
+}
+
+/// Appends bytes after their length.
+fn framed(out: &mut Vec<u8>, bytes: &[u8]) {
+    out.extend_from_slice(&(bytes.len() as u64).to_le_bytes());
+    out.extend_from_slice(bytes);
+}
+
+impl Locals for State {
+    fn consumes_messages(&self) -> bool {
+        self.links.consume()
+    }
+    fn len(&self) -> usize {
+        self.addresses.len()
+    }
+    fn address(&self, i: usize) -> Address {
+        self.addresses[i]
+    }
+    fn local(&self, i: usize) -> &Local {
+        &self.locals[i]
+    }
+    fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
+        for (i, from) in self.addresses.iter().enumerate() {
+            for (to, message) in self.in_flight(i) {
+                let envelope = Envelope { from: *from, to: *to, message: message.clone() };
+                if visit(&envelope).is_break() {
+                    return;
+                }
+            }
+        }
+    }
+}
+
+impl fmt::Debug for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("State")
+            .field("depth", &self.depth)
+            .field("nodes", &self.view())
+            .field("network", &self.network())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,3 @@
+//! The one way into a search.
+
+pub(crate) mod keep_going;

@@ -1,0 +1,373 @@
+//! Checkpoints of a search on disk.
+//!
+//! The folder has two files. `states` only grows. `checkpoint` says how much of it counts, and has everything else that is
+//! needed; it is replaced as a whole, so there is a complete one at any moment. The tables of components are not saved:
+//! they follow from the steps that were worked out, in this order, so these are worked out again.
+//!
+//! `checkpoint` is a sequence of postcard values: the [`Identity`]; since version 2 the [`Mode`] and the hash of all steps; the
+//! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
+
+use std::fs::{self, File, OpenOptions, TryLockError};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::{Xxh3, xxh3_64};
+
+use crate::model::state::State;
+use crate::settings::Settings;
+use crate::storage::disk::{CHECKPOINT, Disk, DiskError};
+use crate::storage::space::{Miss, Space};
+use crate::storage::visited::{Section, Store};
+use crate::strategy::engine::{Engine, Learned};
+use crate::strategy::exhaustive::plan::{Mode, Plan};
+
+const STATES: &str = "states";
+
+/// Changes with the format of the files.
+const VERSION: u32 = 2;
+
+/// The files of a search.
+pub(crate) struct Files {
+    folder: PathBuf,
+    pub(crate) store: Arc<Store>,
+    identity: Identity,
+    interval: Duration,
+    saved: Instant,
+    /// The changes to the tables up to the last checkpoint.
+    learned: Vec<Section>,
+    /// The reductions that the search in the folder uses.
+    pub(crate) plan: Plan,
+    /// The checkpoint to resume from.
+    last: Option<Checkpoint>,
+}
+
+/// Everything on which the states, their order and the findings of a search depend.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+struct Identity {
+    version: u32,
+    /// The hash of the program's file.
+    program: u64,
+    starts: u64,
+    settings: String,
+}
+
+/// The recipe for the tables of components.
+#[derive(Serialize, Deserialize)]
+struct Tables {
+    /// The end of the part of `states` that counts.
+    end: u64,
+    learned: Vec<Section>,
+    /// The hash of the components that follow from them.
+    components: u64,
+}
+
+/// A checkpoint that was read.
+struct Checkpoint {
+    tables: Tables,
+    /// The hash of all known steps. Version 1 has none.
+    steps: Option<u64>,
+    is_other_build: bool,
+    search: Vec<u8>,
+}
+
+/// The progress that a search has saved.
+pub(crate) struct Resumed<T> {
+    pub(crate) search: T,
+    /// Whether another build wrote it, whose predicates may have been different.
+    pub(crate) is_other_build: bool,
+    /// The number of replayed steps whose handlers are faulty.
+    pub(crate) faults: usize,
+}
+
+impl Files {
+    /// Opens the folder of a search. `plan` is the one with which a new search begins.
+    pub(crate) fn open(
+        disk: &Disk,
+        starts: &[State],
+        settings: &Settings,
+        plan: Plan,
+    ) -> Result<Self, DiskError> {
+        let folder = disk.folder.clone();
+        let io = |path: &Path| {
+            let path = path.to_owned();
+            move |error| DiskError::io(&path, error)
+        };
+        let (states, checkpoint) = (folder.join(STATES), folder.join(CHECKPOINT));
+        if disk.resume && !checkpoint.exists() {
+            return Err(DiskError::Missing(folder));
+        }
+        fs::create_dir_all(&folder).map_err(io(&folder))?;
+        let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(&states);
+        let file = file.map_err(io(&states))?;
+        match file.try_lock() {
+            Ok(()) => {}
+            Err(TryLockError::WouldBlock) => return Err(DiskError::InUse(folder)),
+            Err(TryLockError::Error(error)) => return Err(DiskError::io(&states, error)),
+        }
+        if !disk.resume && (checkpoint.exists() || file.metadata().map_err(io(&states))?.len() > 0) {
+            return Err(DiskError::Occupied(folder));
+        }
+        let identity = Identity::of(starts, settings, plan.mode != Mode::Plain)?;
+        let (plan, last) = if disk.resume { read(&folder, &checkpoint, &identity)? } else { (plan, None) };
+        let end = last.as_ref().map_or(0, |last| last.tables.end);
+        let len = file.metadata().map_err(io(&states))?.len();
+        if len < end {
+            return Err(DiskError::Damaged(states));
+        }
+        if len > end {
+            // Written after the checkpoint.
+            file.set_len(end).map_err(io(&states))?;
+        }
+        let mut files = Self {
+            folder,
+            store: Arc::new(Store::new(states, file, end)),
+            identity,
+            interval: disk.interval,
+            saved: Instant::now(),
+            learned: Vec::new(),
+            plan,
+            last,
+        };
+        if files.last.is_none() {
+            files.write(None, 0, &())?;
+        }
+        Ok(files)
+    }
+
+    /// Empties the files, so that the search can begin again with another plan.
+    pub(crate) fn begin_again(&mut self, plan: Plan) -> Result<(), DiskError> {
+        (self.plan, self.learned) = (plan, Vec::new());
+        // In this order: a process that ends in between leaves a checkpoint that needs nothing of the other file.
+        self.write(None, 0, &())?;
+        self.store.clear()
+    }
+
+    /// Writes a checkpoint: the engine's tables, and the progress of the search.
+    pub(crate) fn save(&mut self, engine: &mut Engine<'_>, search: &impl Serialize) -> Result<(), DiskError> {
+        let learned = engine.learned.replace(Vec::new()).unwrap_or_default();
+        let learned = postcard::to_stdvec(&learned).expect("numbers can be serialized");
+        self.learned.push(self.store.append(&learned)?);
+        self.store.sync()?;
+        let tables = Tables {
+            end: self.store.end(),
+            learned: self.learned.clone(),
+            components: hash_of_tables(&engine.space),
+        };
+        self.write(Some(tables), hash_of_steps(&engine.space), search)
+    }
+
+    /// Rebuilds the engine's tables from the last checkpoint, if there is one. Every handler runs again on the same inputs, and
+    /// must have the same effect.
+    pub(crate) fn resume<T: DeserializeOwned>(
+        &mut self,
+        engine: &mut Engine<'_>,
+    ) -> Result<Option<Resumed<T>>, DiskError> {
+        engine.learned = Some(Vec::new());
+        let Some(Checkpoint { tables, steps, is_other_build, search }) = self.last.take() else {
+            return Ok(None);
+        };
+        let (mut bytes, mut faults) = (Vec::new(), 0);
+        for section in &tables.learned {
+            self.store.read(*section, &mut bytes)?;
+            let learned: Vec<Learned> =
+                postcard::from_bytes(&bytes).map_err(|_| DiskError::Damaged(self.folder.join(STATES)))?;
+            for learned in learned {
+                faults += replay(engine, learned).ok_or_else(|| self.other_handlers())?;
+            }
+        }
+        let space = &engine.space;
+        if hash_of_tables(space) != tables.components
+            || steps.is_some_and(|steps| steps != hash_of_steps(space))
+        {
+            return Err(self.other_handlers());
+        }
+        self.learned = tables.learned;
+        let search =
+            postcard::from_bytes(&search).map_err(|_| DiskError::Damaged(self.folder.join(CHECKPOINT)))?;
+        Ok(Some(Resumed { search, is_other_build, faults }))
+    }
+
+    /// Returns the error for a checkpoint that the handlers contradict.
+    pub(crate) fn other_handlers(&self) -> DiskError {
+        let difference = "a handler does not do the same as before; it was changed, or it is not a function of the node and the event";
+        DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
+    }
+
+    /// Returns the error for a checkpoint that the predicates contradict.
+    pub(crate) fn other_predicates(&self) -> DiskError {
+        let difference = "an invariant, goal or prune judges a visited state differently than before";
+        DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
+    }
+
+    /// Returns whether it is time for a checkpoint.
+    pub(crate) fn is_due(&self) -> bool {
+        self.saved.elapsed() >= self.interval
+    }
+
+    /// Replaces the last checkpoint.
+    fn write(
+        &mut self,
+        tables: Option<Tables>,
+        steps: u64,
+        search: &impl Serialize,
+    ) -> Result<(), DiskError> {
+        let checkpoint =
+            (&self.identity, (&self.plan.mode, Some(steps)), (&self.plan.difference, tables), search);
+        let mut bytes = postcard::to_stdvec(&checkpoint).expect("numbers and texts can be serialized");
+        bytes.extend(xxh3_64(&bytes).to_le_bytes());
+        let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join("checkpoint.new"));
+        let written = File::create(&new).and_then(|mut file| {
+            file.write_all(&bytes)?;
+            file.sync_data()
+        });
+        written.map_err(|error| DiskError::io(&new, error))?;
+        fs::rename(&new, &path).map_err(|error| DiskError::io(&path, error))?;
+        self.saved = Instant::now();
+        Ok(())
+    }
+}
+
+/// Reads a checkpoint of a search with this identity, and the plan of that search.
+fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option<Checkpoint>), DiskError> {
+    let bytes = fs::read(path).map_err(|error| DiskError::io(path, error))?;
+    let damaged = || DiskError::Damaged(path.to_owned());
+    let (bytes, checksum) = bytes.split_last_chunk().ok_or_else(damaged)?;
+    if u64::from_le_bytes(*checksum) != xxh3_64(bytes) {
+        return Err(damaged());
+    }
+    // Other versions may have other fields, but all begin with their identity.
+    let (found, rest): (Identity, &[u8]) = postcard::take_from_bytes(bytes).map_err(|_| damaged())?;
+    if let Some(difference) = found.difference(identity) {
+        return Err(DiskError::Different { folder: folder.to_owned(), difference });
+    }
+    let ((mode, steps), rest) = match found.version {
+        1 => ((Mode::Plain, None), rest),
+        _ => postcard::take_from_bytes(rest).map_err(|_| damaged())?,
+    };
+    let ((difference, tables), search): ((_, Option<Tables>), _) =
+        postcard::take_from_bytes(rest).map_err(|_| damaged())?;
+    let is_other_build = found.program != identity.program;
+    let last = tables.map(|tables| Checkpoint { tables, steps, is_other_build, search: search.to_vec() });
+    Ok((Plan { mode, difference }, last))
+}
+
+impl Identity {
+    fn of(starts: &[State], settings: &Settings, reduce: bool) -> Result<Self, DiskError> {
+        let mut hash = Xxh3::new();
+        for start in starts {
+            hash.update(&start.depth().to_le_bytes());
+            // A state without canonical bytes has already ended the search.
+            hash.update(&start.encode().unwrap_or_default());
+        }
+        let settings = Settings {
+            max_depth: None,
+            max_states: None,
+            max_time: None,
+            max_memory: None,
+            threads: None,
+            ..settings.clone()
+        };
+        let Settings { commutation, symmetry, max_goal_states, .. } = settings;
+        let reduce = if reduce { ", reduce" } else { "" };
+        Ok(Self {
+            version: VERSION,
+            program: program()?,
+            starts: hash.digest(),
+            settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}{reduce}"),
+        })
+    }
+
+    /// Returns the difference to the search that wants to continue this one.
+    fn difference(&self, other: &Self) -> Option<String> {
+        let difference = if self.version > other.version {
+            "a later version of this program began it"
+        } else if self.starts != other.starts {
+            "it began in another state"
+        } else if self.settings != other.settings {
+            "its settings were different"
+        } else {
+            return None;
+        };
+        Some(difference.to_owned())
+    }
+}
+
+/// Returns the hash of the file of this program: handlers and predicates are code.
+fn program() -> Result<u64, DiskError> {
+    static PROGRAM: OnceLock<u64> = OnceLock::new();
+    if let Some(hash) = PROGRAM.get() {
+        return Ok(*hash);
+    }
+    let path = std::env::current_exe().map_err(|error| DiskError::io(Path::new("this program"), error))?;
+    let mut hash = Xxh3::new();
+    let mut file = File::open(&path).map_err(|error| DiskError::io(&path, error))?;
+    io::copy(&mut file, &mut Hashing(&mut hash)).map_err(|error| DiskError::io(&path, error))?;
+    Ok(*PROGRAM.get_or_init(|| hash.digest()))
+}
+
+/// Hashes what is written to it.
+struct Hashing<'a>(&'a mut Xxh3);
+
+impl Write for Hashing<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.update(bytes);
+        Ok(bytes.len())
+    }
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Returns a hash of all components in the order of their numbers.
+fn hash_of_tables(space: &Space) -> u64 {
+    let mut hash = Xxh3::new();
+    for node in &space.nodes {
+        for component in node.components.hashes() {
+            hash.update(&component.to_le_bytes());
+        }
+        hash.update(&node.components.len().to_le_bytes());
+    }
+    hash.digest()
+}
+
+/// Returns a hash of all known steps. A changed handler may connect the same components differently.
+fn hash_of_steps(space: &Space) -> u64 {
+    let mut hash = Xxh3::new();
+    for (node, layout) in space.nodes.iter().zip(&space.layouts) {
+        for id in (0..).take(node.components.len()) {
+            node.components.for_each_successor(layout, id, |event, successor| {
+                hash.update([id, event.number(), successor].map(u32::to_le_bytes).as_flattened());
+            });
+        }
+    }
+    space.residual_hashes().chain(space.sends_hashes()).for_each(|part| hash.update(&part.to_le_bytes()));
+    hash.digest()
+}
+
+/// Repeats a change to the tables. Returns the number of faulty steps, or `None` if the change no longer fits.
+fn replay(engine: &mut Engine<'_>, learned: Learned) -> Option<usize> {
+    let space = &mut engine.space;
+    match learned {
+        Learned::Steps(misses) => {
+            misses.iter().all(|miss| space.has_step(*miss)).then_some(())?;
+            let faults = space.resolve(&misses, &mut engine.pool, engine.settings.handler_time);
+            let is_fatal = faults.iter().any(|fault| fault.kind.ends_at_once());
+            (!is_fatal && space.difference().is_none()).then_some(faults.len())
+        }
+        Learned::Shown(ids, node, event, successor) => {
+            let has = |component| space.has_step(Miss { node: node as u32, component, event });
+            (has(ids[node]) && has(successor) && space.has_residuals(&ids) && space.has_outboxes(&ids))
+                .then_some(())?;
+            space.learn_step(&ids, node, event, successor).ok().map(|()| 0)
+        }
+        Learned::Bare(node, component) => {
+            ((component as usize) < space.nodes[node].components.len()).then_some(())?;
+            space.bare(node, component);
+            Some(0)
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! The knowledge of a search's monitors at a state, interned, and the effect of each step of a client on it.
+
+use std::sync::Arc;
+
+use ahash::AHashMap;
+use framework::linearizability::{Monitor, MonitorStep};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::{ComponentId, EventId, LocalId, Space};
+use crate::model::observe;
+use crate::model::state::State;
+
+/// The number of a residual among those of its monitor.
+pub(super) type ResidualId = u32;
+
+/// Marks all residuals in which the results cannot be explained any more.
+const VIOLATED: ResidualId = ResidualId::MAX;
+
+/// A monitor that cannot judge a step: its name, and the reason.
+pub(crate) type MonitorFault = (String, String);
+
+/// A step of a client, as far as a monitor can distinguish it from others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct Observation {
+    node: usize,
+    before: LocalId,
+    after: LocalId,
+    /// The event, if it is a crash in a handler: the effect of the complete handler matters.
+    interrupted: Option<EventId>,
+}
+
+/// One monitor with its residuals in all states, and with the steps that it has seen.
+pub(super) struct MonitorTable {
+    monitor: Monitor,
+    residuals: Vec<Arc<[u8]>>,
+    hashes: Vec<u64>,
+    by_bytes: AHashMap<Arc<[u8]>, ResidualId>,
+    steps: AHashMap<(ResidualId, Observation), ResidualId>,
+    bytes: usize,
+}
+
+impl MonitorTable {
+    pub(super) fn new(monitor: &Monitor) -> Self {
+        Self {
+            monitor: monitor.clone(),
+            residuals: Vec::new(),
+            hashes: Vec::new(),
+            by_bytes: AHashMap::new(),
+            steps: AHashMap::new(),
+            bytes: 0,
+        }
+    }
+
+    fn intern(&mut self, residual: Vec<u8>) -> ResidualId {
+        if let Some(id) = self.by_bytes.get(&residual[..]) {
+            return *id;
+        }
+        let id = ResidualId::try_from(self.residuals.len()).expect("fewer than 2^32 residuals");
+        let residual: Arc<[u8]> = residual.into();
+        self.bytes += residual.len() + 120;
+        self.hashes.push(xxh3_64_with_seed(&residual, 2));
+        self.residuals.push(Arc::clone(&residual));
+        self.by_bytes.insert(residual, id);
+        id
+    }
+
+    fn hash(&self, id: ResidualId) -> u64 {
+        self.hashes.get(id as usize).copied().unwrap_or(u64::from(VIOLATED))
+    }
+
+    fn after(&self, residual: ResidualId, seen: Observation) -> Option<ResidualId> {
+        if residual == VIOLATED { Some(VIOLATED) } else { self.steps.get(&(residual, seen)).copied() }
+    }
+}
+
+impl Space {
+    /// Returns the place at which the words of the monitors begin in a state.
+    pub(super) fn monitors_start(&self) -> usize {
+        self.outbox_word(self.outboxes.len())
+    }
+
+    /// Notes the knowledge of the monitors at a state from which a search starts.
+    pub(crate) fn begin_monitors(
+        &mut self,
+        ids: &mut [ComponentId],
+        start: &State,
+    ) -> Result<(), MonitorFault> {
+        let first = self.monitors_start();
+        for (table, word) in self.monitors.iter_mut().zip(&mut ids[first..]) {
+            let watch = observe::Follower::at(&table.monitor, start);
+            let watch = watch.map_err(|reason| (table.monitor.name().to_owned(), reason))?;
+            *word = if watch.outcome.is_ok() { table.intern(watch.residual.clone()) } else { VIOLATED };
+        }
+        Ok(())
+    }
+
+    /// Returns whether the tables have the residuals of a state.
+    pub(crate) fn has_residuals(&self, ids: &[ComponentId]) -> bool {
+        let mut residuals = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+        residuals.all(|(table, id)| *id == VIOLATED || (*id as usize) < table.residuals.len())
+    }
+
+    /// Returns the hashes of all residuals, in the order of their numbers.
+    pub(crate) fn residual_hashes(&self) -> impl Iterator<Item = u64> {
+        self.monitors.iter().flat_map(|table| table.hashes.iter().copied())
+    }
+
+    /// Returns whether a monitor looks at the steps of a node.
+    pub(crate) fn is_observed(&self, node: usize) -> bool {
+        self.observed.get(node) == Some(&true)
+    }
+
+    /// Returns the number of the first monitor that cannot explain the results in a state any more.
+    pub(crate) fn violated_monitor(&self, ids: &[ComponentId]) -> Option<usize> {
+        ids.get(self.monitors_start()..)?.iter().position(|residual| *residual == VIOLATED)
+    }
+
+    fn observation(
+        &self,
+        node: usize,
+        (before, after): (ComponentId, ComponentId),
+        event: EventId,
+    ) -> Option<Observation> {
+        if !self.is_observed(node) {
+            return None;
+        }
+        let (before, after) = (self.local_of(node, before), self.local_of(node, after));
+        let mark = |local: LocalId| self.nodes[node].locals[local as usize].mark;
+        if mark(before) == mark(after) {
+            return None;
+        }
+        let interrupted = (self.layer_of(event).0 > 0).then_some(event);
+        Some(Observation { node, before, after, interrupted })
+    }
+
+    /// Advances the monitors by a step. Returns `false` if one of them has to see the step first.
+    pub(super) fn advance_monitors(
+        &self,
+        ids: &mut [ComponentId],
+        node: usize,
+        event: EventId,
+        successor: ComponentId,
+    ) -> bool {
+        let Some(seen) = self.observation(node, (ids[node], successor), event) else { return true };
+        let first = self.monitors_start();
+        self.monitors.iter().zip(&mut ids[first..]).all(|(table, word)| match table.after(*word, seen) {
+            Some(next) => {
+                *word = next;
+                true
+            }
+            None => false,
+        })
+    }
+
+    /// Shows a step to the monitors that have not seen it.
+    pub(super) fn show_monitors(
+        &mut self,
+        ids: &[ComponentId],
+        node: usize,
+        event: EventId,
+        successor: ComponentId,
+    ) -> Result<(), MonitorFault> {
+        let Some(seen) = self.observation(node, (ids[node], successor), event) else { return Ok(()) };
+        let happened = self.event(node, event);
+        let first = self.monitors_start();
+        let Self { monitors, nodes, addresses, .. } = self;
+        let locals = &nodes[node].locals;
+        let (before, after) = (&locals[seen.before as usize].local, &locals[seen.after as usize].local);
+        for (table, word) in monitors.iter_mut().zip(&ids[first..]) {
+            if table.after(*word, seen).is_some() {
+                continue;
+            }
+            let residual = &table.residuals[*word as usize];
+            let judged = observe::step(&table.monitor, residual, addresses[node], (before, &happened, after));
+            let next = match judged {
+                Err(reason) => return Err((table.monitor.name().to_owned(), reason)),
+                Ok(None) => *word,
+                Ok(Some(MonitorStep { residual, outcome })) if outcome.is_ok() => table.intern(residual),
+                Ok(Some(_)) => VIOLATED,
+            };
+            table.steps.insert((*word, seen), next);
+        }
+        Ok(())
+    }
+
+    /// Returns the part of a state's hash that comes from its monitors.
+    pub(super) fn monitors_hash(&self, ids: &[ComponentId]) -> u64 {
+        let residuals = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+        residuals.fold(0, |sum, (table, residual)| {
+            sum.wrapping_mul(0x9e37_79b9_7f4a_7c15).wrapping_add(table.hash(*residual))
+        })
+    }
+
+    /// Returns the approximate bytes of the monitors.
+    pub(super) fn monitor_bytes(&self) -> usize {
+        self.monitors.iter().map(|table| table.bytes + table.steps.capacity() * 40).sum()
+    }
+}

@@ -1,0 +1,395 @@
+//! Works out the unknown steps that an expansion met: runs handlers and interns the results.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use supervisor::Supervision;
+
+use super::components::{FaultyEvents, Source};
+use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
+use crate::model::digest;
+use crate::model::handler::{Effect, Subject};
+use crate::model::outbox;
+use crate::results::{HandlerFault, Verdict};
+use crate::strategy::engine::pool::{Pool, Trial, not_returned};
+
+/// A step that is not known yet: an event at a component of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct Miss {
+    pub(crate) node: u32,
+    pub(crate) component: ComponentId,
+    pub(crate) event: EventId,
+}
+
+/// The kind of a handler's fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum FaultKind {
+    /// It did not return.
+    Hung,
+    /// It is known to end the process.
+    Died,
+    /// It fails a check.
+    Unsound,
+    /// It panicked.
+    Panicked,
+}
+
+impl FaultKind {
+    /// Returns the verdict on a handler with such a fault.
+    pub(crate) fn verdict(self, fault: HandlerFault) -> Verdict {
+        match self {
+            Self::Hung => Verdict::HandlerHung(fault),
+            Self::Died => Verdict::HandlerDied(fault),
+            Self::Unsound => Verdict::Nondeterministic(fault),
+            Self::Panicked => Verdict::HandlerPanicked(fault),
+        }
+    }
+
+    /// Returns whether the steps that were to be worked out together with the failing one stay unknown.
+    pub(crate) fn ends_at_once(self) -> bool {
+        matches!(self, Self::Hung | Self::Died)
+    }
+}
+
+/// A step that fails.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Fault {
+    pub(crate) miss: Miss,
+    pub(crate) kind: FaultKind,
+    pub(crate) problem: String,
+}
+
+/// The effect of an event on a local of a node; `None` if it has none.
+pub(super) type WorkedOut = (u32, LocalId, EventId, Option<Transition>);
+
+impl Space {
+    /// Works out the given steps. Afterwards each is known: as a no-op or with its successor. `misses` must be sorted
+    /// and without repetitions. Returns the steps that fail, in order; from now on they count as steps that change
+    /// nothing. If a handler does not return or is known to end the process, the other steps stay unknown.
+    pub(crate) fn resolve(&mut self, misses: &[Miss], pool: &mut Pool, handler_time: Duration) -> Vec<Fault> {
+        debug_assert!(misses.is_sorted_by(|a, b| a < b));
+        self.memo_misses += misses.len() as u64;
+        let worked_out = match self.run_handlers(misses, pool, handler_time) {
+            Ok(worked_out) => worked_out,
+            Err(fault) => return vec![fault],
+        };
+        self.prove_symmetry(&worked_out, pool, handler_time);
+        self.widen();
+        let mut faults = Vec::new();
+        let mut learned: Vec<(EventId, Option<ComponentId>)> = Vec::new();
+        for of_component in misses.chunk_by(|a, b| (a.node, a.component) == (b.node, b.component)) {
+            let Miss { node, component, .. } = of_component[0];
+            let i = node as usize;
+            let local = self.local_of(i, component);
+            let begin = worked_out.partition_point(|(n, l, ..)| (*n, *l) < (node, local));
+            let len = worked_out[begin..].partition_point(|(n, l, ..)| (*n, *l) == (node, local));
+            let of_local = &worked_out[begin..begin + len];
+            learned.clear();
+            for miss in of_component {
+                if self.is_no_op(i, local, miss.event) {
+                    learned.push((miss.event, None));
+                    continue;
+                }
+                let transition = match of_local.binary_search_by_key(&miss.event, |(_, _, event, _)| *event) {
+                    Ok(found) => of_local[found].3.clone(),
+                    Err(_) => self.nodes[i].transitions.get(&(local, miss.event)).cloned(),
+                };
+                let successor = match transition.expect("every missing transition was worked out") {
+                    Transition::Change { local, sent } if self.links.consume() => {
+                        let sends = self.note_sends(i, (component, miss.event), &sent);
+                        let changes_network = sends || self.consumed(i, miss.event).is_some();
+                        self.intern_component(i, local, Some(component), &[])
+                            .or(changes_network.then_some(component))
+                    }
+                    Transition::Change { local, sent } => {
+                        let successor = self.intern_component(i, local, Some(component), &sent);
+                        successor.inspect(|successor| self.include_successor(i, *successor))
+                    }
+                    Transition::Fault => {
+                        let (kind, problem) = self.problems[&(i, local, miss.event)].clone();
+                        faults.push(Fault { miss: *miss, kind, problem });
+                        None
+                    }
+                };
+                learned.push((miss.event, successor));
+            }
+            let layout = &self.layouts[i];
+            self.nodes[i].components.learn(layout, component, learned.iter().copied());
+        }
+        self.remember(worked_out);
+        faults
+    }
+
+    /// Returns whether an event is known to change nothing at a local, whatever was sent before.
+    pub(super) fn is_no_op(&self, i: usize, local: LocalId, event: EventId) -> bool {
+        // Only a restart changes a node that is down.
+        if !self.nodes[i].locals[local as usize].local.up {
+            return event != EventId::new(self.own_group(), RESTART_BIT);
+        }
+        let layout = &self.layouts[i];
+        let (word, bit) = layout.mask_bit(event);
+        self.nodes[i].no_ops[local as usize * layout.masks() + word] & bit != 0
+    }
+
+    /// Remembers the effects of events on locals that several components have. A local that only one component has is
+    /// not needed again, and where locals never repeat, remembering all of them would take most of the time and the
+    /// memory.
+    fn remember(&mut self, worked_out: Vec<WorkedOut>) {
+        for (node, local, event, transition) in worked_out {
+            let node = &mut self.nodes[node as usize];
+            if let Some(transition) = transition
+                && node.locals[local as usize].components > 1
+            {
+                node.transitions.insert((local, event), transition);
+            }
+        }
+    }
+
+    /// Runs the handlers whose outcome is not known for the local of any component. Returns their effects, sorted.
+    /// Returns an error for a handler that does not return, or for the first that is known to end the process.
+    fn run_handlers(
+        &mut self,
+        misses: &[Miss],
+        pool: &mut Pool,
+        handler_time: Duration,
+    ) -> Result<Vec<WorkedOut>, Fault> {
+        let mut wanted: Vec<(u32, LocalId, EventId)> = misses
+            .iter()
+            .filter_map(|miss| {
+                let i = miss.node as usize;
+                let local = self.local_of(i, miss.component);
+                let known = self.is_no_op(i, local, miss.event)
+                    || self.nodes[i].transitions.contains_key(&(local, miss.event));
+                (!known).then_some((miss.node, local, miss.event))
+            })
+            .collect();
+        wanted.sort_unstable();
+        wanted.dedup();
+        let mut worked_out = self.avoid_fatal(&mut wanted, misses, pool.supervision())?;
+        let tried = self.try_events(&wanted, pool, handler_time).map_err(|(node, local, event)| {
+            let same = |miss: &&Miss| {
+                miss.node == node
+                    && miss.event == event
+                    && self.local_of(node as usize, miss.component) == local
+            };
+            let miss = *misses.iter().find(same).expect("handlers run for misses only");
+            Fault { miss, kind: FaultKind::Hung, problem: not_returned(handler_time) }
+        })?;
+        worked_out.extend(tried);
+        // The handlers that were passed over come before the others.
+        worked_out.sort_by_key(|(node, local, event, _)| (*node, *local, *event));
+        Ok(worked_out)
+    }
+
+    /// Runs the handlers of events on locals, which must be sorted, and interns their effects. Returns an error for a handler that does
+    /// not return.
+    pub(super) fn try_events(
+        &mut self,
+        wanted: &[(u32, LocalId, EventId)],
+        pool: &mut Pool,
+        handler_time: Duration,
+    ) -> Result<Vec<WorkedOut>, (u32, LocalId, EventId)> {
+        if wanted.is_empty() {
+            return Ok(Vec::new());
+        }
+        self.handler_calls += wanted.len() as u64;
+        let groups: Vec<&[(u32, LocalId, EventId)]> =
+            wanted.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).collect();
+        let trials = groups
+            .iter()
+            .map(|group| {
+                let (node, local, _) = group[0];
+                let i = node as usize;
+                let entry = &self.nodes[i].locals[local as usize];
+                let subject = Subject {
+                    address: self.addresses[i],
+                    local: entry.local.clone(),
+                    bytes: entry.bytes.clone(),
+                };
+                Trial { subject, events: group.iter().map(|(_, _, event)| self.event(i, *event)).collect() }
+            })
+            .collect();
+        let effects = pool.try_all(trials, handler_time).map_err(|hung| groups[hung.trial][hung.event])?;
+        let mut worked_out = Vec::with_capacity(wanted.len());
+        for (group, effects) in groups.iter().zip(effects) {
+            let (node, local, _) = group[0];
+            let i = node as usize;
+            for ((_, _, event), effect) in group.iter().zip(effects) {
+                if self.layer_of(*event).0 == 0 {
+                    self.nodes[i].note_run(*event, !matches!(effect, Effect::None));
+                }
+                let transition = match effect {
+                    // A message that its handler ignores still leaves the network.
+                    Effect::None if event.group() < self.outboxes.len() => {
+                        Some(Transition::Change { local, sent: Box::default() })
+                    }
+                    Effect::None => self.no_op(i, local, *event),
+                    Effect::Panicked(problem) if self.ignored.has_panic(&problem) => {
+                        self.no_op(i, local, *event)
+                    }
+                    Effect::Change { local: changed, sent, interruptions, .. } => {
+                        if self.may_crash(i) {
+                            self.add_layers(interruptions);
+                        }
+                        let local =
+                            changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));
+                        let mut sent: Vec<_> =
+                            sent.iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();
+                        if !self.links.consume() {
+                            outbox::dedup(&mut sent);
+                        }
+                        Some(Transition::Change { local, sent: sent.into() })
+                    }
+                    Effect::Panicked(problem) => {
+                        self.problems.insert((i, local, *event), (FaultKind::Panicked, problem));
+                        Some(Transition::Fault)
+                    }
+                    Effect::Unsound(problem) => {
+                        self.problems.insert((i, local, *event), (FaultKind::Unsound, problem));
+                        Some(Transition::Fault)
+                    }
+                };
+                worked_out.push((node, local, *event, transition));
+            }
+        }
+        Ok(worked_out)
+    }
+
+    /// Records that an event changes nothing at a local, and returns that effect.
+    fn no_op(&mut self, i: usize, local: LocalId, event: EventId) -> Option<Transition> {
+        let layout = &self.layouts[i];
+        let (word, bit) = layout.mask_bit(event);
+        self.nodes[i].no_ops[local as usize * layout.masks() + word] |= bit;
+        None
+    }
+
+    /// Adds layers for crashes before the first `interruptions` calls of persist. If there are not enough numbers, a
+    /// handler is not interrupted before its last calls.
+    fn add_layers(&mut self, interruptions: usize) {
+        self.layers = self.layers.max((1 + interruptions).min(GROUPS_MAX / self.groups()));
+    }
+
+    /// Returns the events, in the layers from `from` on, that interrupt an event of the first layer.
+    pub(crate) fn interruptions_of(&self, event: EventId, from: usize) -> impl Iterator<Item = EventId> {
+        let (layer, base) = self.layer_of(event);
+        let groups = self.groups();
+        let layers = if layer == 0 { from..self.layers } else { 0..0 };
+        layers.map(move |layer| EventId::new(layer * groups + base.group(), base.bit()))
+    }
+
+    /// Removes the handlers that must not run from `wanted`. Returns an error for the first, or, if the supervision
+    /// says so, all of them as events that change nothing.
+    fn avoid_fatal(
+        &mut self,
+        wanted: &mut Vec<(u32, LocalId, EventId)>,
+        misses: &[Miss],
+        supervision: &Supervision,
+    ) -> Result<Vec<WorkedOut>, Fault> {
+        if supervision.fatal.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut passed_over = Vec::new();
+        let mut left = Vec::with_capacity(wanted.len());
+        for &(node, local, event) in wanted.iter() {
+            let i = node as usize;
+            let of_local = digest::of_local(self.addresses[i], &self.nodes[i].locals[local as usize].bytes);
+            let happening = self.event(i, event);
+            let Some(fatal) =
+                happening.with_stimulus(|stimulus| supervision.fate(digest::of_input(of_local, stimulus)))
+            else {
+                left.push((node, local, event));
+                continue;
+            };
+            if !supervision.pass_over_fatal {
+                let same = |miss: &&Miss| {
+                    (miss.node, miss.event) == (node, event) && self.local_of(i, miss.component) == local
+                };
+                let miss = *misses.iter().find(same).expect("handlers run for misses only");
+                let kind = if fatal.hangs { FaultKind::Hung } else { FaultKind::Died };
+                return Err(Fault { miss, kind, problem: fatal.problem.clone() });
+            }
+            self.passed_over.insert((i, happening.handler(), fatal.problem.clone()));
+            passed_over.push((node, local, event, self.no_op(i, local, event)));
+        }
+        *wanted = left;
+        Ok(passed_over)
+    }
+
+    /// Makes room in the records for the current messages and timers.
+    pub(super) fn widen(&mut self) {
+        let layouts = self.make_layouts();
+        if layouts == self.layouts {
+            return;
+        }
+        for ((node, old), new) in self.nodes.iter_mut().zip(&self.layouts).zip(&layouts) {
+            if old != new {
+                node.components.relayout(old, new);
+                let mut no_ops = vec![0; node.locals.len() * new.masks()];
+                if old.masks() > 0 {
+                    let masks = node.no_ops.chunks_exact(old.masks());
+                    for (from, to) in masks.zip(no_ops.chunks_exact_mut(new.masks())) {
+                        new.widen_masks(old, from, to);
+                    }
+                }
+                node.no_ops = no_ops;
+            }
+        }
+        self.layouts = layouts;
+        self.sources = self.make_sources();
+    }
+
+    pub(super) fn make_layouts(&self) -> Vec<Layout> {
+        // Powers of two, so that records are not moved for every 64 messages; no words if nothing is sent.
+        let words = |count: usize| if count == 0 { 0 } else { count.div_ceil(64).next_power_of_two() };
+        (0..self.len())
+            .map(|i| {
+                let out = (0..=self.len()).map(|to| words(self.messages.count(i, to))).collect();
+                let mut incoming: Vec<usize> =
+                    (0..self.len()).map(|from| words(self.messages.count(from, i))).collect();
+                incoming.push(words(self.nodes[i].own_events.len()));
+                let layer = incoming.len();
+                incoming = incoming.repeat(self.layers);
+                Layout::new(out, incoming, layer - 1)
+            })
+            .collect()
+    }
+
+    pub(super) fn make_sources(&self) -> Vec<Vec<Source>> {
+        (0..self.len())
+            .map(|i| {
+                let own = &self.layouts[i];
+                let mut sources = Vec::new();
+                for group in 0..self.groups() * self.layers {
+                    let (layer, base) = (group / self.groups(), group % self.groups());
+                    let own_events = base == self.own_group();
+                    let allowed =
+                        own_events || self.delivery.may_deliver(self.addresses[base], self.addresses[i]);
+                    let may_crash = self.may_crash(i);
+                    if own.words(group) == 0 || !allowed || (layer > 0 && !may_crash) {
+                        continue;
+                    }
+                    let (sender, set) = if own_events {
+                        (i, own.timers().start)
+                    } else {
+                        (base, self.layouts[base].out(i).start)
+                    };
+                    sources.extend((0..own.words(group)).map(|w| Source {
+                        sender,
+                        first: EventId::new(group, w * 64),
+                        set: set + w,
+                        no_op: own.no_op(group) + w,
+                        known: own.known(group) + w,
+                        faults: match layer {
+                            0 if own_events && w == 0 && self.faults.is_some() => {
+                                FaultyEvents::CrashAndRestart
+                            }
+                            0 => FaultyEvents::None,
+                            _ => FaultyEvents::All,
+                        },
+                    }));
+                }
+                sources
+            })
+            .collect()
+    }
+}

@@ -1,0 +1,85 @@
+//! The steps of one state, one after the other, for the analyses of a finished search and for coupled systems.
+//!
+//! Otherwise the search expands states word by word (`bfs`) and may leave events out that commute; here every event counts.
+
+use framework::testing::within_budget;
+
+use super::{ComponentId, EventId, OwnEvent, Space};
+use crate::model::faults::Used;
+
+impl Space {
+    /// Calls `visit` with every event that may happen in a state and is not known to change nothing: the node, the
+    /// event, and the node's component afterwards (`None` if it was never worked out). Stops when `visit` returns
+    /// false. Returns whether it reached the end.
+    pub(crate) fn for_each_step(
+        &self,
+        ids: &[ComponentId],
+        mut visit: impl FnMut(usize, EventId, Option<ComponentId>) -> bool,
+    ) -> bool {
+        let record = |i: usize| self.nodes[i].components.record(&self.layouts[i], ids[i]);
+        for (i, sources) in self.sources.iter().enumerate() {
+            let own = record(i);
+            for source in sources {
+                let possible = match self.consumed(i, source.first) {
+                    Some(_) => self.deliverable(ids, i, source.first),
+                    None => record(source.sender)[source.set],
+                };
+                let mut enabled = possible & !own[source.no_op];
+                enabled &= self.within_budget(source.faults, ids);
+                while enabled != 0 {
+                    let event = source.first.plus(enabled.trailing_zeros() as usize);
+                    enabled &= enabled - 1;
+                    let successor = self.nodes[i].components.successor(&self.layouts[i], ids[i], event);
+                    let is_idle = successor == Some(ids[i]) && self.restores_outbox(ids, i, event);
+                    if is_idle || self.coupling.is_some() && self.is_blocked(ids, i, event) {
+                        continue;
+                    }
+                    if !visit(i, event, successor) {
+                        return false;
+                    }
+                }
+            }
+        }
+        true
+    }
+
+    /// Returns whether an event is an action whose shared budget is spent, or a delivery that waits for a choice.
+    fn is_blocked(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
+        let local = |i: usize| &*self.nodes[i].locals[self.local_of(i, ids[i]) as usize].local;
+        if self.base_group(event) != self.own_group() {
+            return local(node).is_choosing();
+        }
+        let OwnEvent::Timer(timer) = &self.nodes[node].own_events[event.bit()] else { return false };
+        !within_budget(timer, (0..self.len()).map(local))
+    }
+
+    /// Returns the first step that leads from one state to another.
+    pub(crate) fn step_between(&self, from: &[ComponentId], to: &[ComponentId]) -> (usize, EventId) {
+        let mut found = None;
+        self.for_each_step(from, |node, event, successor| {
+            if successor == Some(to[node]) {
+                let mut after = from.to_vec();
+                found =
+                    (self.advance(&mut after, node, event, to[node]) && after == to).then_some((node, event));
+            }
+            found.is_none()
+        });
+        found.expect("the step to a visited state is known")
+    }
+
+    /// Returns whether a state can change: some event other than a crash may happen and is not known to change nothing.
+    pub(crate) fn can_change(&self, ids: &[ComponentId]) -> bool {
+        !self.for_each_step(ids, |_, event, _| self.faults_of(event) == Used::CRASH)
+    }
+
+    /// Returns whether an event is a crash in the handler of an event whose outcome for a component is known, or of one
+    /// that no crash can interrupt.
+    pub(crate) fn interrupts_known_event(&self, node: usize, id: ComponentId, event: EventId) -> bool {
+        let (layer, base) = self.layer_of(event);
+        let layout = &self.layouts[node];
+        let record = self.nodes[node].components.record(layout, id);
+        let (word, bit) = (base.bit() / 64, 1_u64 << (base.bit() % 64));
+        let (no_op, known) = (layout.no_op(base.group()), layout.known(base.group()));
+        layer > 0 && (self.faults_of(base) != 0 || (record[no_op + word] | record[known + word]) & bit != 0)
+    }
+}

@@ -1,0 +1,126 @@
+//! Saves the progress of a breadth-first search in a checkpoint, and resumes from it.
+
+use std::time::Duration;
+
+use framework::testing::ReadSet;
+use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
+
+use super::{Bfs, Position};
+use crate::model::state::State;
+use crate::storage::checkpoint::Resumed;
+use crate::storage::failure::Fallible;
+use crate::storage::space::ComponentId;
+use crate::storage::visited::{LevelPart, Shard, ShardParts, StateIndex};
+use crate::strategy::properties::{Changed, Finding, Role};
+
+/// The progress of a search. The order of the fields is part of the file format.
+#[derive(Serialize, Deserialize)]
+struct Saved {
+    shards: Vec<ShardParts>,
+    spilled: bool,
+    position: Position,
+    roots: Vec<(StateIndex, usize)>,
+    levels: Vec<u64>,
+    first_of_depth: Vec<Vec<(u32, u32)>>,
+    digests: Vec<u64>,
+    generated: u64,
+    states: u64,
+    pruned: Vec<u64>,
+    reads: Vec<Option<ReadSet>>,
+    elapsed: Duration,
+}
+
+impl Bfs<'_> {
+    /// Writes a checkpoint if it is time for one.
+    pub(super) fn save(&mut self, position: &Position) -> Fallible<()> {
+        let Self { engine, storage, .. } = self;
+        let Some(files) = storage.files.as_mut().filter(|files| files.is_due()) else { return Ok(()) };
+        let file = |(shard, part): (&mut Shard, &LevelPart)| {
+            engine.settings.supervision.still_works();
+            shard.file(&files.store, part)
+        };
+        engine.pool.run(|| storage.shards.par_iter_mut().zip(&position.frontier).try_for_each(file))?;
+        let saved = Saved {
+            shards: storage.shards.iter().map(Shard::parts).collect(),
+            spilled: storage.spilled,
+            position: position.for_checkpoint(&storage.shards),
+            roots: storage.roots.clone(),
+            levels: self.levels.clone(),
+            first_of_depth: storage.first_of_depth.clone(),
+            digests: self.digests.clone(),
+            generated: self.generated,
+            states: self.states,
+            pruned: engine.pruned.clone(),
+            reads: engine.properties.reads.clone(),
+            elapsed: engine.elapsed(),
+        };
+        Ok(files.save(engine, &saved)?)
+    }
+
+    /// Returns the position of the last checkpoint; without one, the beginning.
+    pub(crate) fn resume(&mut self, starts: &[State]) -> Fallible<Position> {
+        let Self { engine, storage, .. } = self;
+        let Some(files) = &mut storage.files else { return Ok(Position::new(starts)) };
+        let Some(Resumed { search: saved, is_other_build, faults }) = files.resume::<Saved>(engine)? else {
+            return Ok(Position::new(starts));
+        };
+        if (faults > 0) != saved.position.findings.panicked.is_some() {
+            return Err(files.other_handlers().into());
+        }
+        for (shard, parts) in storage.shards.iter_mut().zip(saved.shards) {
+            shard.restore(&files.store, parts);
+        }
+        (storage.spilled, storage.roots, storage.first_of_depth) =
+            (saved.spilled, saved.roots, saved.first_of_depth);
+        (self.levels, self.digests) = (saved.levels, saved.digests);
+        (self.generated, self.states) = (saved.generated, saved.states);
+        (engine.pruned, engine.properties.reads) = (saved.pruned, saved.reads);
+        engine.elapsed_before = saved.elapsed;
+        if !saved.spilled {
+            let wake = |shard: &mut Shard| {
+                engine.settings.supervision.still_works();
+                shard.wake(&|ids: &[ComponentId]| engine.space.hash_of(ids))
+            };
+            // By the threads that free this memory later, for which the allocator keeps it.
+            engine.pool.run(|| storage.shards.par_iter_mut().try_for_each(wake))?;
+        }
+        let refusal = files.other_predicates();
+        if is_other_build && !self.predicates_agree(&saved.position)? {
+            return Err(refusal.into());
+        }
+        Ok(saved.position)
+    }
+
+    /// Checks all visited states again. Returns whether the findings are those of the checkpoint.
+    fn predicates_agree(&mut self, at: &Position) -> Fallible<bool> {
+        let (engine, properties) = (&self.engine, &self.engine.properties);
+        let (violated, goals) = (at.findings.violated, &at.findings.goals);
+        let make = || (true, vec![0; engine.pruned.len()]);
+        let checked = self.try_for_each_shard(make, |(agree, pruned), shard| {
+            properties.with_evaluator(|evaluator| {
+                self.try_for_each_state_of(shard, |visit| {
+                    if visit.state.is_multiple_of(1 << 12) {
+                        engine.settings.supervision.still_works();
+                    }
+                    let is_start = engine.starts.iter().any(|start| start == visit.ids);
+                    let role = if is_start { Role::Start } else { Role::Reached };
+                    // Only the unfinished level can have findings.
+                    let is_last = visit.depth > at.depth;
+                    match evaluator.check(properties, &engine.space, visit.ids, Changed::Everything, role) {
+                        None => *agree &= violated.iter().chain(goals).all(|found| found.2 != visit.state),
+                        Some(Finding::Pruned(prune)) => pruned[prune] += 1,
+                        Some(Finding::Violates(_)) => *agree &= is_last && violated.is_some(),
+                        Some(Finding::Matches(_)) => *agree &= is_last && !goals.is_empty(),
+                        Some(Finding::Panics(..)) => *agree = false,
+                    }
+                })
+            })
+        })?;
+        let pruned = (0..engine.pruned.len())
+            .map(|prune| checked.iter().map(|(_, pruned)| pruned[prune]).sum::<u64>());
+        let agree = checked.iter().all(|(agree, _)| *agree) && pruned.eq(engine.pruned.iter().copied());
+        self.engine.properties.settle();
+        Ok(agree)
+    }
+}

@@ -1,0 +1,181 @@
+//! Takes the steps of a round that had to wait for a handler or a monitor to run.
+
+use rayon::prelude::*;
+
+use super::Bfs;
+use super::expand::{Output, Waiting};
+use super::findings::LevelFindings;
+use crate::results::Verdict;
+use crate::storage::failure::Fallible;
+use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss, Successor};
+use crate::storage::visited::StateIndex;
+use crate::strategy::engine::{Ending, Found, Path, RESOLVE_MAX};
+
+impl Bfs<'_> {
+    /// Works out the steps that wait for it, and takes them.
+    pub(super) fn resolve(
+        &mut self,
+        outputs: &mut [Output],
+        depth: u32,
+        small: bool,
+        findings: &mut LevelFindings,
+    ) -> Fallible<Option<Ending>> {
+        let waits = |output: &Output| !(output.waiting.is_empty() && output.observing.is_empty());
+        if !self.storage.peers.all(outputs.iter().any(waits))?.contains(&true) {
+            return Ok(None);
+        }
+        let mut faults = Vec::new();
+        let mut worked_out = vec![0; outputs.len()];
+        loop {
+            let new = outputs.iter().zip(&worked_out).flat_map(|(output, from)| &output.waiting[*from..]);
+            let misses = new.map(|waiting| waiting.miss).collect();
+            let layers = self.engine.space.layers;
+            if let Some(verdict) = self.work_out(misses, small, &mut faults)? {
+                return Ok(Some(Ending::Verdict(verdict, Some(depth))));
+            }
+            if layers == self.engine.space.layers || faults.iter().any(|fault| fault.kind.ends_at_once()) {
+                break;
+            }
+            // In some handler a crash makes a difference at more places than in any handler before.
+            for (output, worked_out) in outputs.iter_mut().zip(&mut worked_out) {
+                *worked_out = output.waiting.len();
+                self.wait_for_interruptions(output, layers);
+            }
+        }
+        // Only the most serious fault is reported, and of several the first.
+        faults.sort_by_key(|fault| fault.kind);
+        if let Some(fault) = faults.into_iter().next() {
+            let witness = outputs.iter().enumerate().find_map(|(block, output)| {
+                let waiting = output.waiting.iter().find(|waiting| waiting.miss == fault.miss)?;
+                Some((block, waiting.state))
+            });
+            let witnesses = self.storage.peers.all(witness)?.into_iter().flatten();
+            let (_, state) = witnesses.min().expect("only steps that wait are worked out");
+            let (node, event) = (fault.miss.node as usize, fault.miss.event);
+            if fault.kind == FaultKind::Panicked {
+                let panicked = (state, node, event, fault.problem);
+                findings.panicked.get_or_insert(panicked);
+            } else {
+                let (start, mut path) = self.path(state)?;
+                path.push((node, event));
+                let found =
+                    Found::Fault { kind: fault.kind, problem: fault.problem, node, event, at: (start, path) };
+                return Ok(Some(Ending::Found(found)));
+            }
+        }
+        if let Some((predicate, panic, at)) = self.observe(outputs)? {
+            return Ok(Some(Ending::Found(Found::PredicatePanic { predicate, panic, at })));
+        }
+        let settle = |output: &mut Output| {
+            let waiting = std::mem::take(&mut output.waiting);
+            for waiting in waiting.into_iter().chain(std::mem::take(&mut output.observing)) {
+                let Miss { node, component, event } = waiting.miss;
+                let node = node as usize;
+                let space = &self.engine.space;
+                let components = &space.nodes[node].components;
+                let Some(successor) = components.successor(&space.layouts[node], component, event) else {
+                    continue;
+                };
+                let ids = self.storage.components(waiting.state);
+                let others = space.hash_of(ids).wrapping_sub(components.hash(component));
+                let successor = Successor { hash: components.hash(successor), id: successor };
+                self.expander().reach(ids, (waiting.state, others), (node, event), successor, output);
+            }
+        };
+        if small {
+            outputs.iter_mut().for_each(settle);
+        } else {
+            self.engine.pool.run(|| outputs.par_iter_mut().for_each(settle));
+        }
+        Ok(None)
+    }
+
+    /// Computes the outboxes and monitors after the steps that wait for it. Returns the monitor that cannot judge one, with the
+    /// reason and the way to that step.
+    fn observe(&mut self, outputs: &[Output]) -> Fallible<Option<(String, String, Path)>> {
+        if self.engine.settings.monitors.is_empty() && !self.engine.space.links.consume() {
+            return Ok(None);
+        }
+        let space = &self.engine.space;
+        let mut after = Vec::new();
+        let mut steps: Vec<(usize, StateIndex, Vec<ComponentId>, Miss, ComponentId)> = Vec::new();
+        for (block, output) in outputs.iter().enumerate() {
+            for Waiting { state, miss } in output.waiting.iter().chain(&output.observing) {
+                let node = miss.node as usize;
+                let components = &space.nodes[node].components;
+                let successor = components.successor(&space.layouts[node], miss.component, miss.event);
+                let Some(successor) = successor else { continue };
+                let ids = self.storage.components(*state);
+                after.clear();
+                after.extend_from_slice(ids);
+                if !space.advance(&mut after, node, miss.event, successor) {
+                    steps.push((block, *state, ids.to_vec(), *miss, successor));
+                }
+            }
+        }
+        let mut steps = self.storage.peers.concat(steps)?;
+        steps.sort_by_key(|(block, ..)| *block);
+        for (_, state, ids, miss, successor) in steps {
+            let node = miss.node as usize;
+            let shown = self.engine.learn_step(&ids, node, miss.event, successor);
+            if let Err((monitor, reason)) = shown {
+                let (start, mut path) = self.path(state)?;
+                path.push((node, miss.event));
+                return Ok(Some((monitor, reason, (start, path))));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Works out steps. Returns the verdict if a budget is spent on the way.
+    fn work_out(
+        &mut self,
+        misses: Vec<Miss>,
+        small: bool,
+        faults: &mut Vec<Fault>,
+    ) -> Fallible<Option<Verdict>> {
+        // A state has its steps at one component in order, so the components are sorted first.
+        let component = |miss: &Miss| (miss.node, miss.component);
+        let is_same = |a: &Miss, b: &Miss| component(a) == component(b);
+        let mut groups: Vec<&[Miss]> = misses.chunk_by(is_same).collect();
+        if small {
+            groups.sort_unstable_by_key(|group| component(&group[0]));
+        } else {
+            self.engine.pool.run(|| groups.par_sort_unstable_by_key(|group| component(&group[0])));
+        }
+        let mut misses = groups.concat();
+        misses.chunk_by_mut(is_same).for_each(|group| group.sort_unstable_by_key(|miss| miss.event));
+        misses.dedup();
+        // Those of each process are in order already.
+        let mut misses = self.storage.peers.concat(misses)?;
+        misses.sort();
+        misses.dedup();
+        for some in misses.chunks(RESOLVE_MAX) {
+            if faults.iter().any(|fault| fault.kind == FaultKind::Hung) {
+                break;
+            }
+            faults.extend(self.engine.resolve(some, self.storage.peers)?);
+            // One round can meet more steps than the memory allows.
+            let spent = self.storage.budget_spent(&self.engine)?;
+            if spent.is_some() {
+                return Ok(spent);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Lets the crashes that interrupt the handlers of waiting steps, in layers from `from` on, wait as well.
+    fn wait_for_interruptions(&self, output: &mut Output, from: usize) {
+        let space = &self.engine.space;
+        let mut interruptions = Vec::new();
+        for Waiting { state, miss } in &output.waiting {
+            let ids = self.storage.components(*state);
+            if space.within_budget(FaultyEvents::All, ids) != 0 && space.may_crash(miss.node as usize) {
+                let events = space.interruptions_of(miss.event, from);
+                interruptions
+                    .extend(events.map(|event| Waiting { state: *state, miss: Miss { event, ..*miss } }));
+            }
+        }
+        output.waiting.extend(interruptions);
+    }
+}

@@ -1,0 +1,210 @@
+//! The threads of a search, and the watchdog that notices when a handler on one of them does not return.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use crossbeam::channel;
+use framework::testing::Event;
+use rayon::{ThreadPool, ThreadPoolBuilder};
+use supervisor::Supervision;
+
+use crate::model::handler::{Effect, Subject};
+use framework::testing::guard;
+
+/// The stack of a thread. It is enough for a handler that recurses over a long log; only touched memory counts.
+const STACK_BYTES: usize = 64 << 20;
+
+/// The least number of handler calls in a task, roughly: smaller tasks are not worth the overhead.
+const CALLS_PER_TASK: usize = 64;
+
+/// The number of tasks for each thread, so that no thread waits long for the others.
+const TASKS_PER_THREAD: usize = 8;
+
+/// The least number of checks, within the time limit of a handler, whether the same handler still runs.
+const LOOKS: u32 = 10;
+
+/// The longest time between two checks.
+const LOOK: Duration = Duration::from_millis(20);
+
+/// Returns the problem of a handler that has not returned.
+pub(crate) fn not_returned(handler_time: Duration) -> String {
+    format!(
+        "it has not returned for {handler_time:?}; look for a loop that does not end, or a wait for something that only another handler can do"
+    )
+}
+
+/// The threads of one search. Starting them takes as long as a small search, so they are kept for the next one.
+/// Searches never share them, because a handler that does not return keeps its thread.
+pub(crate) struct Pool {
+    /// `None` once a thread is lost.
+    threads: Option<ThreadPool>,
+    count: usize,
+    supervision: &'static Supervision,
+}
+
+/// Pools that no search uses, by the number of threads.
+static IDLE: Mutex<BTreeMap<usize, Vec<ThreadPool>>> = Mutex::new(BTreeMap::new());
+
+/// One node with all the events to try on it.
+pub(crate) struct Trial {
+    pub(crate) subject: Subject,
+    pub(crate) events: Vec<Event>,
+}
+
+/// The handler that did not return: trial and event.
+pub(crate) struct Hung {
+    pub(crate) trial: usize,
+    pub(crate) event: usize,
+}
+
+/// The task that did not return, and the number that it was running.
+pub(crate) struct HungTask {
+    pub(crate) task: usize,
+    pub(crate) running: u64,
+}
+
+/// The code that a task is running, as a number that each call of a handler has for itself; 0 between handlers.
+pub(crate) type Running = AtomicU64;
+
+impl Pool {
+    /// Takes an idle pool with `count` threads, or starts one.
+    pub(crate) fn take(count: usize, supervision: &'static Supervision) -> Self {
+        let idle = IDLE.lock().unwrap_or_else(PoisonError::into_inner).get_mut(&count).and_then(Vec::pop);
+        let threads = idle.unwrap_or_else(|| {
+            ThreadPoolBuilder::new()
+                .num_threads(count)
+                .stack_size(STACK_BYTES)
+                .thread_name(|i| format!("search-{i}"))
+                .build()
+                .expect("the system starts threads")
+        });
+        Self { threads: Some(threads), count, supervision }
+    }
+
+    /// Returns the supervision that the handlers follow.
+    pub(crate) fn supervision(&self) -> &'static Supervision {
+        self.supervision
+    }
+
+    fn threads(&self) -> &ThreadPool {
+        self.threads.as_ref().expect("a search ends when a thread is lost")
+    }
+
+    /// Returns whether no thread is lost.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.threads.is_some()
+    }
+
+    /// Runs `work` on the pool, where rayon's parallel iterators use all its threads.
+    pub(crate) fn run<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+        self.threads().install(work)
+    }
+
+    /// Tries all events on all nodes. If a handler does not return within `handler_time`, the pool is lost.
+    pub(crate) fn try_all(
+        &mut self,
+        trials: Vec<Trial>,
+        handler_time: Duration,
+    ) -> Result<Vec<Vec<Effect>>, Hung> {
+        let trials: Arc<[Trial]> = trials.into();
+        let all_calls: usize = trials.iter().map(|trial| trial.events.len()).sum();
+        let calls_per_task = CALLS_PER_TASK.max(all_calls / (self.count * TASKS_PER_THREAD));
+        let mut tasks: Vec<std::ops::Range<usize>> = Vec::new();
+        let mut calls = calls_per_task;
+        for (i, trial) in trials.iter().enumerate() {
+            match tasks.last_mut() {
+                Some(task) if calls < calls_per_task => task.end = i + 1,
+                _ => {
+                    tasks.push(i..i + 1);
+                    calls = 0;
+                }
+            }
+            calls += trial.events.len();
+        }
+        let supervision = self.supervision;
+        let tasks = tasks.into_iter().map(|task| {
+            let trials = Arc::clone(&trials);
+            move |running: &Running| -> Vec<Vec<Effect>> {
+                task.map(|t| try_trial(&trials[t], t, supervision, running)).collect()
+            }
+        });
+        let effects = self.watch(tasks.collect(), handler_time, |_| {}).map_err(|hung| {
+            let half = |number: u64| usize::try_from(number & 0xffff_ffff).expect("it was a usize");
+            Hung { trial: half(hung.running >> 32) - 1, event: half(hung.running) }
+        })?;
+        Ok(effects.into_iter().flatten().collect())
+    }
+
+    /// Runs tasks on the pool and returns their results in order. The caller waits without being on the pool, and calls
+    /// `look` now and then, with whether a handler began or ended since the last time. So it can give up on a handler that does not return within `handler_time`; that thread is
+    /// lost, and with it the pool.
+    pub(crate) fn watch<R: Send + 'static>(
+        &mut self,
+        tasks: Vec<impl FnOnce(&Running) -> R + Send + 'static>,
+        handler_time: Duration,
+        mut look: impl FnMut(bool),
+    ) -> Result<Vec<R>, HungTask> {
+        let running: Arc<[Running]> = tasks.iter().map(|_| Running::new(0)).collect();
+        let (done, result_of_task) = channel::unbounded();
+        let mut results: Vec<Option<R>> = tasks.iter().map(|_| None).collect();
+        let mut waiting = tasks.len();
+        // The number that each task was last running, and in how many checks. Checks are counted instead of time,
+        // because handlers do not run while the machine is asleep.
+        let mut seen: Vec<(u64, u32)> = vec![(0, 0); tasks.len()];
+        for (number, task) in tasks.into_iter().enumerate() {
+            let (running, done) = (Arc::clone(&running), done.clone());
+            // The receiver is gone if another handler hangs.
+            self.threads().spawn(move || {
+                let _ = done.send((number, task(&running[number])));
+            });
+        }
+        drop(done);
+        let pause = LOOK.min(handler_time / LOOKS).max(Duration::from_micros(1));
+        let looks = u32::try_from(handler_time.as_nanos() / pause.as_nanos()).unwrap_or(u32::MAX);
+        let mut next = Instant::now() + pause;
+        while waiting > 0 {
+            if let Ok((number, result)) = result_of_task.recv_deadline(next) {
+                results[number] = Some(result);
+                waiting -= 1;
+                continue;
+            }
+            let mut moved = false;
+            for (task, (was, times)) in seen.iter_mut().enumerate() {
+                let is = running[task].load(Ordering::Relaxed);
+                moved |= is != *was;
+                if results[task].is_some() || is == 0 || is != *was {
+                    (*was, *times) = (is, 1);
+                } else if *times < looks {
+                    *times += 1;
+                } else {
+                    self.threads = None;
+                    return Err(HungTask { task, running: is });
+                }
+            }
+            look(moved);
+            next = Instant::now() + pause;
+        }
+        Ok(results.into_iter().flatten().collect())
+    }
+}
+
+/// Tries the events of a trial, which has number `t`.
+fn try_trial(trial: &Trial, t: usize, supervision: &Supervision, running: &Running) -> Vec<Effect> {
+    let at = |event: usize| running.store(((t as u64 + 1) << 32) | event as u64, Ordering::Relaxed);
+    at(0);
+    // Handlers are guarded one by one; this catches a `Debug` or a `Drop` that panics.
+    guard::catch(|| trial.subject.try_all(&trial.events, supervision, at)).unwrap_or_else(|panic| {
+        let problem = format!("its Debug, Clone or Drop panicked: {}", panic.text);
+        vec![Effect::Unsound(problem); trial.events.len()]
+    })
+}
+
+impl Drop for Pool {
+    fn drop(&mut self) {
+        if let Some(threads) = self.threads.take() {
+            IDLE.lock().unwrap_or_else(PoisonError::into_inner).entry(self.count).or_default().push(threads);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! The breadth-first searches that callers start, with the reasons for missed goals.
+
+pub(crate) mod plan;
+
+use std::fmt;
+
+use serde::Serialize;
+
+use crate::analysis::missed;
+use crate::model::state::State;
+use crate::results::{Budget, Results, Verdict};
+use crate::settings::Settings;
+use crate::storage::checkpoint::Files;
+use crate::storage::disk::{Disk, DiskError};
+use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
+use crate::storage::peers::{Lost, Peers, Share};
+use crate::strategy::bfs::Bfs;
+use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::exhaustive::plan::{Mode, Plan};
+use crate::strategy::reduce::{self, Reduced, Stop};
+
+/// Searches from one state.
+///
+/// Visits the states in order of depth, so the trace to a violation or a goal is one of the shortest.
+///
+/// Source: DSLabs `Search.bfs`.
+pub fn bfs(start: &State, settings: &Settings) -> Results {
+    bfs_from(std::slice::from_ref(start), settings)
+}
+
+/// Searches from several states at once, such as all goal states of a stage before. They must be states of one system.
+///
+/// # Panics
+///
+/// Panics if `starts` is empty, or if its states belong to different systems.
+pub fn bfs_from(starts: &[State], settings: &Settings) -> Results {
+    BreadthFirst::new(settings).run(starts).results
+}
+
+#[doc = include_str!("../../../docs/together.md")]
+pub fn bfs_with(peers: &Peers, start: &State, settings: &Settings) -> Result<(Results, Vec<Share>), Lost> {
+    let searched = BreadthFirst::new(settings).run_with(std::slice::from_ref(start), peers)?;
+    Ok((searched.results, searched.shares))
+}
+
+/// Searches like [`bfs_from`], with a folder: states that memory has no room for go to files, and the search can continue from its
+/// last checkpoint after its process has ended. The results are the same.
+///
+/// # Errors
+///
+/// When the files cannot be used, or the search in the folder is not this one.
+///
+/// # Panics
+///
+/// As [`bfs_from`].
+pub fn bfs_on_disk(starts: &[State], settings: &Settings, disk: &Disk) -> Result<Results, DiskError> {
+    BreadthFirst::new(settings).run_on_disk(starts, disk).map(|searched| searched.results)
+}
+
+/// A breadth-first search with options beyond its [`Settings`].
+///
+/// ```
+/// # fn check(start: search::State, settings: search::Settings) {
+/// let searched = search::BreadthFirst::new(&settings).reduce(true).run(&[start]);
+/// assert_eq!(searched.results.verdict, search::Verdict::Exhausted);
+/// # }
+/// ```
+#[derive(Clone, Copy, Debug)]
+#[must_use]
+pub struct BreadthFirst<'s> {
+    settings: &'s Settings,
+    reduce: bool,
+    max_handler_calls: u64,
+}
+
+/// The outcome of a [`BreadthFirst`] search.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Searched {
+    /// The verdict, the trace and the numbers.
+    pub results: Results,
+    /// The report of the reduction, if it was requested and the system could be searched.
+    pub reduction: Option<Reduction>,
+    /// The part of each process, if there were several.
+    pub shares: Vec<Share>,
+    /// Whether [`BreadthFirst::max_handler_calls`] ended the search.
+    pub out_of_work: bool,
+}
+
+/// The report of [`BreadthFirst::reduce`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "status", rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum Reduction {
+    /// Dominated states were dropped.
+    #[non_exhaustive]
+    On {
+        /// The number of different tuples of local states, with their fault counters and monitors. No search that checks
+        /// them all has fewer states.
+        tuples: u64,
+    },
+    /// The search ran without the reduction.
+    #[non_exhaustive]
+    Off {
+        /// The reason, which names the predicate or the setting.
+        reason: String,
+    },
+}
+
+impl fmt::Display for Reduction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::On { tuples } => write!(
+                f,
+                "dominated states were dropped; {} of local states checked",
+                trace::numbers::counted(*tuples, "tuple")
+            ),
+            Self::Off { reason } => write!(f, "off: {reason}"),
+        }
+    }
+}
+
+impl Searched {
+    fn of(results: Results) -> Self {
+        Self { results, reduction: None, shares: Vec::new(), out_of_work: false }
+    }
+}
+
+impl<'s> BreadthFirst<'s> {
+    /// Prepares the search that [`bfs_from`] runs.
+    pub fn new(settings: &'s Settings) -> Self {
+        Self { settings, reduce: false, max_handler_calls: u64::MAX }
+    }
+
+    /// Sets whether a state is dropped when another has the same local states and at least its messages.
+    ///
+    /// An exhausted search has still checked every reachable tuple of local states, and every step between two of them. If
+    /// that is not enough for the settings (a predicate reads the network, depth is limited, deadlocks are looked for), the
+    /// search runs without the reduction, and [`Searched::reduction`] says why.
+    ///
+    /// Traces are real and minimized, but need not be the shortest; of several findings, another may come first. Depths
+    /// leave out steps that only send. A spent budget leaves no depth complete, and a missed goal has no nearest state.
+    pub fn reduce(self, reduce: bool) -> Self {
+        Self { reduce, ..self }
+    }
+
+    /// Limits the work: soon after this many handler calls, at the same point on every machine, the search ends as if its
+    /// budget of states were spent. In a narrow, deep space, calls grow with the square of the states.
+    pub fn max_handler_calls(self, calls: u64) -> Self {
+        Self { max_handler_calls: calls, ..self }
+    }
+
+    /// Searches in memory.
+    ///
+    /// # Panics
+    ///
+    /// As [`bfs_from`].
+    pub fn run(self, starts: &[State]) -> Searched {
+        self.search(starts, Peers::none(), None).expect(IN_MEMORY)
+    }
+
+    /// Searches with other processes, as [`bfs_with`].
+    ///
+    /// # Errors
+    ///
+    /// When one of them exits, or computes something else.
+    pub fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
+        self.search(starts, peers, None).map_err(|failure| match failure {
+            Failure::Lost(lost) => lost,
+            Failure::Disk(_) => unreachable!("the search has no files"),
+        })
+    }
+
+    /// Searches with checkpoints, as [`bfs_on_disk`]. A reduced search does not spill: its states must fit into memory.
+    ///
+    /// # Errors
+    ///
+    /// When the files cannot be used, or the search in the folder is not this one.
+    pub fn run_on_disk(self, starts: &[State], disk: &Disk) -> Result<Searched, DiskError> {
+        // A system that cannot be searched leaves no files: the next search would have to be told to delete them.
+        if let Err(results) = Engine::new(starts, self.settings) {
+            return Ok(Searched::of(*results));
+        }
+        let mut files = Files::open(disk, starts, self.settings, self.first_plan(starts))?;
+        if let (Mode::Reduced, Some(reason)) = (&files.plan.mode, reduce::obstacle(starts, self.settings)) {
+            let difference = format!("it is reduced, and {reason}");
+            return Err(DiskError::Different { folder: disk.folder.clone(), difference });
+        }
+        self.search(starts, Peers::none(), Some(&mut files)).map_err(|failure| match failure {
+            Failure::Disk(error) => error,
+            Failure::Lost(_) => unreachable!("the search has no peers"),
+        })
+    }
+
+    fn first_plan(self, starts: &[State]) -> Plan {
+        let mode = if self.reduce { self.unless_obstacle(starts, Mode::UntilReducible) } else { Mode::Plain };
+        Plan { mode, difference: None }
+    }
+
+    fn unless_obstacle(self, starts: &[State], mode: Mode) -> Mode {
+        reduce::obstacle(starts, self.settings).map_or(mode, |reason| Mode::Unreduced(reason.to_owned()))
+    }
+
+    /// Searches, and begins again whenever the plan changes.
+    fn search(self, starts: &[State], peers: &Peers, mut files: Option<&mut Files>) -> Fallible<Searched> {
+        let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
+        let begun = std::time::Instant::now();
+        loop {
+            let symmetry = self.settings.symmetry && plan.difference.is_none();
+            let settings = Settings { symmetry, ..self.settings.clone() };
+            let mut engine = match Engine::new(starts, &settings) {
+                Ok(engine) => engine,
+                Err(results) => return Ok(Searched::of(*results)),
+            };
+            (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
+            let searched = if plan.mode == Mode::Reduced {
+                reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut plan)?
+            } else {
+                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut plan)?
+            };
+            if let Some(mut searched) = searched {
+                let Results { verdict, stats, coverage, .. } = &mut searched.results;
+                if let Some(difference) = plan.difference {
+                    coverage.symmetry = format!("off: {difference}");
+                }
+                searched.out_of_work = *verdict == Verdict::BudgetSpent(Budget::States)
+                    && stats.handler_calls > self.max_handler_calls;
+                return Ok(searched);
+            }
+            if let Some(files) = &mut files {
+                files.begin_again(plan.clone())?;
+            }
+        }
+    }
+
+    /// Visits every state. Returns `None` if it has changed the plan.
+    fn plain(self, mut bfs: Bfs<'_>, starts: &[State], plan: &mut Plan) -> Fallible<Option<Searched>> {
+        bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
+        let position = bfs.resume(starts)?;
+        let ending = bfs.run_from(position, starts)?;
+        if plan.drops_symmetry(&bfs.engine.space) {
+            return Ok(None);
+        }
+        if bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
+            plan.mode = self.unless_obstacle(starts, Mode::Reduced);
+            return Ok(None);
+        }
+        let shares = bfs.storage.peers.shares(bfs.storage.owned(), bfs.engine.begun.elapsed())?;
+        let near_misses = match &ending {
+            Ending::Verdict(verdict, _) => missed::near_misses(&bfs, verdict, starts)?,
+            Ending::Found(_) => None,
+        };
+        let mut results = bfs.try_finish(ending, starts)?;
+        results.missed =
+            near_misses.map(|goals| missed::explain(goals, &bfs.engine, &starts[0], &results.coverage));
+        let reason = match &plan.mode {
+            Mode::Plain | Mode::Reduced => None,
+            Mode::UntilReducible => Some("no two states differ only in their messages".to_owned()),
+            Mode::Unreduced(reason) => Some(reason.clone()),
+        };
+        let reduction = reason.map(|reason| Reduction::Off { reason });
+        Ok(Some(Searched { reduction, shares, ..Searched::of(results) }))
+    }
+}
+
+/// Visits the states that no other dominates. Returns `None` if it has changed the plan.
+fn reduced(mut search: Reduced<'_>, starts: &[State], plan: &mut Plan) -> Fallible<Option<Searched>> {
+    let ending = match search.run(starts) {
+        Stop::Failed(failure) => return Err(failure),
+        _ if plan.drops_symmetry(&search.engine.space) => return Ok(None),
+        Stop::Unsound(reason) => {
+            plan.mode = Mode::Unreduced(reason);
+            return Ok(None);
+        }
+        Stop::Ended(ending) => ending,
+    };
+    let (tuples, shares) = search.count()?;
+    let mut results = search.engine.finish(ending, starts);
+    let settings = search.engine.settings;
+    if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
+        && settings.explain_missed
+        && !settings.goals.is_empty()
+    {
+        results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
+    }
+    Ok(Some(Searched { reduction: Some(Reduction::On { tuples }), shares, ..Searched::of(results) }))
+}

@@ -1,0 +1,180 @@
+//! The states from which a campaign restarts its walks: a shallow one for each abstract feature that it has seen.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use ahash::AHashMap;
+use framework::testing::Shape;
+
+use crate::strategy::walk::random::{Random, mix};
+
+/// The estimated bytes at which an archive evicts half of its states. It is fixed, because results depend on it.
+pub(super) const BYTES_MAX: usize = 192 << 20;
+
+/// The depth at which a state costs twice as much as the start.
+const DEPTH_DOUBLING: usize = 100;
+
+/// A state replaces the archived one unless it is this much deeper than the shallowest.
+const DEPTH_SLACK: usize = 10;
+
+/// The number of states of which the cheapest is drawn.
+const TOURNAMENT: usize = 10;
+
+/// The resolution of a feature. Whole states soon become too many to revisit, while the coarser features single out the
+/// few in which something unusual happened.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Level {
+    /// The change of one node, with the kind of its cause.
+    Step,
+    /// The shapes of two nodes.
+    Pair,
+    /// The shapes of all nodes.
+    Whole,
+    /// The same, for states in which a minority of the servers still has its initial shape. Most bugs show in such a small
+    /// scope, and it has few enough states to cover.
+    Small,
+}
+
+/// The measures by which simple states are preferred.
+#[derive(Clone, Copy)]
+pub(super) struct Extent {
+    pub(super) depth: usize,
+    /// The number of counters in the largest shape.
+    pub(super) size: usize,
+}
+
+struct Cell<T> {
+    feature: u64,
+    state: Rc<T>,
+    bytes: usize,
+    /// The least depth at which the feature was seen.
+    depth: usize,
+    /// The number of times that walks came here or started here.
+    uses: usize,
+}
+
+impl<T> Cell<T> {
+    /// Rare and shallow states are the best starts.
+    fn cost(&self) -> usize {
+        self.uses * (self.depth + DEPTH_DOUBLING)
+    }
+}
+
+struct Shelf<T> {
+    cells: Vec<Cell<T>>,
+    places: AHashMap<u64, usize>,
+}
+
+/// An archive of states of type `T`.
+pub(super) struct Archive<T> {
+    /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
+    shelves: [BTreeMap<usize, Shelf<T>>; 4],
+    bytes: usize,
+}
+
+impl<T> Archive<T> {
+    pub(super) fn new() -> Self {
+        Self { shelves: Default::default(), bytes: 0 }
+    }
+
+    /// Counts a visit, and may keep the state. `save` returns it with its bytes.
+    pub(super) fn visit(
+        &mut self,
+        level: Level,
+        feature: u64,
+        extent: Extent,
+        save: impl FnOnce() -> (Rc<T>, usize),
+    ) {
+        let Extent { depth, size } = extent;
+        let size = if matches!(level, Level::Step | Level::Pair) { 0 } else { size };
+        let shelf = self.shelves[level as usize].entry(size);
+        let Shelf { cells, places } =
+            shelf.or_insert_with(|| Shelf { cells: Vec::new(), places: AHashMap::new() });
+        let place = *places.entry(feature).or_insert(cells.len());
+        if let Some(cell) = cells.get_mut(place) {
+            cell.uses += 1;
+            // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
+            if depth < cell.depth + DEPTH_SLACK {
+                self.bytes -= cell.bytes;
+                (cell.state, cell.bytes) = save();
+                self.bytes += cell.bytes;
+                cell.depth = cell.depth.min(depth);
+            }
+        } else {
+            let (state, bytes) = save();
+            self.bytes += bytes;
+            cells.push(Cell { feature, state, bytes, depth, uses: 1 });
+        }
+        if self.bytes > BYTES_MAX {
+            self.evict();
+        }
+    }
+
+    fn evict(&mut self) {
+        for Shelf { cells, places } in self.shelves.iter_mut().flat_map(BTreeMap::values_mut) {
+            cells.sort_by_key(Cell::cost);
+            self.bytes -= cells.drain(cells.len() / 2..).map(|cell| cell.bytes).sum::<usize>();
+            *places = cells.iter().map(|cell| cell.feature).zip(0..).collect();
+        }
+    }
+
+    /// Draws a start by tournament selection.
+    pub(super) fn draw(&mut self, level: Level, random: &mut Random) -> Option<Rc<T>> {
+        // Each size is a fixed factor less likely than the one before; the least has little but the start.
+        let shelves = &mut self.shelves[level as usize];
+        let larger = if level == Level::Small { 30 } else { 80 };
+        let rank = (1..)
+            .find(|_| !random.percent(larger))
+            .and_then(|rank: usize| rank.checked_rem(shelves.len()))?;
+        let cells = &mut shelves.values_mut().nth(rank)?.cells;
+        let entrants = (0..cells.len().min(TOURNAMENT)).map(|_| random.below(cells.len()));
+        let winner = entrants.min_by_key(|place| cells[*place].cost())?;
+        cells[winner].uses += 1;
+        Some(Rc::clone(&cells[winner].state))
+    }
+}
+
+/// Hashes shapes in any order, with counters replaced by their ranks. `ranks` is scratch space.
+pub(super) fn feature<'s>(shapes: impl Iterator<Item = &'s Shape> + Clone, ranks: &mut Vec<u64>) -> u64 {
+    ranks.clear();
+    for counter in shapes.clone().flat_map(Shape::counters) {
+        if let Err(place) = ranks.binary_search(counter) {
+            ranks.insert(place, *counter);
+        }
+    }
+    let hash = |shape: &Shape| {
+        let ranked = shape.counters().iter().map(|counter| ranks.partition_point(|other| other < counter));
+        ranked.fold(mix(shape.facts(), 0), |hash, rank| mix(hash, rank as u64))
+    };
+    shapes.map(hash).fold(0, u64::wrapping_add)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(nodes: &[(bool, u64)]) -> u64 {
+        let shape = |(leads, term): &(bool, u64)| Shape::default().fact(*leads).counter(*term).clone();
+        feature(nodes.iter().map(shape).collect::<Vec<_>>().iter(), &mut Vec::new())
+    }
+
+    #[test]
+    fn features_ignore_the_order_of_nodes_and_the_size_of_counters() {
+        assert_eq!(of(&[(true, 2), (false, 1)]), of(&[(false, 7), (true, 40)]));
+        assert_ne!(of(&[(true, 2), (false, 1)]), of(&[(true, 1), (false, 2)]));
+        assert_ne!(of(&[(true, 2), (false, 1)]), of(&[(true, 2), (false, 2)]));
+    }
+
+    #[test]
+    fn a_full_archive_keeps_its_shallow_states() {
+        let mut archive = Archive::new();
+        for depth in (0..100).rev() {
+            archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, || {
+                (Rc::new(depth), BYTES_MAX / 10)
+            });
+            assert!(archive.bytes <= BYTES_MAX);
+        }
+        let kept = &archive.shelves[Level::Whole as usize][&0].cells;
+        assert!(kept.len() >= 5 && kept.iter().all(|cell| *cell.state < 10));
+    }
+}

@@ -1,0 +1,118 @@
+//! One campaign: decides where each walk starts, how it is scheduled, and whether it ends with a healing run.
+
+use std::sync::atomic::Ordering;
+
+use framework::testing::{Guidance, Healing};
+
+use super::archive::Level;
+use super::cursor::{Cursor, Stop};
+use super::{healing, phase};
+use crate::strategy::walk::probe::Walker;
+use crate::strategy::walk::random::Random;
+use crate::strategy::walk::walked::{End, Walked};
+use crate::strategy::walk::world::World;
+
+/// The number of walks in a row without a step after which a campaign gives up: the system can do nothing.
+const BARREN_MAX: u32 = 1_000;
+
+/// The share of events that goes to healing runs.
+const HEALING_PERCENT: u64 = 30;
+
+/// The most healing runs after one walk.
+const HEALINGS_MAX: u32 = 4;
+
+/// The share of walks that begin at the start, and not in the archive.
+const FRESH_PERCENT: usize = 3;
+
+/// The share of uniform walks.
+const UNIFORM_PERCENT: usize = 4;
+
+/// The steps without a new abstract state after which the archive has little more to offer.
+const STAGNANT_STEPS: u64 = 400;
+
+/// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
+const STAGNANT_PERCENT: usize = 50;
+
+/// Runs the campaign with this number for `steps` steps, or until it has a finding.
+pub(super) fn run(walker: &mut Walker<'_>, guidance: &Guidance, number: u64, steps: u64) -> Walked {
+    walker.random = Random::of_probe(walker.plan.seed, number);
+    walker.attempt(|walker| walk_all(&mut Cursor::new(walker, guidance, number, steps)));
+    walker.take_walked()
+}
+
+fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
+    let (plan, start) = (cursor.walker.plan, cursor.walker.start.clone());
+    let property = healing::property(cursor.guidance, &plan.rules);
+    let (mut barren, mut healing_calls) = (0, 0);
+    while !cursor.is_spent() && barren < BARREN_MAX && !start.nodes.is_empty() {
+        let before = cursor.walker.walked.states;
+        cursor.walker.walked.probes += 1;
+        let walked = walk(cursor, &start)
+            .and_then(|()| property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls)));
+        if let Err(Stop::Search(end)) = walked {
+            return Err(end);
+        }
+        let steps = cursor.walker.walked.states - before;
+        plan.steps.fetch_add(steps, Ordering::Relaxed);
+        barren = if steps == 0 { barren + 1 } else { 0 };
+    }
+    Ok(())
+}
+
+/// Heals the end of a walk, and then archived states, while healing is within its share of the calls. Those states directly follow a
+/// rare change, whose messages the healing loses.
+fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64) -> Result<(), Stop> {
+    for run in 0..HEALINGS_MAX {
+        let calls = cursor.walker.walked.calls;
+        if 100 * *healing_calls > HEALING_PERCENT * calls || run > 0 && cursor.is_spent() {
+            break;
+        }
+        if run > 0 {
+            let random = &mut cursor.walker.random;
+            let level = random.pick(&[Level::Step, Level::Pair, Level::Whole]);
+            let Some(saved) = cursor.archive.draw(level, random) else { break };
+            cursor.restore(&saved);
+        }
+        let healed = healing::check(cursor, property);
+        *healing_calls += cursor.walker.walked.calls - calls;
+        if matches!(healed, Err(Stop::Search(_))) {
+            return healed;
+        }
+    }
+    Ok(())
+}
+
+fn walk(cursor: &mut Cursor<'_, '_>, start: &World) -> Result<(), Stop> {
+    let walked = &cursor.walker.walked;
+    if walked.states >= STAGNANT_STEPS
+        && !walked.survey.has_grown(walked.states - STAGNANT_STEPS)
+        && cursor.walker.random.percent(STAGNANT_PERCENT)
+    {
+        cursor.enter(start)?;
+        return (0..20).try_for_each(|_| cursor.wander());
+    }
+    let random = &mut cursor.walker.random;
+    // With fewer than five servers, the small scope leaves out too much.
+    let confined = random.percent(if cursor.servers.len() < 5 { 25 } else { 90 });
+    let level = if confined {
+        Level::Small
+    } else {
+        random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
+    };
+    let saved = if random.percent(FRESH_PERCENT) { None } else { cursor.archive.draw(level, random) };
+    let phases_max = match saved {
+        None => 10,
+        Some(_) if confined => 3,
+        Some(_) => 4,
+    };
+    let phases = 1 + random.below(phases_max);
+    match saved {
+        Some(saved) => cursor.restore(&saved),
+        None => cursor.enter(start)?,
+    }
+    if cursor.walker.random.percent(UNIFORM_PERCENT) {
+        (0..phases * 10).try_for_each(|_| cursor.wander())
+    } else {
+        (0..phases).try_for_each(|_| phase::run(cursor, confined))
+    }
+}

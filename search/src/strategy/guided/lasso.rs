@@ -1,0 +1,163 @@
+//! Turns a stalled healing run into a short trace: a minimized prefix, and one round of the events that repeat.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use ahash::{AHashMap, AHashSet};
+use framework::testing::{Event, Guidance, Healing};
+
+use super::cursor::Cursor;
+use super::healing::{self, Stall, Taken};
+use crate::counterexample::minimize::{self, Alive};
+use crate::model::state::State;
+use crate::results::{Results, Trace, Verdict};
+use crate::settings::Settings;
+use crate::strategy::engine::pool::Running;
+use crate::strategy::walk::prepare;
+use crate::strategy::walk::probe::{Walker, Way};
+use crate::strategy::walk::survey::Trial;
+
+/// Candidates of the minimizer run for this fraction of the deadline; the result is confirmed with all of it.
+const HASTE: u32 = 8;
+
+/// The number of events after healing that are shown of a run whose states never repeat.
+const SHOWN: usize = 24;
+
+/// Minimizes the trace of a stall, and appends what happens after healing.
+pub(super) fn explain(results: &mut Results, settings: &Settings, guidance: &Guidance, trial: Trial) {
+    let (Some(trace), Some(property)) = (results.trace.clone(), guidance.healing().cloned()) else { return };
+    let Settings { faults, minimize, cancel, supervision, handler_time, max_memory, .. } = settings.clone();
+    let bare = Settings { faults, minimize, cancel, supervision, max_memory, ..Settings::default() };
+    let work = move |alive: &Alive| minimized(trace, &bare, &property, &trial, alive);
+    if let Ok(Some((verdict, trace))) = minimize::watched(Vec::new(), handler_time, work) {
+        (results.verdict, results.trace) = (verdict, Some(trace));
+    }
+}
+
+fn minimized(
+    trace: Trace,
+    settings: &Settings,
+    property: &Healing,
+    trial: &Trial,
+    alive: &Alive,
+) -> Option<(Verdict, Trace)> {
+    let (plan, _) = prepare(&trace.start, settings, 0).ok()?;
+    let (way, guidance) = (Way::default(), Guidance::default());
+    let running: &Running = &alive.running;
+    let walker = RefCell::new(Walker::new(&plan, &way, running));
+    let heal = |state: &State, patience: Duration| {
+        let mut walker = walker.borrow_mut();
+        let world = walker.world_of(state)?;
+        walker.jump(&world, &[]);
+        // Without a budget, the cursor archives nothing.
+        healing::run(&mut Cursor::new(&mut walker, &guidance, 0, 0), property, trial, patience).ok()?
+    };
+    let confirmed = |events: Vec<Event>| {
+        let end =
+            events.iter().try_fold(trace.start.clone(), |state, event| state.step(event, &settings.delivery));
+        Some((heal(&end.ok()?, property.patience())?, events))
+    };
+    let stalls = |state: &State| heal(state, property.patience() / HASTE).is_some();
+    let short = minimize::ending_in(trace.clone(), &stalls, settings, alive);
+    let (Stall { outcome, events: taken, deadlocked }, mut events) =
+        confirmed(short.events).or_else(|| confirmed(trace.events.clone()))?;
+
+    let event = |at: usize| taken[at].cause.event(plan.rules.addresses[taken[at].node]);
+    let healed = match events.len() {
+        0 => "from the start".to_owned(),
+        prefix => format!("from event {} on", prefix + 1),
+    };
+    let mut reason = format!("{} {healed}", outcome.reason());
+    let lasso = if deadlocked { None } else { lasso(&taken) };
+    let (stem, round) = lasso.unwrap_or_else(|| {
+        let mut stem = without_detours(&taken, (0..taken.len()).collect());
+        if deadlocked {
+            reason += "; then no message is in flight and no timer is set";
+        } else {
+            stem.truncate(SHOWN);
+            reason += &format!(
+                "; what keeps repeating: {}",
+                most_frequent((taken.len() / 2..taken.len()).map(event))
+            );
+        }
+        (stem, Vec::new())
+    });
+    let verdict = Verdict::Livelock {
+        goal: property.name().to_owned(),
+        outcome: outcome.because(reason),
+        round: round.len(),
+    };
+    events.extend(stem.into_iter().chain(round).map(event));
+    Some((verdict, Trace { events, found_len: trace.found_len + taken.len(), start: trace.start }))
+}
+
+/// Splits a run into the events that lead into a cycle and those of the cycle, if its second half only repeats itself.
+///
+/// Once no new message is sent, nodes are independent: each returns to an earlier local state by itself.
+fn lasso(taken: &[Taken]) -> Option<(Vec<usize>, Vec<usize>)> {
+    let steady = taken.iter().rposition(|step| step.sent_new).map_or(0, |last| last + 1);
+    let half = Some(taken.len() / 2).filter(|half| steady <= *half)?;
+    let (mut stem, mut round): (Vec<usize>, Vec<usize>) = ((0..steady).collect(), Vec::new());
+    for node in taken.iter().map(|step| step.node).collect::<BTreeSet<_>>() {
+        let own: Vec<usize> = (steady..taken.len()).filter(|at| taken[*at].node == node).collect();
+        let (early, late) = own.split_at(own.partition_point(|at| *at < half));
+        stem.extend(early);
+        if !late.is_empty() {
+            let (before, cycle) = fair_cycle(taken, late)?;
+            stem.extend(before);
+            let mut seen = AHashSet::new();
+            let matters = |at: &&usize| {
+                seen.insert(taken[**at].cause.key()) || taken[**at].locals.0 != taken[**at].locals.1
+            };
+            round.extend(cycle.iter().filter(matters));
+        }
+    }
+    stem.sort_unstable();
+    round.sort_unstable();
+    Some((without_detours(taken, stem), round))
+}
+
+/// Returns the first cycle among the steps of one node that has each of their events, and the steps before it.
+fn fair_cycle<'s>(taken: &[Taken], steps: &'s [usize]) -> Option<(&'s [usize], &'s [usize])> {
+    let all: AHashSet<_> = steps.iter().map(|at| taken[*at].cause.key()).collect();
+    (0..steps.len().min(SHOWN)).find_map(|first| {
+        let (mut missing, local) = (all.clone(), taken[steps[first]].locals.0);
+        let last = steps[first..].iter().position(|at| {
+            missing.remove(&taken[*at].cause.key());
+            missing.is_empty() && taken[*at].locals.1 == local
+        })?;
+        Some((&steps[..first], &steps[first..=first + last]))
+    })
+}
+
+/// Drops the steps that bring a node back to an earlier local state without sending anything new.
+fn without_detours(taken: &[Taken], steps: Vec<usize>) -> Vec<usize> {
+    let mut kept = BTreeSet::new();
+    let mut silent: AHashMap<usize, Vec<usize>> = AHashMap::new();
+    for at in steps {
+        let recent = silent.entry(taken[at].node).or_default();
+        kept.insert(at);
+        recent.push(at);
+        if taken[at].sent_new {
+            recent.clear();
+        } else if let Some(first) =
+            recent.iter().position(|earlier| taken[*earlier].locals.0 == taken[at].locals.1)
+        {
+            for detour in recent.drain(first..) {
+                kept.remove(&detour);
+            }
+        }
+    }
+    kept.into_iter().collect()
+}
+
+/// Names the handlers that run most often.
+fn most_frequent(events: impl Iterator<Item = Event>) -> String {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    events.for_each(|event| *counts.entry(event.handler()).or_default() += 1);
+    let mut handlers: Vec<&str> = counts.keys().map(String::as_str).collect();
+    handlers.sort_by_key(|handler| std::cmp::Reverse(counts[*handler]));
+    handlers.truncate(5);
+    handlers.join(", ")
+}

@@ -1,0 +1,143 @@
+//! Guided search: phased walks, restarts from novel states, uniform walks, and checks of progress after healing.
+//!
+//! The budget is divided into campaigns. Each has its own seed and archive and runs on one thread, and results are added in
+//! the order of the campaigns. So the number of threads changes no result.
+
+mod archive;
+mod campaign;
+mod cursor;
+mod healing;
+mod lasso;
+mod phase;
+mod sweep;
+
+use std::fmt;
+use std::sync::{Arc, Mutex};
+use std::time::Instant;
+
+use framework::testing::Guidance;
+use serde::Serialize;
+use trace::numbers::{counted, grouped};
+
+use crate::model::state::State;
+use crate::results::{Budget, Results};
+use crate::settings::Settings;
+use crate::strategy::walk::probe::Walker;
+use crate::strategy::walk::walked::{End, Sum, Walked};
+use crate::strategy::walk::{RandomDfs, Search, finish, interruption, lock, prepare};
+
+/// The budget of a guided search that has no limit on states or time.
+pub const GUIDED_STEPS: u64 = 1_000_000;
+
+/// The steps of the first campaigns. Later ones have up to 16 times as many.
+const FIRST_CAMPAIGN: u64 = 16_000;
+
+/// The outcome of a guided search.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Guided {
+    /// The verdict, the trace and the statistics, in which a walk counts as a probe.
+    pub results: Results,
+    /// The coverage of abstract states and of healing.
+    pub reach: Reach,
+    /// The state in which the first healing run reached its goal.
+    pub recovered: Option<State>,
+}
+
+/// The coverage of a guided search.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Reach {
+    /// The number of distinct abstract states; counting stops at 2,097,152.
+    pub abstract_states: u64,
+    /// Whether the last tenth of the steps still reached new ones.
+    pub growing: bool,
+    /// The number of healing runs that made progress; `None` if liveness was not checked.
+    pub healed: Option<u64>,
+}
+
+impl fmt::Display for Reach {
+    /// Writes one fact per line.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let trend = if self.growing { "still growing" } else { "none new in the last tenth of the steps" };
+        writeln!(f, "abstract states: {}, {trend}", grouped(self.abstract_states))?;
+        match self.healed {
+            Some(runs) => writeln!(f, "progress after healing: confirmed from {}", counted(runs, "state")),
+            None => writeln!(
+                f,
+                "progress after healing: not checked; it needs a property, and all links and timers on"
+            ),
+        }
+    }
+}
+
+#[doc = include_str!("../../../docs/guided.md")]
+pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
+    let begun = Instant::now();
+    let (plan, mut all) = match prepare(start, settings, seed) {
+        Ok(prepared) => prepared,
+        Err(results) => return Guided { results: *results, reach: Reach::default(), recovered: None },
+    };
+    all.end = all.end.or_else(|| interruption(settings, begun).map(End::Verdict));
+    if all.end.is_none() {
+        all = run(Search::new(Arc::clone(&plan), RandomDfs { seed, probes: None }, begun), all, guidance);
+    }
+    let survey = std::mem::take(&mut all.survey);
+    let reach = Reach {
+        abstract_states: survey.count(),
+        growing: survey.is_full() || survey.has_grown(all.states - all.states.div_ceil(10)),
+        healed: healing::property(guidance, &plan.rules).map(|_| survey.healed),
+    };
+    let mut results = finish(&plan, all, begun);
+    if let Some(trial) = survey.stalled {
+        lasso::explain(&mut results, settings, guidance, trial);
+    }
+    Guided { results, reach, recovered: survey.recovered }
+}
+
+/// Runs the campaigns, and adds their results to those of the start.
+fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
+    let settings = &search.plan.settings;
+    let states =
+        settings.max_states.unwrap_or(if settings.max_time.is_some() { u64::MAX } else { GUIDED_STEPS });
+    let campaigns = Arc::new(Mutex::new((0..).zip(lengths(states.saturating_sub(start.states)))));
+    let sum = Arc::new(Mutex::new(Sum::new(start, u64::MAX, true)));
+    let (own, guidance) = (Arc::clone(&sum), guidance.clone());
+    let work = move |walker: &mut Walker<'_>| {
+        let next = || lock(&campaigns).next();
+        while let Some((number, steps)) = next().filter(|(number, _)| !walker.is_over(*number)) {
+            let walked = campaign::run(walker, &guidance, number, steps);
+            lock(&own).take(number, walked, &walker.plan.blocks);
+        }
+    };
+    let threads = threads_within(search.plan.max_memory, search.threads);
+    let interrupted = search.watch(threads, &sum, work).err();
+    let mut all = std::mem::take(&mut lock(&sum).all);
+    all.end = all.end.or(interrupted).or(Some(End::spent(Budget::States)));
+    all
+}
+
+/// Limits the threads to those that fit in memory. Each has an archive, and a smaller cache of handler calls.
+fn threads_within(max_memory: u64, threads: usize) -> usize {
+    let bytes = usize::try_from(max_memory).unwrap_or(usize::MAX);
+    threads.min(bytes / (2 * archive::BYTES_MAX)).max(1)
+}
+
+/// Divides a budget into campaigns. Early ones are short, to try many settings; later ones are longer, to get deeper.
+fn lengths(mut left: u64) -> impl Iterator<Item = u64> {
+    (0_u64..).map_while(move |number| {
+        let steps = left.min(FIRST_CAMPAIGN << (number / 4).min(4));
+        left -= steps;
+        (steps > 0).then_some(steps)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn memory_limits_the_threads() {
+        assert_eq!([1 << 20, 1 << 30, 64 << 30].map(|bytes| threads_within(bytes, 32)), [1, 2, 32]);
+    }
+}

@@ -1,0 +1,271 @@
+//! One phase of a walk: a drawn partition and schedule, kept long enough for the protocol to make progress under it.
+//!
+//! Uniform walks fire timers so often that leaders rarely get anything done. Here messages in flight come first, and a timer
+//! mostly fires when the network is idle. Tune the probabilities with `cargo handout bugs --time-to-bug`.
+
+use std::rc::Rc;
+
+use framework::testing::Links;
+
+use super::cursor::{Cursor, Impact, Stop};
+use super::sweep;
+use crate::strategy::walk::random::mix;
+use crate::strategy::walk::tables::{Cause, Sent};
+
+/// The share of phases that begin with the loss of all messages in flight.
+const LOSS_PERCENT: usize = 35;
+
+/// The share of phases whose fruitless end is undone.
+const UNDO_PERCENT: usize = 70;
+
+/// The share of changes of shape after which the stale messages of all servers are tried.
+const STALE_PERCENT: usize = 30;
+
+/// The timeouts for each ticking node after which a phase is fruitless.
+const TIMEOUTS_MAX: usize = 4;
+
+/// The parameters of a phase. Chances are in percent.
+struct Phase {
+    /// For each node, whether it exchanges messages.
+    connected: Vec<bool>,
+    /// The nodes whose timers fire.
+    ticking: Vec<usize>,
+    /// The chance of a timer although messages are in flight.
+    early_timer: usize,
+    /// The chance of any message that was ever sent.
+    old_message: usize,
+    /// A salt that selects the kinds of messages that are held back on each link.
+    holding: Option<u64>,
+    in_order: bool,
+    /// Whether responses reach their clients at once.
+    responsive: bool,
+    crashing: bool,
+    /// The chance that a server which does not tick crashes and restarts right after a reply. It may have saved less than it promised.
+    bounce: usize,
+    /// Whether events that would reshape a bystander are skipped. It still votes, if the abstraction hides votes.
+    confined: bool,
+}
+
+/// Draws a phase and runs it.
+pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Stop> {
+    let focus = focus(cursor, confined);
+    let phase = Phase::draw(cursor, focus, confined);
+    let rules = &cursor.walker.plan.rules;
+    if phase.crashing && cursor.walker.random.percent(50) {
+        let nodes = phase.connected.len();
+        let last = cursor.walker.path.last().map_or(focus, |(node, _)| *node);
+        let victims = [last, cursor.walker.random.below(nodes)];
+        let victim = cursor.walker.random.pick(&victims);
+        if cursor.is_up(victim) && cursor.walker.world.may_crash(victim, rules) {
+            phase.take(cursor, victim, Cause::Crash)?;
+        }
+    }
+    for node in (0..phase.connected.len()).filter(|node| phase.connected[*node]) {
+        if !cursor.is_up(node) && cursor.walker.world.may_restart(rules) {
+            phase.take(cursor, node, Cause::Restart)?;
+        }
+    }
+    if cursor.walker.random.percent(LOSS_PERCENT) {
+        cursor.lose_messages();
+    }
+    if cursor.walker.random.percent(10) {
+        sweep::run(cursor, focus)?;
+    }
+    // Ending at a change of shape puts the next fault right after an election or a commit.
+    let changes = 1 << cursor.walker.random.below(if confined { 3 } else { 6 });
+    for _ in 0..changes {
+        // Fruitless events mostly pile up terms and retries, which slow down all later steps.
+        let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
+        let has_advanced = phase.advance(cursor)?;
+        if let Some((client, Cause::Message(response))) = cursor.walker.path.last()
+            && has_advanced
+            && cursor.is_client(*client)
+        {
+            sweep::second_opinions(cursor, *client, response.from)?;
+        }
+        let suspect = match cursor.walker.path.last() {
+            _ if !has_advanced => Some(focus),
+            // A client's next command tests the servers that missed its last one. The one that answered may still wait for others.
+            Some((node, cause)) if cursor.is_client(*node) => {
+                let absent = cursor.servers.iter().copied().filter(|server| !phase.connected[*server]);
+                cursor.walker.random.choose(absent.chain(cause.message().map(|response| response.from)))
+            }
+            last => last.map(|(node, _)| *node).filter(|node| *node == focus && changes <= 4),
+        };
+        if let Some(node) = suspect.filter(|_| cursor.walker.random.percent(50)) {
+            sweep::run(cursor, node)?;
+        }
+        if !has_advanced {
+            before.inspect(|saved| cursor.restore(saved));
+            break;
+        }
+        if cursor.walker.random.percent(STALE_PERCENT) {
+            sweep::stale_messages(cursor)?;
+        }
+    }
+    Ok(())
+}
+
+/// Draws the node that drives a phase: a server, often one that has just been active, or the one that has missed most.
+fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
+    let servers: Vec<usize> =
+        cursor.servers.iter().copied().filter(|node| !(confined && cursor.is_bystander(*node))).collect();
+    let walker = &mut *cursor.walker;
+    if walker.random.percent(30)
+        && let Some(last) = walker.path.last()
+    {
+        let node = match last {
+            (node, Cause::Message(sent)) => walker.random.pick(&[*node, sent.from]),
+            (node, _) => *node,
+        };
+        if servers.contains(&node) {
+            return node;
+        }
+    }
+    if walker.random.percent(25) {
+        let last_step = |node: &&usize| walker.path.iter().rposition(|(other, _)| other == *node);
+        if let Some(stale) = servers.iter().filter(|node| last_step(node).is_some()).min_by_key(last_step) {
+            return *stale;
+        }
+    }
+    if servers.is_empty() {
+        walker.random.below(walker.world.nodes.len())
+    } else {
+        walker.random.pick(&servers)
+    }
+}
+
+/// Draws the connected nodes: `focus`, further servers up to one of the numbers from `counts`, and some clients.
+pub(super) fn partition(
+    cursor: &mut Cursor<'_, '_>,
+    focus: Option<usize>,
+    counts: impl FnOnce(usize) -> Vec<usize>,
+) -> Vec<bool> {
+    let nodes = cursor.walker.world.nodes.len();
+    let (clients, mut servers): (Vec<usize>, Vec<usize>) =
+        (0..nodes).partition(|node| cursor.is_client(*node));
+    let random = &mut cursor.walker.random;
+    random.shuffle(&mut servers);
+    servers.sort_by_key(|server| Some(*server) != focus);
+    servers.truncate(random.pick(&counts(servers.len())));
+    let mut connected = vec![false; nodes];
+    servers.into_iter().for_each(|server| connected[server] = true);
+    clients.into_iter().for_each(|client| connected[client] = random.percent(60));
+    connected
+}
+
+impl Phase {
+    fn draw(cursor: &mut Cursor<'_, '_>, focus: usize, confined: bool) -> Self {
+        // Bare majorities overlap least, and so diverge most.
+        let connected = partition(cursor, Some(focus), |all| {
+            let majority = all / 2 + 1;
+            let larger = if confined { [majority; 3] } else { [all.saturating_sub(1), all, all] };
+            [&[2, majority, majority, majority, majority][..], &larger].concat()
+        });
+        let all_tick = cursor.walker.random.percent(30);
+        let ticks =
+            |node: &usize| *node == focus || connected[*node] && (all_tick || cursor.is_client(*node));
+        let ticking = (0..connected.len()).filter(ticks).collect();
+        let random = &mut cursor.walker.random;
+        Self {
+            connected,
+            ticking,
+            confined,
+            early_timer: random.pick(&[0, 2, 15]),
+            old_message: random.pick(&[0, 0, 5, 40]),
+            holding: random.percent(25).then(|| random.next()),
+            responsive: random.percent(70),
+            in_order: random.percent(30),
+            crashing: random.percent(30),
+            bounce: random.pick(&[0, 0, 0, 60]),
+        }
+    }
+
+    fn take(&self, cursor: &mut Cursor<'_, '_>, node: usize, cause: Cause) -> Result<(), Stop> {
+        cursor.within_limits()?;
+        if self.confined && cursor.is_bystander(node) && cursor.preview(node, &cause)? == Impact::Reshapes {
+            return Ok(());
+        }
+        let interrupt = self.crashing && matches!(cause, Cause::Message(_) | Cause::Timer(_));
+        let effects = cursor.perform(node, cause, interrupt)?;
+        let walker = &mut *cursor.walker;
+        if effects.local.is_some()
+            && effects.sent.is_some()
+            && !self.ticking.contains(&node)
+            && walker.world.may_crash(node, &walker.plan.rules)
+            && walker.world.may_restart(&walker.plan.rules)
+            && walker.random.percent(self.bounce)
+            && cursor.is_up(node)
+        {
+            for fault in [Cause::Crash, Cause::Restart] {
+                cursor.within_limits()?;
+                cursor.perform(node, fault, false)?;
+            }
+        }
+        if self.responsive && cursor.is_up(node) { cursor.respond(&effects) } else { Ok(()) }
+    }
+
+    /// Takes steps until a shape changes. Returns `false` if none does within a few timeouts.
+    fn advance(&self, cursor: &mut Cursor<'_, '_>) -> Result<bool, Stop> {
+        let reshaped = cursor.reshaped;
+        let mut timeouts = TIMEOUTS_MAX * self.ticking.len();
+        for _ in 0..16 * self.connected.len() {
+            let Some((node, cause)) = self.next(cursor) else { break };
+            let Some(left) = timeouts.checked_sub(matches!(cause, Cause::Timer(_)).into()) else { break };
+            timeouts = left;
+            self.take(cursor, node, cause)?;
+            if cursor.reshaped > reshaped {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    fn passes(&self, sent: &Sent) -> bool {
+        let is_held = |salt| mix(salt ^ sent.kind_hash, sent.receiver as u64).is_multiple_of(4);
+        self.connected[sent.from] && self.connected[sent.receiver] && !self.holding.is_some_and(is_held)
+    }
+
+    /// Draws the next event, if any is enabled.
+    fn next(&self, cursor: &mut Cursor<'_, '_>) -> Option<(usize, Cause)> {
+        let walker = &mut *cursor.walker;
+        let (world, random) = (&walker.world, &mut walker.random);
+        let is_up = |node: usize| world.nodes[node].subject.local.up;
+        if let Some(node) = world.nodes.iter().position(|node| node.subject.local.is_choosing())
+            && let Some(option) = random.choose(world.nodes[node].timers.iter())
+        {
+            return Some((node, Cause::Timer(Rc::clone(option))));
+        }
+        if random.percent(self.old_message)
+            && let Some(sent) = world.messages.get(random.below(world.messages.len()))
+            && walker.plan.rules.lets_through(sent.from, sent.receiver)
+            && self.connected[sent.receiver]
+            && is_up(sent.receiver)
+        {
+            return Some((sent.receiver, Cause::Message(Rc::clone(sent))));
+        }
+        let in_flight = &cursor.in_flight;
+        let mut ready =
+            (0..in_flight.len()).filter(|at| self.passes(&in_flight[*at]) && is_up(in_flight[*at].receiver));
+        let mut message = if self.in_order { ready.next() } else { random.choose(ready) };
+        if let Some(at) = message.filter(|_| walker.plan.rules.links.keep_order()) {
+            // Overtaking drops messages, which is only meant for the kinds that are held back.
+            let is_lossy = walker.plan.rules.links == Links::Fifo;
+            let is_next =
+                |sent: &Rc<Sent>| sent.link() == in_flight[at].link() && (!is_lossy || self.passes(sent));
+            message = in_flight.iter().position(is_next);
+        }
+        if message.is_none() || random.percent(self.early_timer) {
+            let timers = self
+                .ticking
+                .iter()
+                .flat_map(|node| world.nodes[*node].timers.iter().map(|timer| (*node, timer)))
+                .filter(|(_, timer)| world.can_afford(timer));
+            if let Some((node, timer)) = random.choose(timers) {
+                return Some((node, Cause::Timer(Rc::clone(timer))));
+            }
+        }
+        let sent = cursor.in_flight.remove(message?);
+        Some((sent.receiver, Cause::Message(sent)))
+    }
+}

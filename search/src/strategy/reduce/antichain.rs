@@ -1,0 +1,232 @@
+//! Subsumption: the visited set keeps, for each tuple of local states, the networks that no other contains.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use hashbrown::HashTable;
+use serde::{Deserialize, Serialize};
+
+use super::effects::{Effects, MessageId};
+use super::network::Network;
+use crate::storage::space::{ComponentId, EventId, Space};
+use crate::storage::visited::{StateIndex, mix, shard_of_hash};
+
+/// The step to a state, or the number of the start that it is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) enum Origin {
+    Start(u32),
+    Step { from: StateIndex, node: u8, event: EventId },
+}
+
+/// The order of expansion: by depth, and within a depth the larger networks first, whose successors dominate more.
+pub(super) type Rank = (u32, Reverse<usize>);
+
+/// A visited state.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Record {
+    pub(super) origin: Origin,
+    pub(super) tuple: u32,
+    pub(super) depth: u32,
+    is_queued: bool,
+    /// `None` once another state dominates it. The record stays, for the traces of its successors.
+    pub(super) messages: Option<Box<[MessageId]>>,
+}
+
+/// The undominated states of one tuple.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Antichain {
+    /// Whether the tuple has a finding or is pruned: then its messages do not matter.
+    pub(super) is_closed: bool,
+    words: u32,
+    /// For each state the number of its record, and the `words` of its key.
+    entries: Vec<u64>,
+}
+
+impl Antichain {
+    fn stride(&self) -> usize {
+        self.words as usize + 1
+    }
+
+    /// Returns whether some state has all classes of a key.
+    #[inline]
+    pub(super) fn covers(&self, key: &[u64]) -> bool {
+        let has_all = |entry: &[u64]| key.iter().zip(&entry[1..]).all(|(wanted, has)| wanted & !has == 0);
+        key.len() < self.stride() && self.entries.rchunks_exact(self.stride()).any(has_all)
+    }
+
+    /// Adds a state, and calls `evict` with those that it dominates.
+    fn insert(&mut self, record: u32, key: &[u64], mut evict: impl FnMut(u32)) {
+        if key.len() >= self.stride() {
+            let padding = std::iter::repeat_n(0, key.len() + 1 - self.stride());
+            let entries = self.entries.chunks_exact(self.stride());
+            self.entries = entries.flat_map(|entry| entry.iter().copied().chain(padding.clone())).collect();
+            self.words = key.len() as u32;
+        }
+        let stride = self.stride();
+        let key = key.iter().copied().chain(std::iter::repeat(0)).take(stride - 1);
+        let mut kept = 0;
+        for at in (0..self.entries.len()).step_by(stride) {
+            if self.entries[at + 1..].iter().zip(key.clone()).all(|(old, new)| old & !new == 0) {
+                evict(self.entries[at] as u32);
+            } else {
+                if kept < at {
+                    self.entries.copy_within(at..at + stride, kept);
+                }
+                kept += stride;
+            }
+        }
+        self.entries.truncate(kept);
+        self.entries.extend(std::iter::once(record.into()).chain(key));
+    }
+
+    fn records(&self) -> impl Iterator<Item = u32> {
+        self.entries.iter().step_by(self.stride()).map(|record| *record as u32)
+    }
+}
+
+/// Returns the shard of a tuple. The hash is mixed, because the least hash of an orbit is not uniform.
+pub(super) fn shard_for(hash: u64) -> usize {
+    shard_of_hash(mix(!hash))
+}
+
+/// The tuples of one shard, with their states.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Shard {
+    width: usize,
+    ids: Vec<ComponentId>,
+    pub(super) tuples: Vec<Antichain>,
+    #[serde(skip)]
+    table: HashTable<u32>,
+    pub(super) records: Vec<Record>,
+    /// The states to expand, by rank.
+    queue: BTreeMap<Rank, Vec<u32>>,
+    /// The approximate bytes of keys and messages.
+    heap: usize,
+}
+
+impl Record {
+    fn rank(&self) -> Rank {
+        (self.depth, Reverse(self.messages.as_ref().map_or(0, |messages| messages.len())))
+    }
+
+    fn heap(&self) -> usize {
+        self.messages.as_ref().map_or(0, |messages| messages.len() * size_of::<MessageId>() + 56)
+    }
+}
+
+impl Shard {
+    pub(super) fn new(width: usize) -> Self {
+        Self { width, ..Self::default() }
+    }
+
+    #[inline]
+    pub(super) fn ids(&self, tuple: u32) -> &[ComponentId] {
+        &self.ids[tuple as usize * self.width..][..self.width]
+    }
+
+    #[inline]
+    pub(super) fn find(&self, hash: u64, ids: &[ComponentId]) -> Option<u32> {
+        self.table.find(mix(hash), |tuple| self.ids(*tuple).iter().zip(ids).all(|(a, b)| a == b)).copied()
+    }
+
+    pub(super) fn add_tuple(&mut self, space: &Space, ids: &[ComponentId], is_closed: bool) -> u32 {
+        self.ids.extend_from_slice(ids);
+        self.tuples.push(Antichain { is_closed, ..Antichain::default() });
+        self.index(space);
+        self.tuples.len() as u32 - 1
+    }
+
+    /// Enters the tuples that the hash table lacks.
+    pub(super) fn index(&mut self, space: &Space) {
+        let hash = |tuple: &u32| mix(space.hash_of(&self.ids[*tuple as usize * self.width..][..self.width]));
+        for tuple in self.table.len() as u32..self.tuples.len() as u32 {
+            self.table.insert_unique(hash(&tuple), tuple, hash);
+        }
+    }
+
+    /// Adds a state that none dominates, and queues it.
+    pub(super) fn add_state(
+        &mut self,
+        tuple: u32,
+        (origin, depth): (Origin, u32),
+        messages: &[MessageId],
+        key: &[u64],
+    ) {
+        let record = Record { origin, tuple, depth, is_queued: false, messages: Some(messages.into()) };
+        self.heap += record.heap();
+        self.records.push(record);
+        let record = self.records.len() as u32 - 1;
+        self.enter(tuple, record, key);
+        self.enqueue(record);
+    }
+
+    fn enter(&mut self, tuple: u32, record: u32, key: &[u64]) {
+        self.tuples[tuple as usize].insert(record, key, |evicted| {
+            let evicted = &mut self.records[evicted as usize];
+            self.heap -= evicted.heap();
+            evicted.messages = None;
+        });
+    }
+
+    fn enqueue(&mut self, number: u32) {
+        let record = &mut self.records[number as usize];
+        if !std::mem::replace(&mut record.is_queued, true) {
+            self.queue.entry(record.rank()).or_default().push(number);
+        }
+    }
+
+    /// Returns the least rank in the queue.
+    pub(super) fn next_rank(&self) -> Option<Rank> {
+        self.queue.keys().next().copied()
+    }
+
+    pub(super) fn queued(&self) -> u64 {
+        self.queue.values().map(|records| records.len() as u64).sum()
+    }
+
+    /// Takes at most `count` states of a rank from the queue.
+    pub(super) fn dequeue(&mut self, rank: Rank, count: usize) -> Vec<u32> {
+        let Some(queued) = self.queue.get_mut(&rank) else { return Vec::new() };
+        let taken = queued.split_off(queued.len().saturating_sub(count));
+        if queued.is_empty() {
+            self.queue.remove(&rank);
+        }
+        taken.iter().for_each(|record| self.records[*record as usize].is_queued = false);
+        taken
+    }
+
+    /// Follows a refinement: computes the keys again at `changed` local states, and queues the states at `affected` ones, whose
+    /// successors may no longer be dominated. Both are indexed by node and local state.
+    pub(super) fn revise(&mut self, effects: &Effects, changed: &[Vec<bool>], affected: &[Vec<bool>]) {
+        let mut network = Network::default();
+        for tuple in 0..self.tuples.len() as u32 {
+            let has = |marked: &[Vec<bool>]| {
+                marked.iter().zip(self.ids(tuple)).any(|(marked, id)| marked[*id as usize])
+            };
+            if !has(affected) {
+                continue;
+            }
+            let records: Vec<u32> = self.tuples[tuple as usize].records().collect();
+            if has(changed) {
+                self.tuples[tuple as usize].entries.clear();
+                for &record in &records {
+                    let messages =
+                        self.records[record as usize].messages.as_deref().expect("it is not dominated");
+                    network.classify(effects, self.ids(tuple), messages);
+                    self.enter(tuple, record, &network.key.0);
+                }
+            }
+            records.into_iter().for_each(|record| self.enqueue(record));
+        }
+    }
+
+    /// Returns the number of states. A closed tuple counts as one.
+    pub(super) fn states(&self) -> u64 {
+        (self.records.len() + self.tuples.iter().filter(|tuple| tuple.is_closed).count()) as u64
+    }
+
+    pub(super) fn bytes(&self) -> u64 {
+        let tuples = self.tuples.len() * (size_of::<Antichain>() + self.width * 4 + 8);
+        (tuples + self.records.len() * size_of::<Record>() + self.heap) as u64
+    }
+}

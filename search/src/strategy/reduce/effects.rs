@@ -1,0 +1,337 @@
+//! The effect of each message and timer on each local state.
+//!
+//! A local state is named by its *bare* component, the one that has sent nothing. The successor of a bare component has sent
+//! exactly what the handler sent, so the engine's tables, handler checks and proof of symmetry serve unchanged.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::stop::Stop;
+use crate::storage::peers::Peers;
+use crate::storage::space::{ComponentId, EventId, Fault, Miss, Space};
+use crate::strategy::engine::{Engine, RESOLVE_MAX};
+
+/// The number of a message that can be delivered.
+pub(super) type MessageId = u16;
+
+/// The number of a set of messages that are interchangeable at one local state.
+pub(super) type Class = u16;
+
+/// The class of the messages that have no effect.
+pub(super) const DEAD: Class = 0;
+
+/// The mark of a message whose handler has not run.
+pub(super) const UNKNOWN: Class = Class::MAX;
+
+/// The greatest number of different messages: messages and classes have 16 bits.
+const MESSAGES_MAX: usize = 65_000;
+
+/// A node and one of its local states.
+pub(super) type Place = (usize, ComponentId);
+
+/// A local state with a message, or with all its own events.
+pub(super) type Input = (Place, Option<MessageId>);
+
+/// A message that can be delivered.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(super) struct Message {
+    pub(super) to: u16,
+    /// Its number among the messages to that node.
+    pub(super) slot: u16,
+    pub(super) event: EventId,
+}
+
+/// The effect of an event (layer 0), or of a crash in its handler.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Effect {
+    pub(super) layer: u16,
+    /// The next local state; `None` if the handler is faulty.
+    pub(super) to: Option<ComponentId>,
+    pub(super) sent: Box<[MessageId]>,
+}
+
+/// The effects on one local state.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Row {
+    /// Those of its timers, crash and restart, once they are known.
+    pub(super) own: Option<Vec<(EventId, Vec<Effect>)>>,
+    /// The class of each message, by slot.
+    pub(super) class_of: Vec<Class>,
+    /// The effects of each class.
+    pub(super) classes: Vec<Vec<Effect>>,
+    /// The local states to which the search has stepped from here, sorted; and those from which it has stepped here.
+    pub(super) next: Vec<ComponentId>,
+    pub(super) previous: Vec<ComponentId>,
+}
+
+impl Row {
+    #[inline]
+    pub(super) fn class(&self, slot: usize) -> Class {
+        self.class_of.get(slot).copied().unwrap_or(UNKNOWN)
+    }
+
+    pub(super) fn set_class(&mut self, slot: usize, class: Class) {
+        if self.class_of.len() <= slot {
+            self.class_of.resize(slot + 1, UNKNOWN);
+        }
+        self.class_of[slot] = class;
+    }
+
+    /// Returns the slots and classes of the known messages.
+    pub(super) fn known(&self) -> impl Iterator<Item = (usize, Class)> {
+        self.class_of.iter().copied().enumerate().filter(|(_, class)| *class != UNKNOWN)
+    }
+}
+
+/// The effects on all local states. With symmetry, whatever is known is also known of its images.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Effects {
+    pub(super) messages: Vec<Message>,
+    by_event: BTreeMap<(usize, EventId), MessageId>,
+    /// The image of each message, by permutation.
+    pub(super) images: Vec<Vec<MessageId>>,
+    /// The messages to each node, by slot.
+    pub(super) inboxes: Vec<Vec<MessageId>>,
+    /// By node and bare component.
+    pub(super) rows: Vec<Vec<Row>>,
+    /// Whether a property sees which message a node handles, so that no two with an effect are interchangeable.
+    pub(super) sees_events: Vec<bool>,
+    /// The rows that have gained messages or successors since the classes were refined.
+    pub(super) dirty: BTreeSet<Place>,
+    /// The faulty handlers. One is reported only when a visited state can call it.
+    pub(super) faults: BTreeMap<Miss, Fault>,
+    /// The approximate bytes of the rows.
+    pub(super) bytes: usize,
+}
+
+impl Effects {
+    pub(super) fn new(engine: &Engine<'_>) -> Self {
+        let space = &engine.space;
+        let has_steps = !engine.settings.step_invariants.is_empty();
+        Self {
+            images: vec![Vec::new(); space.permutations()],
+            inboxes: vec![Vec::new(); space.len()],
+            rows: vec![Vec::new(); space.len()],
+            // A monitor runs the handler in which a client crashes.
+            sees_events: (0..space.len())
+                .map(|i| has_steps || (space.is_observed(i) && space.may_crash(i)))
+                .collect(),
+            ..Self::default()
+        }
+    }
+
+    #[inline]
+    pub(super) fn row(&self, (node, local): Place) -> &Row {
+        &self.rows[node][local as usize]
+    }
+
+    pub(super) fn row_mut(&mut self, (node, local): Place) -> &mut Row {
+        &mut self.rows[node][local as usize]
+    }
+
+    /// Returns the message that an event of the first layer delivers, if any.
+    pub(super) fn delivered_by(&self, node: usize, event: EventId) -> Option<MessageId> {
+        self.by_event.get(&(node, event)).copied()
+    }
+
+    /// Splits a component into its local state and those of its messages that can be delivered.
+    pub(super) fn split(
+        &mut self,
+        engine: &mut Engine<'_>,
+        (node, component): Place,
+    ) -> Result<(ComponentId, Vec<MessageId>), Stop> {
+        let bare = engine.bare(node, component);
+        let space = &engine.space;
+        for (rows, tables) in self.rows.iter_mut().zip(&space.nodes) {
+            self.bytes += (tables.components.len() - rows.len()) * size_of::<Row>();
+            rows.resize_with(tables.components.len(), Row::default);
+        }
+        let mut sent = Vec::new();
+        for (to, bit) in space.sent_by(node, component) {
+            let receiver = space.addresses.get(usize::from(to));
+            if receiver.is_some_and(|to| space.delivery.may_deliver(space.addresses[node], *to)) {
+                sent.push(self.intern(space, (to.into(), EventId::new(node, bit as usize)))?);
+            }
+        }
+        Ok((bare, sent))
+    }
+
+    /// Numbers a message and its images.
+    fn intern(&mut self, space: &Space, delivery: (usize, EventId)) -> Result<MessageId, Stop> {
+        if let Some(id) = self.by_event.get(&delivery) {
+            return Ok(*id);
+        }
+        let first = self.messages.len();
+        if first >= MESSAGES_MAX {
+            return Err(Stop::Unsound(format!("there are more than {MESSAGES_MAX} different messages")));
+        }
+        for permutation in 0..space.permutations() {
+            let (to, event) = space.event_image(delivery, permutation);
+            self.by_event.entry((to, event)).or_insert_with(|| {
+                let id = self.messages.len() as MessageId;
+                self.messages.push(Message { to: to as u16, slot: self.inboxes[to].len() as u16, event });
+                self.inboxes[to].push(id);
+                id
+            });
+        }
+        for (permutation, images) in self.images.iter_mut().enumerate() {
+            let image = |message: &Message| {
+                self.by_event[&space.event_image((message.to.into(), message.event), permutation)]
+            };
+            images.extend(self.messages[first..].iter().map(image));
+        }
+        Ok(first as MessageId)
+    }
+
+    /// Returns whether a step between two local states was noted before.
+    #[inline]
+    pub(super) fn has_edge(&self, from: Place, to: ComponentId) -> bool {
+        from.1 == to || self.row(from).next.binary_search(&to).is_ok()
+    }
+
+    /// Notes a step between two local states, and its images.
+    pub(super) fn add_edge(&mut self, space: &Space, from: Place, to: ComponentId) {
+        for permutation in 0..space.permutations() {
+            let to = space.component_image((from.0, to), permutation);
+            let from = space.component_image(from, permutation);
+            if let Err(at) = self.row(from).next.binary_search(&to.1) {
+                self.row_mut(from).next.insert(at, to.1);
+                self.row_mut(to).previous.push(from.1);
+                self.dirty.insert(from);
+                self.bytes += 12;
+            }
+        }
+    }
+
+    /// Runs the handlers of inputs that are not known, and of their images. If one hangs or kills the process, returns it
+    /// and learns nothing.
+    pub(super) fn learn(
+        &mut self,
+        engine: &mut Engine<'_>,
+        peers: &Peers,
+        mut inputs: Vec<Input>,
+    ) -> Result<Option<Fault>, Stop> {
+        inputs.sort_unstable();
+        inputs.dedup();
+        let mut images = Vec::new();
+        for permutation in 1..engine.space.permutations() {
+            images.extend(inputs.iter().map(|(place, message)| {
+                (
+                    engine.space.component_image(*place, permutation),
+                    message.map(|id| self.images[permutation][usize::from(id)]),
+                )
+            }));
+        }
+        images.sort_unstable();
+        images.dedup();
+        images.retain(|image| inputs.binary_search(image).is_err());
+        // Images come second: by then, the proof of symmetry has run their handlers.
+        for inputs in [&inputs, &images] {
+            let events =
+                inputs.iter().flat_map(|input| self.misses(&engine.space, *input)).collect::<Vec<_>>();
+            if let Some(fatal) = self.resolve(engine, peers, events.clone())? {
+                return Ok(Some(fatal));
+            }
+            let space = &engine.space;
+            let crashes = events.iter().flat_map(|miss| with_crashes(space, *miss).skip(1)).collect();
+            if let Some(fatal) = self.resolve(engine, peers, crashes)? {
+                return Ok(Some(fatal));
+            }
+        }
+        for input @ (place, message) in inputs.into_iter().chain(images) {
+            let mut all = Vec::new();
+            for miss in self.misses(&engine.space, input) {
+                all.push((miss.event, self.effects_of(engine, miss)?));
+            }
+            match message {
+                Some(id) => self.classify(place, id, all.swap_remove(0).1),
+                None => {
+                    self.bytes += all.len() * EFFECT_BYTES;
+                    self.row_mut(place).own = Some(all);
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn misses(&self, space: &Space, ((node, component), message): Input) -> Vec<Miss> {
+        let miss = |event| Miss { node: node as u32, component, event };
+        match message {
+            Some(id) => vec![miss(self.messages[usize::from(id)].event)],
+            None => space.own_events(node, component).map(miss).collect(),
+        }
+    }
+
+    fn resolve(
+        &mut self,
+        engine: &mut Engine<'_>,
+        peers: &Peers,
+        mut misses: Vec<Miss>,
+    ) -> Result<Option<Fault>, Stop> {
+        misses.sort_unstable();
+        for some in misses.chunks(RESOLVE_MAX) {
+            for fault in engine.resolve(some, peers)? {
+                if fault.kind.ends_at_once() {
+                    return Ok(Some(fault));
+                }
+                self.faults.insert(fault.miss, fault);
+            }
+            if let Some(verdict) = peers.first_spent(engine.budget_spent(&[], false))? {
+                return Err(verdict.into());
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reads the effects of a resolved event from the engine's tables.
+    fn effects_of(&mut self, engine: &mut Engine<'_>, miss: Miss) -> Result<Vec<Effect>, Stop> {
+        let mut effects = Vec::new();
+        for (layer, miss) in (0..).zip(with_crashes(&engine.space, miss).collect::<Vec<_>>()) {
+            if let Some(successor) = successor(&engine.space, miss) {
+                let (to, sent) = self.split(engine, (miss.node as usize, successor))?;
+                // Step invariants also see a step whose messages can never arrive.
+                if to != miss.component || !sent.is_empty() || self.sees_events[miss.node as usize] {
+                    effects.push(Effect { layer, to: Some(to), sent: sent.into() });
+                }
+            } else if self.faults.contains_key(&miss) {
+                effects.push(Effect { layer, to: None, sent: Box::default() });
+            }
+        }
+        Ok(effects)
+    }
+
+    /// Puts a message into the first class with the same effects. Whether it stays there is for the next refinement.
+    fn classify(&mut self, place: Place, id: MessageId, effects: Vec<Effect>) {
+        let may_share = effects.is_empty() || !self.sees_events[place.0];
+        let row = &mut self.rows[place.0][place.1 as usize];
+        if row.classes.is_empty() {
+            row.classes.push(Vec::new());
+        }
+        let class =
+            row.classes.iter().position(|class| may_share && *class == effects).unwrap_or_else(|| {
+                self.bytes += EFFECT_BYTES;
+                row.classes.push(effects);
+                row.classes.len() - 1
+            });
+        let slot = usize::from(self.messages[usize::from(id)].slot);
+        self.bytes += (slot + 1).saturating_sub(row.class_of.len()) * size_of::<Class>();
+        row.set_class(slot, class as Class);
+        self.dirty.insert(place);
+    }
+}
+
+/// The approximate bytes of the effects of one event.
+const EFFECT_BYTES: usize = 128;
+
+/// Returns a step, and then the crashes that may interrupt its handler.
+fn with_crashes(space: &Space, miss: Miss) -> impl Iterator<Item = Miss> {
+    let may_crash = space.may_crash(miss.node as usize) && space.faults_of(miss.event) == 0;
+    let layers = if may_crash { space.layers } else { 1 };
+    (0..layers).map(move |layer| Miss { event: space.in_layer(miss.event, layer), ..miss })
+}
+
+/// Returns the component after a step, if it is known and differs.
+pub(super) fn successor(space: &Space, Miss { node, component, event }: Miss) -> Option<ComponentId> {
+    space.nodes[node as usize].components.successor(&space.layouts[node as usize], component, event)
+}

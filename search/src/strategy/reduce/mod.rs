@@ -1,0 +1,374 @@
+//! A search that drops dominated states.
+//!
+//! Delivery removes no message, and a handler sees one local state and one event. So a state simulates every state that has the
+//! same *tuple* (local states, fault counters, monitors) and a subset of its messages. Three reductions follow: saturation
+//! (`network`), subsumption (`antichain`), and classes of interchangeable messages (`classes`).
+//!
+//! When the search is exhausted, the starts and all successors of undominated states are dominated. By induction, so is every
+//! reachable state: all reachable tuples, and all steps between them, were checked.
+//!
+//! **Precondition:** no property depends on more than that. [`obstacle`] checks the settings. Predicates see an empty network,
+//! and the first that reads it stops the search before any finding counts.
+
+mod antichain;
+mod classes;
+mod effects;
+mod network;
+mod path;
+mod resume;
+mod round;
+mod stop;
+
+use std::convert::Infallible;
+use std::sync::{Mutex, PoisonError};
+
+use rayon::prelude::*;
+use serde::{Deserialize, Serialize};
+use supervisor::Progress;
+
+use self::antichain::{Origin, Rank, Shard, shard_for};
+use self::effects::{Effects, Input};
+use self::round::{Admitted, Candidate, Hit, Worker};
+pub(crate) use self::stop::Stop;
+use crate::model::state::State;
+use crate::results::{Budget, Verdict};
+use crate::settings::Settings;
+use crate::storage::checkpoint::Files;
+use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::space::{FaultKind, Miss};
+use crate::storage::visited::{SHARD_MAX, SHARDS, mix};
+use crate::strategy::engine::{Ending, Engine, Found, Path};
+
+/// The states of a shard that one round expands.
+const BLOCK: usize = 256;
+
+/// A phase with fewer states than this runs on one thread.
+const SMALL: usize = 128;
+
+/// Returns the reason why a search needs every state, if it does.
+pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
+    if settings.stuck.is_some() {
+        Some("a dominated state may be deadlocked")
+    } else if settings.max_depth.is_some() {
+        Some("a depth limit counts every event")
+    } else {
+        starts.first()?.coupling()
+    }
+}
+
+/// A reduced search.
+pub(crate) struct Reduced<'s> {
+    pub(crate) engine: Engine<'s>,
+    peers: &'s Peers,
+    files: Option<&'s mut Files>,
+    visited: Visited,
+}
+
+/// Everything that a search knows between two rounds.
+#[derive(Default, Serialize, Deserialize)]
+struct Visited {
+    effects: Effects,
+    starts: Vec<Candidate>,
+    shards: Vec<Shard>,
+    levels: Vec<Level>,
+    states: u64,
+    /// The number of states when the classes were last refined.
+    refined_at: u64,
+    /// The steps that this process has taken.
+    generated: u64,
+}
+
+/// The numbers of one depth.
+#[derive(Clone, Default, Serialize, Deserialize)]
+struct Level {
+    states: u64,
+    represented: u64,
+    digest: u64,
+}
+
+impl<'s> Reduced<'s> {
+    pub(crate) fn new(mut engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
+        engine.commutation = false;
+        engine.properties.network_readers = Some(Mutex::default());
+        let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
+        let visited = Visited { effects: Effects::new(&engine), shards, ..Visited::default() };
+        Self { engine, peers, files, visited }
+    }
+
+    /// Visits the states.
+    pub(crate) fn run(&mut self, starts: &[State]) -> Stop {
+        let Err(stop) = self.visit(starts);
+        stop
+    }
+
+    fn visit(&mut self, starts: &[State]) -> Result<Infallible, Stop> {
+        if !self.resume()? {
+            self.split_starts(starts)?;
+            self.admit_starts()?;
+        }
+        loop {
+            let own = self.visited.shards.iter().filter_map(Shard::next_rank).min();
+            match self.peers.all(own)?.into_iter().flatten().min() {
+                None if self.visited.effects.dirty.is_empty() => return Err(Verdict::Exhausted.into()),
+                // Refining on the way, too, keeps a search that never ends from missing shallow states.
+                Some(rank) if self.visited.states <= self.visited.refined_at * 2 => self.round(rank)?,
+                _ => self.refine()?,
+            }
+            self.end_round()?;
+        }
+    }
+
+    fn split_starts(&mut self, starts: &[State]) -> Result<(), Stop> {
+        for ((number, start), mut ids) in (0..).zip(starts).zip(self.engine.starts.clone()) {
+            let mut messages = Vec::new();
+            for (node, id) in ids.iter_mut().take(self.engine.space.len()).enumerate() {
+                let (bare, sent) = self.visited.effects.split(&mut self.engine, (node, *id))?;
+                *id = bare;
+                messages.extend(sent);
+            }
+            let (origin, depth, hash) =
+                (Origin::Start(number), start.depth(), self.engine.space.hash_of(&ids));
+            self.visited.starts.push(Candidate { origin, depth, hash, orbit: 1, ids, messages, edge: None });
+        }
+        Ok(())
+    }
+
+    fn admit_starts(&mut self) -> Result<(), Stop> {
+        let own = self.visited.starts.iter().filter(|start| self.peers.has(shard_for(start.hash)));
+        self.admit(own.cloned().collect())
+    }
+
+    /// Expands some states of a rank, and admits their successors.
+    fn round(&mut self, rank: Rank) -> Result<(), Stop> {
+        let blocks: Vec<Vec<u32>> =
+            self.visited.shards.iter_mut().map(|shard| shard.dequeue(rank, BLOCK)).collect();
+        let small = blocks.iter().map(Vec::len).sum::<usize>() < SMALL;
+        let expanded = loop {
+            let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
+            let blocks = blocks.iter().enumerate().filter(|(_, block)| !block.is_empty()).collect();
+            let mut expanded = on_all(engine, small, blocks, |(shard, block)| {
+                engine.properties.with_evaluator(|evaluator| {
+                    Worker { engine, effects, evaluator }.expand(shards, shard, block)
+                })
+            });
+            let mut unseen =
+                self.peers.concat(expanded.iter_mut().flat_map(|block| block.unseen.drain(..)).collect())?;
+            if unseen.is_empty() {
+                break expanded;
+            }
+            unseen.sort_unstable_by_key(|(origin, ..)| *origin);
+            for (origin, ids, node, event, to) in unseen {
+                if let Err((monitor, reason)) = self.engine.learn_step(&ids, node, event, to) {
+                    return self.judge(vec![(Hit::Panic(monitor, reason), origin)]);
+                }
+            }
+        };
+        let (mut candidates, mut hits) = (Vec::new(), Vec::new());
+        for block in expanded {
+            self.visited.generated += block.generated;
+            candidates.extend(block.candidates);
+            hits.extend(block.hits);
+        }
+        self.judge(self.peers.concat(hits)?)?;
+        self.admit(self.peers.route(candidates, |candidate| shard_for(candidate.hash))?)
+    }
+
+    /// Adds the undominated candidates, and runs the handlers that their saturation needs.
+    fn admit(&mut self, candidates: Vec<Candidate>) -> Result<(), Stop> {
+        let mut waiting = vec![Vec::new(); SHARDS];
+        candidates.into_iter().for_each(|candidate| waiting[shard_for(candidate.hash)].push(candidate));
+        let mut active: Vec<usize> = (0..SHARDS).collect();
+        while !active.is_empty() {
+            // The shards share what is left of the budget, so that it is spent exactly, in the same way on every machine.
+            let left =
+                self.engine.settings.max_states.unwrap_or(u64::MAX).saturating_sub(self.visited.states);
+            let (mut room, count) = ([0; SHARDS], active.len() as u64);
+            for (place, shard) in (0..).zip(active.drain(..)) {
+                room[shard] = left / count + u64::from(place < left % count);
+            }
+            let small = waiting.iter().map(Vec::len).sum::<usize>() < SMALL;
+            let (engine, effects) = (&self.engine, &self.visited.effects);
+            let work = self
+                .visited
+                .shards
+                .iter_mut()
+                .zip(&mut waiting)
+                .enumerate()
+                .filter(|(_, (_, candidates))| !candidates.is_empty());
+            let admitted = on_all(engine, small, work.collect(), |(number, (shard, candidates))| {
+                engine.properties.with_evaluator(|evaluator| {
+                    (number, Worker { engine, effects, evaluator }.admit(shard, candidates, room[number]))
+                })
+            });
+            let mut admitted = self.peers.concat(admitted)?;
+            admitted.sort_unstable_by_key(|(shard, _)| *shard);
+            let (mut hits, mut unknown) = (Vec::new(), Vec::new());
+            for (shard, admitted) in admitted {
+                self.note(&admitted);
+                active.extend(admitted.waits.then_some(shard));
+                hits.extend(admitted.hits);
+                unknown.extend(admitted.unknown);
+            }
+            self.judge(hits)?;
+            if left == 0 && unknown.is_empty() && !active.is_empty() {
+                return Err(Verdict::BudgetSpent(Budget::States).into());
+            }
+            self.learn(&unknown)?;
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, admitted: &Admitted) {
+        let Visited { effects, levels, states, .. } = &mut self.visited;
+        *states += admitted.states.len() as u64;
+        for &(depth, hash, orbit) in &admitted.states {
+            levels.resize(levels.len().max(depth as usize + 1), Level::default());
+            let level = &mut levels[depth as usize];
+            level.states += 1;
+            level.represented += u64::from(orbit);
+            level.digest = level.digest.wrapping_add(mix(hash));
+        }
+        admitted.pruned.iter().for_each(|prune| self.engine.pruned[*prune] += 1);
+        admitted.edges.iter().for_each(|(from, to)| effects.add_edge(&self.engine.space, *from, *to));
+    }
+
+    /// Runs handlers that candidates can call.
+    fn learn(&mut self, unknown: &[(Input, Origin)]) -> Result<(), Stop> {
+        let effects = &mut self.visited.effects;
+        let inputs = unknown.iter().map(|(input, _)| *input).collect();
+        let Some(fatal) = effects.learn(&mut self.engine, self.peers, inputs)? else { return Ok(()) };
+        let Miss { node, component, event } = fatal.miss;
+        let node = node as usize;
+        let input = ((node, component), effects.delivered_by(node, event));
+        // A crash or a restart may be beyond the budget of faults.
+        let caller =
+            unknown.iter().find(|(wanted, _)| *wanted == input && self.engine.space.faults_of(event) == 0);
+        let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?.1)?;
+        ancestry.1.push((node, event));
+        Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)))))
+    }
+
+    /// Corrects the classes of messages, and queues the states whose successors were dropped by wrong ones.
+    fn refine(&mut self) -> Result<(), Stop> {
+        let Visited { effects, shards, states, refined_at, .. } = &mut self.visited;
+        *refined_at = *states;
+        if effects.learn(&mut self.engine, self.peers, classes::missing_inputs(effects))?.is_some() {
+            return Err(fatal_on_speculation());
+        }
+        let places = classes::refine(effects);
+        if places.is_empty() {
+            return Ok(());
+        }
+        let mut changed: Vec<Vec<bool>> = effects.rows.iter().map(|rows| vec![false; rows.len()]).collect();
+        let mut affected = changed.clone();
+        for place @ (node, local) in places {
+            changed[node][local as usize] = true;
+            for local in effects.row(place).previous.iter().chain([&local]) {
+                affected[node][*local as usize] = true;
+            }
+        }
+        on_all(&self.engine, *states < SMALL as u64, shards.iter_mut().collect(), |shard| {
+            self.engine.settings.supervision.still_works();
+            shard.revise(effects, &changed, &affected);
+        });
+        self.admit_starts()
+    }
+
+    /// Stops the search if a predicate has read the network, or at the most serious hit.
+    fn judge(&mut self, mut hits: Vec<(Hit, Origin)>) -> Result<(), Stop> {
+        let readers = self.engine.properties.network_readers.as_mut();
+        let reader =
+            readers.and_then(|readers| readers.get_mut().unwrap_or_else(PoisonError::into_inner).pop_first());
+        if let Some(name) = self.peers.all(reader)?.into_iter().flatten().min() {
+            return Err(Stop::Unsound(format!("the predicate `{name}` reads the network")));
+        }
+        hits.sort_unstable();
+        let Some((hit, origin)) = hits.first().cloned() else { return Ok(()) };
+        let found = match hit {
+            Hit::Asymmetry(difference) => {
+                self.engine.space.note_difference(difference);
+                return Err(Verdict::Canceled.into());
+            }
+            Hit::Unsound(reason) => return Err(Stop::Unsound(reason)),
+            Hit::Fault(kind, problem) => fault_at(kind, problem, self.unfold(self.ancestry(origin)?)),
+            Hit::Panic(predicate, panic) => {
+                Found::PredicatePanic { predicate, panic, at: self.unfold(self.ancestry(origin)?) }
+            }
+            Hit::Violation(invariant) => Found::Violation { invariant, at: self.path_to(origin)? },
+            Hit::Goal(goal) => {
+                hits.truncate(self.engine.settings.max_goal_states.max(1));
+                let at = hits.iter().map(|(_, origin)| self.path_to(*origin)).collect::<Result<_, _>>()?;
+                Found::Goals { goal, at }
+            }
+        };
+        Err(Stop::Ended(Ending::Found(found)))
+    }
+
+    fn bytes(&self) -> u64 {
+        let Visited { effects, shards, .. } = &self.visited;
+        self.engine.space.bytes() + effects.bytes as u64 + shards.iter().map(Shard::bytes).sum::<u64>()
+    }
+
+    /// Reports progress, writes a checkpoint, and checks the budgets.
+    fn end_round(&mut self) -> Result<(), Stop> {
+        let (engine, Visited { shards, levels, states, .. }) = (&self.engine, &self.visited);
+        let (bytes, max_bytes) = (self.bytes(), engine.max_memory());
+        let progress = |_| Progress {
+            states: *states,
+            depth: levels.len().saturating_sub(1) as u32,
+            frontier: shards.iter().map(Shard::queued).sum(),
+            expanded: 0,
+            probes: 0,
+            bytes,
+            max_bytes,
+            elapsed: engine.begun.elapsed(),
+        };
+        engine.report(progress, &[]);
+        let is_full =
+            bytes >= max_bytes || shards.iter().any(|shard| shard.records.len() >= SHARD_MAX as usize);
+        let spent =
+            engine.budget_spent(&[], false).or(is_full.then_some(Verdict::BudgetSpent(Budget::Memory)));
+        let spent = self.peers.first_spent(spent)?;
+        self.save(spent.is_some())?;
+        spent.map_or(Ok(()), |verdict| Err(verdict.into()))
+    }
+
+    /// Gives the engine the numbers of the search. Returns the number of tuples, and the part of each process.
+    pub(crate) fn count(&mut self) -> Result<(u64, Vec<Share>), Lost> {
+        let Visited { shards, levels, states, generated, .. } = &self.visited;
+        self.engine.stats.bytes = self.peers.sum(self.bytes())?;
+        let Engine { stats, properties, begun, .. } = &mut self.engine;
+        properties.settle();
+        properties.join(self.peers.all(properties.reads.clone())?);
+        (stats.states, stats.generated) = (*states, self.peers.sum(*generated)?);
+        stats.depth = levels.len().saturating_sub(1) as u32;
+        (stats.levels, stats.represented, stats.digests) =
+            levels.iter().map(|level| (level.states, level.represented, level.digest)).collect();
+        let tuples = self.peers.sum(shards.iter().map(|shard| shard.tuples.len() as u64).sum())?;
+        Ok((tuples, self.peers.shares(shards.iter().map(Shard::states).sum(), begun.elapsed())?))
+    }
+}
+
+/// Returns the finding for a handler that is faulty in the last step of a path.
+fn fault_at(kind: FaultKind, problem: String, at: Path) -> Found {
+    let (node, event) = *at.1.last().expect("a handler runs in a step");
+    Found::Fault { kind, problem, node, event, at }
+}
+
+fn fatal_on_speculation() -> Stop {
+    Stop::Unsound("a handler hangs or kills the process on an input that may be unreachable".to_owned())
+}
+
+/// Maps items in order, on all threads unless the work is small.
+fn on_all<T: Send, R: Send>(
+    engine: &Engine<'_>,
+    small: bool,
+    items: Vec<T>,
+    work: impl Fn(T) -> R + Send + Sync,
+) -> Vec<R> {
+    if small {
+        items.into_iter().map(work).collect()
+    } else {
+        engine.pool.run(|| items.into_par_iter().map(work).collect())
+    }
+}
