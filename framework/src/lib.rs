@@ -56,6 +56,7 @@
 //!
 //! - [`Node`] and [`Context`]: the contract of a handler. [`Client`], [`Application`]: the building blocks of labs.
 //! - [`testing`]: systems, workloads and predicates, for tests, searches and runs.
+//! - [`model`]: what an event does to a node, and the rules of links, timers and crashes.
 //! - [`linearizability`]: checks whether clients' results look as if their commands had run one at a time, and explains
 //!   why not.
 
@@ -66,6 +67,7 @@ mod client;
 mod context;
 mod encoding;
 pub mod linearizability;
+pub mod model;
 mod node;
 mod part;
 mod payload;

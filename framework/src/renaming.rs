@@ -8,10 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::{self, Address};
 use crate::encoding::{DecodeError, EncodeError};
+use crate::model::any_node::AnyNode;
+use crate::model::local::Local;
+use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::payload::Payload;
-use crate::testing::any_node::AnyNode;
-use crate::testing::local::Local;
-use crate::timer::{PendingTimer, TimerQueue};
 use crate::value::Value;
 
 /// Several ways to exchange the addresses of a system.

@@ -271,7 +271,7 @@ pub(crate) fn deployed(lab: &dyn Lab, options: &LabOptions) -> Result<(NewNodes,
         .and_then(|scenario| scenario)
         .map_err(PlanError::NoNodes)?;
     let links = scenario.system.links();
-    if links == Links::ReliableFifo {
+    if !links.may_lose() {
         return Err(PlanError::ReliableLinks);
     }
     let servers = scenario.system.nodes().filter(|(_, node)| node.as_worker().is_none());

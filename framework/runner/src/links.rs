@@ -44,12 +44,10 @@ impl Undelivered {
     pub(crate) fn deliver(&mut self, envelope: &Envelope, links: Links) {
         let Some(link) = self.0.get_mut(&(envelope.from, envelope.to)) else { return };
         let is_equal = |message: &Payload| *message == envelope.message;
-        if links.keep_order() {
-            link.drain(..link.iter().position(is_equal).map_or(0, |first| first + 1));
-        } else if let Some(last) = link.iter().rposition(is_equal) {
-            // From the back, because lost messages pile up at the front.
-            link.remove(last);
-        }
+        // Without an order any copy will do, and the last is found sooner: lost messages pile up at the front.
+        let place =
+            if links.keep_order() { link.iter().position(is_equal) } else { link.iter().rposition(is_equal) };
+        link.drain(place.map_or(0..0, |place| links.removed_by(place)));
     }
 
     /// Visits the messages whose receivers exist.

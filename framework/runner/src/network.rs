@@ -290,7 +290,7 @@ impl Network {
         let draw = |purpose, copy: u64| chance.draw(purpose, [id, number, copy]);
         let lost = !self.delivery.may_deliver(from, to)
             || !draw(Purpose::Delivery, 0).happens(self.deliver.get(from, to));
-        if lost && kind != Links::ReliableFifo {
+        if lost && kind.may_lose() {
             return Copies { first: None, second: None };
         }
         let latency = |copy| {

@@ -1,6 +1,7 @@
 //! The timers and actions of one node that runs: when each is due, by the node's own clock. Also draws its choices.
 
 use framework::Address;
+use framework::model::Input;
 use framework::testing::{Local, Payload, PendingTimer, TimerQueue};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -114,11 +115,12 @@ impl Timers {
     /// Removes the entry at a place of the queue, which fires now.
     pub fn fire(&mut self, queue: &TimerQueue, place: usize) -> PendingTimer {
         let entry = &queue.as_slice()[place];
-        if entry.is_offer() {
-            self.actions.retain(|planned| entry.is_choice() || planned.action != entry.timer);
-            return entry.clone();
+        match entry.into() {
+            Input::Timer(_) => return self.deadlines.fire(queue, place),
+            Input::Action(action) => self.actions.retain(|planned| planned.action != *action),
+            _ => {}
         }
-        self.deadlines.fire(queue, place)
+        entry.clone()
     }
 
     /// Whether any timer was ever set.

@@ -5,6 +5,7 @@ use std::ops::ControlFlow;
 use std::time::Duration;
 
 use framework::Address;
+use framework::model::Input;
 use framework::testing::guard;
 use framework::testing::{
     AnyNode, Envelope, Event, HandlerFault, Links, Local, Locals, Outcome, Payload, PendingTimer, Step,
@@ -298,7 +299,7 @@ impl World {
         let Parcel { to, envelope, slot, .. } = parcel;
         self.on_their_way -= 1;
         let arrives = self.may_arrive(envelope.from, to);
-        if !arrives && self.links == Links::ReliableFifo {
+        if !arrives && !self.links.may_lose() {
             self.blocked.push((envelope, slot));
             return None;
         }
@@ -350,8 +351,8 @@ impl World {
         let local = cell.local.as_ref().expect("no handler of this node is running");
         let timer = cell.timers.fire(&local.timers, place);
         tracing::trace!(at = ?Duration::from_nanos(self.now), node = %cell.address, ?timer, "timer_fired");
-        if timer.is_action()
-            && let Some(budget) = local.action(&timer.timer).and_then(|action| action.shared_budget())
+        if let Input::Action(action) = Input::from(&timer)
+            && let Some(budget) = local.action(action).and_then(|action| action.shared_budget())
         {
             let spent = self.spent.entry(timer.timer.clone()).or_default();
             *spent += 1;
@@ -479,7 +480,7 @@ impl World {
                 self.undelivered.send(&envelope);
             }
             let Some(receiver) = self.find_any(to) else {
-                if self.links == Links::ReliableFifo {
+                if !self.links.may_lose() {
                     // The receiver may be added later.
                     self.queues.push(&envelope, slot, self.now);
                     self.blocked.push((envelope, slot));
@@ -578,7 +579,7 @@ impl World {
                 self.note(action.to_string());
                 for Parcel { envelope, slot, .. } in self.nodes[i].paused.take().unwrap_or_default() {
                     self.on_their_way -= 1;
-                    if self.links == Links::ReliableFifo {
+                    if !self.links.may_lose() {
                         self.blocked.push((envelope, slot));
                     } else {
                         self.queues.pop(envelope.from, envelope.to);

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::address::Address;
+use crate::model::any_node::AnyNode;
 use crate::node::Data;
-use crate::testing::any_node::AnyNode;
 use crate::testing::predicate::Outcome;
 use crate::testing::view::View;
 use crate::value::Value;

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::Address;
 use crate::linearizability::Monitor;
+use crate::model::any_node::AnyNode;
+use crate::model::system::System;
 use crate::payload::Payload;
-use crate::testing::any_node::AnyNode;
 use crate::testing::guidance::Guidance;
 use crate::testing::predicate::{Outcome, Predicate, StepPredicate};
-use crate::testing::system::System;
 use crate::value::Value;
 
 /// An option of one lab, in addition to those that all labs have, such as `--pings`.

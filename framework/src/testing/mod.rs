@@ -38,33 +38,15 @@
 //! # Ok::<(), framework::testing::EncodeError>(())
 //! ```
 
-mod action;
-pub(crate) mod any_node;
-mod delivery;
-mod event;
-mod fault;
-pub mod guard;
 mod guidance;
 mod lab;
-mod links;
-pub(crate) mod local;
 pub mod predicate;
-mod system;
 mod view;
-mod with_actions;
 pub(crate) mod workload;
 
-pub use action::Action;
-pub use any_node::{AnyEffect, AnyNode, Effects};
-pub use delivery::Delivery;
-pub use event::{Envelope, Event, Interrupted};
-pub use fault::HandlerFault;
 pub use guidance::{Guidance, Healing, Shape};
 pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Scenario, Summary};
-pub use links::Links;
-pub use local::{During, Local, Sent, Stimulus, Unsaved, within_budget};
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
-pub use system::{System, SystemError};
 pub use view::{Locals, ReadSet, Source, View};
 pub use workload::{
     AnyResult, AnyWorker, ClientWorker, CommandParser, Expectation, NextCommand, Worker, Workload,
@@ -75,9 +57,12 @@ pub use crate::address::ParseAddressError;
 pub use crate::calls::{Call, Calls, collect_calls};
 pub use crate::context::{Effect, Embedding};
 pub use crate::encoding::{DecodeError, EncodeError, decode, encode, encode_into};
+pub use crate::model::{
+    Action, AnyEffect, AnyNode, Delivery, During, Effects, Envelope, Event, HandlerFault, Interrupted, Links,
+    Local, PendingTimer, Sent, Stimulus, System, SystemError, TimerQueue, Unsaved, guard, within_budget,
+};
 pub use crate::node::ContextOf;
 pub use crate::part::{DurableEncoder, DurablePiece, LargePart};
 pub use crate::payload::Payload;
 pub use crate::renaming::Renamings;
-pub use crate::timer::{PendingTimer, TimerQueue};
 pub use crate::value::{Change, Value, ignored_fields, variants};

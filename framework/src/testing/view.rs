@@ -8,12 +8,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::address::Address;
 use crate::context::Durable;
+use crate::model::any_node::AnyNode;
+use crate::model::event::Envelope;
+use crate::model::local::Local;
+use crate::model::timers::PendingTimer;
+use crate::model::transition::Stimulus;
 use crate::node::Data;
-use crate::testing::any_node::AnyNode;
-use crate::testing::event::Envelope;
-use crate::testing::local::{Local, Stimulus};
 use crate::testing::workload::Worker;
-use crate::timer::PendingTimer;
 
 /// The source of a [`View`]: a state of a search or a running system. Nodes are numbered in the order in which they
 /// were added.

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use framework::Address;
+use framework::model::Applied;
 use framework::testing::{EncodeError, Event, Local, Payload, PendingTimer, Stimulus, Value};
 use supervisor::{Activity, Supervision};
 
@@ -78,9 +79,8 @@ impl Subject {
         let run = guard::catch(|| -> Result<Run, String> {
             let text = |error: EncodeError| error.to_string();
             let mut local = copy()?;
-            let (sent, interruptions) = event
-                .with_stimulus(|stimulus| local.handle_and_count(self.address, stimulus))
-                .map_err(text)?;
+            let Applied { sent, crash_points: interruptions, .. } =
+                local.apply(self.address, event.transition()).map_err(text)?;
             bytes.clear();
             local.encode_into(&mut bytes).map_err(text)?;
             Ok(Run { local, bytes, sent, interruptions })

@@ -6,5 +6,4 @@ pub(crate) mod digest;
 pub(crate) mod faults;
 pub(crate) mod handler;
 pub(crate) mod observe;
-pub(crate) mod outbox;
 pub(crate) mod state;

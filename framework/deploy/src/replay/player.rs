@@ -161,8 +161,7 @@ impl Player {
             let why = format!("its timer at place {place} fired, but only {} are pending", timers.len());
             return Err(self.differs(why).into());
         };
-        let before = &timers[..place as usize];
-        if let Some(first) = before.iter().find(|first| timer.length.at_least() >= first.length.at_most()) {
+        if let Some(first) = self.local.timers.blocker(place as usize) {
             let why =
                 format!("its timer {timer:?} fired before {first:?}, which was set earlier and is shorter");
             return Err(self.differs(why).into());

@@ -30,3 +30,25 @@ impl Order {
         is_newer
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use framework::model::Outbox;
+
+    use super::*;
+
+    /// A receiver cannot see the messages in flight, so it filters by number. That must be the model's rule.
+    #[test]
+    fn admits_what_the_model_can_deliver() {
+        let (from, to) = (Address::server(1), Address::server(2));
+        for arrivals in 0..4_u64.pow(4) {
+            let (mut order, mut outbox) = (Order::new(Links::Fifo), Outbox::default());
+            outbox.send(Links::Fifo, (1..=4).map(|number| (to, number)));
+            for number in (0..4).map(|digit| 1 + arrivals / 4_u64.pow(digit) % 4) {
+                let may_arrive = outbox.deliverable(Links::Fifo).any(|message| *message == (to, number));
+                assert_eq!(order.admits(from, to, 1, number), may_arrive);
+                outbox.deliver(Links::Fifo, &(to, number));
+            }
+        }
+    }
+}

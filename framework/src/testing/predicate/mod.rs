@@ -9,8 +9,8 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::context::Durable;
+use crate::model::event::Event;
 use crate::node::Data;
-use crate::testing::event::Event;
 use crate::testing::view::View;
 use crate::testing::workload::Worker;
 

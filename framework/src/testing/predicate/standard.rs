@@ -1,8 +1,8 @@
 //! The predicates that every lab uses, about clients' results and messages (DSLabs `StatePredicate`).
 
 use crate::address::Address;
+use crate::model::event::Envelope;
 use crate::node::Data;
-use crate::testing::event::Envelope;
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
 use crate::testing::workload::Worker;

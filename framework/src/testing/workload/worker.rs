@@ -11,9 +11,9 @@ use crate::address::Address;
 use crate::client::Client;
 use crate::context::{Context, Durable};
 use crate::encoding::{self, DecodeError, EncodeError};
+use crate::model::any_node::{AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, speaks};
 use crate::node::{Data, Node};
 use crate::payload::Payload;
-use crate::testing::any_node::{AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, speaks};
 use crate::testing::workload::Workload;
 use crate::value::Value;
 

@@ -39,13 +39,15 @@ impl Flights {
         let steps = file.steps.iter().map(|step| (step.event.message(), &step.sent));
         let steps = [(None, &file.start.network)].into_iter().chain(steps).take_while(|_| links.consume());
         for (step, (delivered, sent)) in steps.enumerate() {
-            while let Some(copy) = delivered.and_then(|id| queues.get_mut(&key(id))?.pop_front()) {
-                all[copy].ends = Some(step);
-                if Some(all[copy].id) == delivered {
+            if let Some((id, queue)) = delivered.and_then(|id| Some((id, queues.get_mut(&key(id))?))) {
+                let place = queue.iter().position(|copy| all[*copy].id == id);
+                if let Some(copy) = place.map(|place| queue[place]) {
                     all[copy].arrives = Some(step);
                     senders.insert(step, all[copy].sent);
-                    break;
                 }
+                // A message whose send is not recorded counts as the newest of its link.
+                let removed = place.map_or(0..queue.len(), |place| links.removed_by(place));
+                queue.drain(removed).for_each(|copy| all[copy].ends = Some(step));
             }
             for &id in sent {
                 queues.entry(key(id)).or_default().push_back(all.len());

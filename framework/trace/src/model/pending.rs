@@ -1,9 +1,9 @@
 //! The events that are possible after a step: the messages in the network and the pending timers, each with the reason why it
 //! cannot happen, if there is one.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use framework::testing::Links;
+use framework::model::blockers;
 
 use super::Model;
 use super::label;
@@ -62,11 +62,12 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
 
 /// The same on links that consume messages, with one entry for each copy.
 fn copies(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
-    let mut senders = BTreeSet::new();
+    let mut queued = BTreeMap::new();
     let own = model.flights.after(step).filter(|flight| model.ends(flight.id).1 == Some(node));
     own.map(|flight| {
         let from = &model.message(flight.id).from;
-        let waits = !senders.insert(from) && model.flights.links == Links::ReliableFifo;
+        let place = *queued.entry(from).and_modify(|place| *place += 1).or_insert(0);
+        let waits = !model.flights.links.may_arrive(place);
         let blocked = blocked(model, flight.id, node, step)
             .or_else(|| waits.then(|| format!("an earlier message from {from} must arrive first")));
         PendingMessage {
@@ -99,26 +100,21 @@ fn is_down(model: &Model, node: usize, step: usize) -> Option<String> {
 }
 
 /// The pending timers of a node after a step, in the order in which they were set.
-///
-/// DSLabs' `TimerQueue` has the rule: a timer cannot fire if an earlier one is certain to fire before it.
 pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> {
     let all = model.timers_with_steps(node, step);
     let off = model.file().network.timers_off.iter().any(|address| address == model.address(node));
-    // The earlier timer that is certain to fire first.
-    let mut first: Option<&Timer> = None;
-    let timers = all.iter().map(|(timer, set)| {
+    let blockers = blockers(all.iter().map(|(timer, _)| (timer.min_ns, timer.max_ns)));
+    let timers = all.iter().zip(blockers).map(|((timer, set), blocker)| {
         let blocked = if let Some(reason) = is_choosing(model, node, step) {
             (!timer.is_choice()).then_some(reason)
         } else if off {
             Some(format!("the search let no timer of {} fire", model.address(node)))
         } else {
-            first.filter(|first| timer.min_ns >= first.max_ns && !timer.is_action()).map(|first| {
+            blocker.filter(|_| !timer.is_action()).map(|place| {
+                let first = all[place].0;
                 format!("{} {} is certain to fire before it", first.kind, label::timer_length(first))
             })
         };
-        if first.is_none_or(|first| timer.max_ns < first.max_ns) {
-            first = Some(timer);
-        }
         PendingTimer { timer, set: *set, blocked }
     });
     timers.collect()

@@ -12,7 +12,6 @@ use framework::testing::{Envelope, Event, Local, Payload, Predicate, View};
 use super::Probe;
 use crate::model::agenda::Agenda;
 use crate::model::handler::{Effect, Subject};
-use crate::model::outbox;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::strategy::engine::pool::{Pool, Trial};
@@ -160,7 +159,7 @@ impl Run {
                     });
                 }
                 if !self.state.links().consume() {
-                    outbox::dedup(&mut sent);
+                    framework::model::dedup(&mut sent);
                 }
                 self.state.send(node, sent.clone());
                 if let Some((local, bytes)) = local {

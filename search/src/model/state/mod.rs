@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use crossbeam::channel::{self, RecvTimeoutError};
 use framework::Address;
+use framework::model::{Input, Outbox, Refusal, Transition};
 use framework::testing::{
     Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload,
     PendingTimer, Stimulus, System, View, within_budget,
@@ -23,7 +24,6 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::model::digest::{self, HandlerName};
 use crate::model::faults::Faults;
 use crate::model::handler::{CAUSES, try_debug};
-use crate::model::outbox::Outbox;
 use framework::testing::guard::{self, Panic};
 
 /// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
@@ -322,7 +322,7 @@ impl State {
                 state.locals.push(Arc::new(Local::new_down(node.boxed())));
             } else {
                 state.locals.push(Arc::new(Local::new(node.boxed())));
-                state.run(i, Stimulus::Init, "init")?;
+                state.run(i, Transition::Handle(Input::Init))?;
             }
         }
         state.initial = Arc::new(state.locals.clone());
@@ -351,7 +351,7 @@ impl State {
             let address = event.node();
             let Some(i) = self.addresses.iter().position(|a| *a == address) else { continue };
             let mut after = locals[i].clone();
-            let handled = guard::catch(|| event.with_stimulus(|stimulus| after.handle(address, stimulus)));
+            let handled = guard::catch(|| after.apply(address, event.transition()));
             handled.map_err(|panic| panic.text)?.map_err(|error| error.to_string())?;
             visit(address, (&locals[i], &event, &after))?;
             locals[i] = after;
@@ -483,10 +483,8 @@ impl State {
         let fault = |problem: String| {
             HandlerFault::new(self.addresses[i], self.locals[i].node.type_name(), event.handler(), problem)
         };
-        match guard::catch(|| {
-            event.with_stimulus(|stimulus| local.handle_and_count(self.addresses[i], stimulus))
-        }) {
-            Ok(Ok((_, interruptions))) => Ok(interruptions),
+        match guard::catch(|| local.apply(self.addresses[i], event.transition())) {
+            Ok(Ok(applied)) => Ok(applied.crash_points),
             Ok(Err(error)) => Err(StepError::NotSerializable(fault(error.to_string()))),
             Err(Panic { text }) => Err(StepError::Panicked(fault(text))),
         }
@@ -502,7 +500,7 @@ impl State {
         let mut next = self.clone();
         next.consume(event);
         let _noted = event.with_stimulus(|stimulus| self.note_step(i, event, stimulus))?;
-        event.with_stimulus(|stimulus| next.run(i, stimulus, &event.handler()))?;
+        next.run(i, event.transition())?;
         if let Event::Crash { node, during: Some(interrupted) } = event
             && next.locals[i].up
         {
@@ -540,81 +538,69 @@ impl State {
         let index = |address: Address| {
             self.addresses.iter().position(|a| *a == address).ok_or(StepError::NoSuchNode(address))
         };
+        let (node, i) = (event.node(), index(event.node())?);
+        let local = &self.locals[i];
         match event {
-            Event::Restart { node } => {
-                let i = index(*node)?;
-                if self.locals[i].up { Err(StepError::Up(*node)) } else { Ok(i) }
-            }
-            _ if !self.locals[index(event.node())?].up => Err(StepError::Down(event.node())),
-            Event::Crash { node, during: None } => index(*node),
-            Event::Crash { node, during: Some(interrupted) } => {
-                let i = index(*node)?;
-                if interrupted.event.node() != *node
-                    || !matches!(*interrupted.event, Event::Deliver(_) | Event::Fire { .. })
-                {
-                    let (handler, persist) = (interrupted.event.handler(), interrupted.persist);
-                    return Err(StepError::NoInterruption { node: *node, handler, persist });
-                }
-                self.can_happen(&interrupted.event, delivery)?;
-                Ok(i)
-            }
-            Event::Deliver(e) => {
-                let (i, from) = (index(e.to)?, index(e.from)?);
-                let sent = (e.to, e.message.clone());
-                if !self.sent[from].contains(&sent) {
-                    let message = format!("{:?}", e.message);
-                    return Err(StepError::NotSent { from: e.from, to: e.to, message });
-                }
-                if !delivery.may_deliver(e.from, e.to) {
-                    return Err(StepError::Blocked { from: e.from, to: e.to });
-                }
-                if let Some(first) = self.blocker(from, &sent) {
-                    return Err(StepError::OutOfOrder {
-                        from: e.from,
-                        to: e.to,
-                        first: format!("{first:?}"),
+            Event::Restart { .. } => {}
+            _ if !local.up => return Err(StepError::Down(node)),
+            Event::Crash { during: None, .. } => {}
+            Event::Crash { during: Some(Interrupted { event, persist }), .. } => {
+                if event.node() != node || !matches!(**event, Event::Deliver(_) | Event::Fire { .. }) {
+                    return Err(StepError::NoInterruption {
+                        node,
+                        handler: event.handler(),
+                        persist: *persist,
                     });
                 }
-                if self.locals[i].is_choosing() { Err(StepError::Choosing(e.to)) } else { Ok(i) }
+                return self.can_happen(event, delivery);
             }
-            Event::Fire { node, timer } => {
-                let i = index(*node)?;
-                let timers = &self.locals[i].timers;
-                let text = |timer: &PendingTimer| format!("{:?}", timer.timer);
-                let Some(position) = timers.as_slice().iter().position(|t| t == timer) else {
-                    return Err(StepError::NotPending { node: *node, timer: text(timer) });
+            Event::Deliver(envelope) => self.can_arrive(index(envelope.from)?, envelope, delivery)?,
+            Event::Fire { timer: entry, .. } => {
+                let timer = || format!("{:?}", entry.timer);
+                return match local.admits(entry.into()) {
+                    Err(Refusal::NotPending) => Err(StepError::NotPending { node, timer: timer() }),
+                    Err(Refusal::Choosing) => Err(StepError::Choosing(node)),
+                    _ if !local.is_choosing() && !delivery.may_fire(node) => Err(StepError::TimersOff(node)),
+                    Err(Refusal::WaitsFor(first)) => {
+                        Err(StepError::NotYet { node, timer: timer(), first: format!("{:?}", first.timer) })
+                    }
+                    _ if !self.can_afford(entry) => Err(StepError::OverBudget(timer())),
+                    _ => Ok(i),
                 };
-                if self.locals[i].is_choosing() {
-                    return if timer.is_choice() { Ok(i) } else { Err(StepError::Choosing(*node)) };
-                }
-                if !delivery.may_fire(*node) {
-                    return Err(StepError::TimersOff(*node));
-                }
-                if timer.is_action() {
-                    return if self.can_afford(timer) {
-                        Ok(i)
-                    } else {
-                        Err(StepError::OverBudget(text(timer)))
-                    };
-                }
-                let before = &timers.as_slice()[..position];
-                if let Some(first) = before.iter().find(|e| timer.length.at_least() >= e.length.at_most()) {
-                    return Err(StepError::NotYet { node: *node, timer: text(timer), first: text(first) });
-                }
-                Ok(i)
             }
+        }
+        match event.transition().input().map(|input| local.admits(input)) {
+            Some(Err(Refusal::Up)) => Err(StepError::Up(node)),
+            Some(Err(_)) => Err(StepError::Choosing(node)),
+            Some(Ok(())) | None => Ok(i),
+        }
+    }
+
+    /// Checks that the network can deliver a message from node `sender`.
+    fn can_arrive(&self, sender: usize, envelope: &Envelope, delivery: &Delivery) -> Result<(), StepError> {
+        let (from, to) = (envelope.from, envelope.to);
+        let sent = (to, envelope.message.clone());
+        if !self.sent[sender].contains(&sent) {
+            Err(StepError::NotSent { from, to, message: format!("{:?}", envelope.message) })
+        } else if !delivery.may_deliver(from, to) {
+            Err(StepError::Blocked { from, to })
+        } else if let Some(first) = self.blocker(sender, &sent) {
+            Err(StepError::OutOfOrder { from, to, first: format!("{first:?}") })
+        } else {
+            Ok(())
         }
     }
 
     /// Runs a handler of node `i`, in place.
-    fn run(&mut self, i: usize, stimulus: Stimulus<'_>, handler: &str) -> Result<(), StepError> {
+    fn run(&mut self, i: usize, transition: Transition<'_>) -> Result<(), StepError> {
         let address = self.addresses[i];
         let fault = |local: &Local, problem: String| {
+            let handler = transition.input().map_or_else(|| "crash".to_owned(), Input::handler);
             HandlerFault::new(address, local.node.type_name(), handler, problem)
         };
         let mut local = Local::clone(&self.locals[i]);
-        let sent = match guard::catch(|| local.handle(address, stimulus)) {
-            Ok(Ok(sent)) => sent,
+        let sent = match guard::catch(|| local.apply(address, transition)) {
+            Ok(Ok(applied)) => applied.sent,
             Ok(Err(error)) => return Err(StepError::NotSerializable(fault(&local, error.to_string()))),
             Err(Panic { text }) => return Err(StepError::Panicked(fault(&self.locals[i], text))),
         };

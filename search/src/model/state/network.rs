@@ -32,9 +32,8 @@ impl State {
     }
 
     /// Returns the message that has to arrive before one from node `i`.
-    pub(super) fn blocker(&self, i: usize, (to, message): &(Address, Payload)) -> Option<&Payload> {
-        let outbox = self.outboxes.get(i).filter(|_| self.links == Links::ReliableFifo)?;
-        outbox.head(to).filter(|first| *first != message)
+    pub(super) fn blocker(&self, i: usize, message: &(Address, Payload)) -> Option<&Payload> {
+        self.outboxes.get(i)?.blocker(self.links, message)
     }
 
     /// Adds messages from node `i`.

@@ -6,11 +6,10 @@
 use std::sync::Arc;
 
 use ahash::AHashMap;
-use framework::testing::Links;
+use framework::model::Outbox;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ComponentId, EventId, Space};
-use crate::model::outbox::Outbox;
 
 /// A message of some sender: its receiver, and its number on that link.
 type Message = (u16, u32);
@@ -81,8 +80,8 @@ impl Space {
 
     /// Returns whether a delivery drops earlier messages of its link.
     pub(crate) fn loses_messages(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
-        let overtakes = |(from, (to, bit))| self.outbox(ids, from).outbox.head(&to) != Some(&bit);
-        self.links == Links::Fifo && self.consumed(node, event).is_some_and(overtakes)
+        let overtakes = |(from, message)| self.outbox(ids, from).outbox.overtakes(self.links, &message);
+        self.consumed(node, event).is_some_and(overtakes)
     }
 
     /// Returns whether a known step only sends a node's message to itself again.

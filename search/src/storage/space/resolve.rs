@@ -9,7 +9,6 @@ use super::components::{FaultyEvents, Source};
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, Subject};
-use crate::model::outbox;
 use crate::results::{HandlerFault, Verdict};
 use crate::strategy::engine::pool::{Pool, Trial, not_returned};
 
@@ -236,7 +235,7 @@ impl Space {
                         let mut sent: Vec<_> =
                             sent.iter().map(|(to, message)| self.intern_message(i, *to, message)).collect();
                         if !self.links.consume() {
-                            outbox::dedup(&mut sent);
+                            framework::model::dedup(&mut sent);
                         }
                         Some(Transition::Change { local, sent: sent.into() })
                     }

@@ -18,7 +18,6 @@ use crate::model::deadlock;
 use crate::model::digest;
 use crate::model::handler::{Effect, Lent, Subject};
 use crate::model::observe;
-use crate::model::outbox;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
@@ -340,7 +339,7 @@ impl<'p> Walker<'p> {
             Some(Effect::Change { local, mut sent, interruptions, cancelled }) => {
                 let Self { plan, tables, counts, .. } = self;
                 if !plan.rules.links.consume() {
-                    outbox::dedup(&mut sent);
+                    framework::model::dedup(&mut sent);
                 }
                 let address = known.subject.address;
                 let local = local.map(|(local, bytes)| {

@@ -210,7 +210,7 @@ impl World {
         within_budget(&timer.timer, self.nodes.iter().map(|node| &*node.subject.local))
     }
 
-    /// Consumes a message and sends others, by the rules of [`Outbox`](crate::outbox::Outbox). Returns the messages before, if
+    /// Consumes a message and sends others, by the rules of [`Outbox`](framework::model::Outbox). Returns the messages before, if
     /// the network has changed.
     pub(crate) fn exchange(
         &mut self,

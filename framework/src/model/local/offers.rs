@@ -5,16 +5,18 @@
 
 use std::sync::Arc;
 
-use super::{Local, Reader, Stimulus, number, part, timer};
+use super::Local;
+use super::bytes::{Reader, number, part, timer};
 use crate::address::Address;
 use crate::context::{Undecided, with_picks};
 use crate::encoding::{DecodeError, EncodeError, decode, encode};
+use crate::model::action::Action;
+use crate::model::any_node::Effects;
+use crate::model::guard;
+use crate::model::timers::PendingTimer;
+use crate::model::transition::{Input, Stimulus};
+use crate::model::with_actions::actions_of;
 use crate::payload::Payload;
-use crate::testing::action::Action;
-use crate::testing::any_node::Effects;
-use crate::testing::guard;
-use crate::testing::with_actions::actions_of;
-use crate::timer::{PendingTimer, TimerLength};
 
 /// The first byte of the section that [`Local::encode_offers`] appends.
 pub(super) const MARK: u8 = 4;
@@ -23,28 +25,38 @@ pub(super) const MARK: u8 = 4;
 #[derive(Clone)]
 pub(super) struct Choosing {
     address: Address,
-    input: Input,
+    input: Suspended,
     /// The results of its earlier choices.
     picks: Vec<Payload>,
 }
 
-/// An owned [`Stimulus`] that has a handler.
+/// The [`Input`] of a handler that waits for a choice, owned.
 #[derive(Clone)]
-enum Input {
+enum Suspended {
     Init,
     Restart,
     Message(Address, Payload),
     Timer(PendingTimer),
 }
 
-impl Input {
-    fn of(stimulus: Stimulus<'_>) -> Self {
-        match stimulus {
-            Stimulus::Init => Self::Init,
-            Stimulus::Restart => Self::Restart,
-            Stimulus::Message { from, message } => Self::Message(from, message.clone()),
-            Stimulus::Timer(timer) => Self::Timer(timer.clone()),
-            Stimulus::Crash(_) => unreachable!("a crash has no handler"),
+impl Suspended {
+    fn of(input: Input<'_>) -> Self {
+        match input {
+            Input::Init => Self::Init,
+            Input::Restart => Self::Restart,
+            Input::Message { from, message } => Self::Message(from, message.clone()),
+            Input::Timer(timer) => Self::Timer(timer.clone()),
+            Input::Action(value) => Self::Timer(PendingTimer::action(value.clone())),
+            Input::Choice(_) => unreachable!("an option has no handler"),
+        }
+    }
+
+    fn input(&self) -> Input<'_> {
+        match self {
+            Self::Init => Input::Init,
+            Self::Restart => Input::Restart,
+            Self::Message(from, message) => Input::Message { from: *from, message },
+            Self::Timer(entry) => entry.into(),
         }
     }
 
@@ -61,13 +73,11 @@ impl Input {
 /// Whether a fireable entry respects the [budget](Action::budget) of the whole system, whose nodes are `locals`. True for anything
 /// but an action.
 pub fn within_budget<'a>(timer: &PendingTimer, locals: impl Iterator<Item = &'a Local>) -> bool {
-    if !timer.is_action() {
-        return true;
-    }
+    let Input::Action(action) = timer.into() else { return true };
     let (mut budget, mut spent) = (None, 0);
     for local in locals {
-        budget = budget.or_else(|| local.action(&timer.timer)?.shared_budget());
-        spent += u64::from(local.spent(&timer.timer));
+        budget = budget.or_else(|| local.action(action)?.shared_budget());
+        spent += u64::from(local.spent(action));
     }
     budget.is_none_or(|budget| spent < u64::from(budget))
 }
@@ -106,23 +116,22 @@ impl Local {
     }
 
     /// Runs a handler of a node that has actions or may choose.
-    pub(super) fn run_with_offers(&mut self, address: Address, stimulus: Stimulus<'_>) -> Effects {
-        match (stimulus, &self.choosing) {
-            (Stimulus::Timer(entry), Some(choosing)) if self.timers.offers().contains(entry) => {
-                let Choosing { input, mut picks, .. } = Choosing::clone(choosing);
-                picks.push(entry.timer.clone());
-                return self.attempt(address, input.stimulus(), picks);
+    pub(super) fn run_with_offers(&mut self, address: Address, input: Input<'_>) -> Effects {
+        match (input, &self.choosing) {
+            (Input::Action(_) | Input::Choice(_), _) if self.admits(input).is_err() => Ok(Vec::new()),
+            (Input::Choice(option), Some(choosing)) => {
+                let Choosing { input: suspended, mut picks, .. } = Choosing::clone(choosing);
+                picks.push(option.clone());
+                self.attempt(address, suspended.input(), picks)
             }
-            (_, Some(_)) => return Ok(Vec::new()),
-            (Stimulus::Timer(entry), None) if entry.is_offer() => {
-                if !self.timers.offers().contains(entry) {
-                    return Ok(Vec::new());
+            (_, Some(_)) => Ok(Vec::new()),
+            (_, None) => {
+                if let Input::Action(action) = input {
+                    self.spend(action);
                 }
-                self.spend(&entry.timer);
+                self.attempt(address, input, Vec::new())
             }
-            _ => {}
         }
-        self.attempt(address, stimulus, Vec::new())
     }
 
     fn spend(&mut self, action: &Payload) {
@@ -135,28 +144,28 @@ impl Local {
     }
 
     /// Runs a handler to its end, or rolls it back at the first choice after `picks`.
-    fn attempt(&mut self, address: Address, stimulus: Stimulus<'_>, picks: Vec<Payload>) -> Effects {
+    fn attempt(&mut self, address: Address, input: Input<'_>, picks: Vec<Payload>) -> Effects {
         self.choosing = None;
         self.timers.clear_offers();
         let effects = if self.node.may_choose() {
             let before = self.node.boxed();
-            match with_picks(picks, || self.call(address, stimulus)) {
+            match with_picks(picks, || self.call(address, input)) {
                 Ok(effects) => effects,
                 Err(Undecided { picks, options }) => {
                     self.node = before;
-                    self.choosing = Some(Arc::new(Choosing { address, input: Input::of(stimulus), picks }));
+                    self.choosing = Some(Arc::new(Choosing { address, input: Suspended::of(input), picks }));
                     for option in options {
-                        self.timers.set(PendingTimer { timer: option, length: TimerLength::CHOICE });
+                        self.timers.set(PendingTimer::option(option));
                     }
                     return Ok(Vec::new());
                 }
             }
         } else {
-            self.call(address, stimulus)
+            self.call(address, input)
         };
         for action in actions_of(self.made.as_ref()) {
             if action.is_enabled(self.node.as_any(), self.spent(action.value())) {
-                self.timers.set(PendingTimer { timer: action.value().clone(), length: TimerLength::ACTION });
+                self.timers.set(PendingTimer::action(action.value().clone()));
             }
         }
         effects
@@ -176,9 +185,9 @@ impl Local {
         if let Some(choosing) = &original.choosing {
             let mut input = choosing.input.clone();
             match &mut input {
-                Input::Init | Input::Restart => {}
-                Input::Message(from, message) => (*from, *message) = (address(*from), payload(message)?),
-                Input::Timer(pending) => pending.timer = payload(&pending.timer)?,
+                Suspended::Init | Suspended::Restart => {}
+                Suspended::Message(from, message) => (*from, *message) = (address(*from), payload(message)?),
+                Suspended::Timer(pending) => pending.timer = payload(&pending.timer)?,
             }
             let picks = choosing.picks.iter().map(payload).collect::<Result<_, _>>()?;
             self.choosing = Some(Arc::new(Choosing { address: address(choosing.address), input, picks }));
@@ -221,14 +230,14 @@ impl Local {
         }
         // Only the handler knows the types of its options.
         let Choosing { address, input, picks } = Choosing::decode(section, self)?;
-        guard::catch(|| self.attempt(address, input.stimulus(), picks)).ok()?.ok()?;
+        guard::catch(|| self.attempt(address, input.input(), picks)).ok()?.ok()?;
         let again = self.timers.offers().iter().map(|offer| offer.timer.bytes());
         (self.is_choosing() && again.eq(offers.iter().map(Payload::bytes))).then_some(())
     }
 
     fn action_from(&self, bytes: &[u8]) -> Option<PendingTimer> {
         let value = self.actions().iter().map(Action::value).find(|value| value.bytes() == bytes)?;
-        Some(PendingTimer { timer: value.clone(), length: TimerLength::ACTION })
+        Some(PendingTimer::action(value.clone()))
     }
 }
 
@@ -238,18 +247,18 @@ impl Choosing {
         number(out, self.picks.len());
         self.picks.iter().for_each(|pick| part(out, pick));
         match &self.input {
-            Input::Init => out.push(b'i'),
-            Input::Restart => out.push(b'r'),
-            Input::Message(from, message) => {
+            Suspended::Init => out.push(b'i'),
+            Suspended::Restart => out.push(b'r'),
+            Suspended::Message(from, message) => {
                 out.push(b'm');
                 part(out, &Payload::raw(encode(from)?));
                 part(out, message);
             }
-            Input::Timer(pending) if pending.is_action() => {
+            Suspended::Timer(pending) if pending.is_action() => {
                 out.push(b'a');
                 part(out, &pending.timer);
             }
-            Input::Timer(pending) => {
+            Suspended::Timer(pending) => {
                 out.push(b't');
                 timer(out, pending);
             }
@@ -260,11 +269,13 @@ impl Choosing {
     fn decode(mut bytes: Reader<'_>, local: &Local) -> Option<Self> {
         let (address, picks) = (decode(bytes.part()?.1).ok()?, bytes.raw_parts()?);
         let input = match &bytes.take()? {
-            b"i" => Input::Init,
-            b"r" => Input::Restart,
-            b"m" => Input::Message(decode(bytes.part()?.1).ok()?, local.node.message(bytes.part()?.1).ok()?),
-            b"a" => Input::Timer(local.action_from(bytes.part()?.1)?),
-            b"t" => Input::Timer(bytes.timer(local.node.as_ref())?.ok()?),
+            b"i" => Suspended::Init,
+            b"r" => Suspended::Restart,
+            b"m" => {
+                Suspended::Message(decode(bytes.part()?.1).ok()?, local.node.message(bytes.part()?.1).ok()?)
+            }
+            b"a" => Suspended::Timer(local.action_from(bytes.part()?.1)?),
+            b"t" => Suspended::Timer(bytes.timer(local.node.as_ref())?.ok()?),
             _ => return None,
         };
         bytes.0.is_empty().then_some(Self { address, input, picks })

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use crate::address::Address;
 use crate::client::Client;
+use crate::model::action::Action;
+use crate::model::any_node::AnyNode;
+use crate::model::links::Links;
+use crate::model::with_actions::{actions_of, with_action};
 use crate::node::Node;
-use crate::testing::action::Action;
-use crate::testing::any_node::AnyNode;
-use crate::testing::links::Links;
-use crate::testing::with_actions::{actions_of, with_action};
 use crate::testing::workload::{ClientWorker, Workload};
 
 /// The reason why a node or an action cannot be added to a system.

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::context::Durable;
 use crate::encoding::{DecodeError, EncodeError};
+use crate::model::action::Action;
+use crate::model::any_node::{AnyNode, Effects};
 use crate::payload::Payload;
-use crate::testing::action::Action;
-use crate::testing::any_node::{AnyNode, Effects};
 use crate::testing::workload::AnyWorker;
 use crate::value::Value;
 

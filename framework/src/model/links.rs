@@ -1,6 +1,7 @@
 //! The guarantees of a system's links: whether they duplicate, reorder or lose messages.
 
 use std::fmt;
+use std::ops::Range;
 use std::str::FromStr;
 
 /// The guarantees of all links of a [`System`](crate::testing::System), including a node's link to itself.
@@ -43,6 +44,25 @@ impl Links {
     /// Whether the messages of a link arrive in the order in which they were sent.
     pub const fn keep_order(self) -> bool {
         matches!(self, Self::Fifo | Self::ReliableFifo)
+    }
+
+    /// Whether a message may never arrive. If not, it waits while its link is cut or its receiver is down.
+    pub const fn may_lose(self) -> bool {
+        !matches!(self, Self::ReliableFifo)
+    }
+
+    /// Whether the message at `place` of its link may arrive next. The oldest message in flight has place 0.
+    pub const fn may_arrive(self, place: usize) -> bool {
+        place == 0 || self.may_lose() || !self.keep_order()
+    }
+
+    /// The places of the messages that leave a link when the one at `place` arrives. All but that one are lost.
+    pub const fn removed_by(self, place: usize) -> Range<usize> {
+        match self {
+            Self::Duplicating => place..place,
+            Self::AtMostOnce => place..place + 1,
+            Self::Fifo | Self::ReliableFifo => 0..place + 1,
+        }
     }
 }
 

@@ -3,9 +3,9 @@
 use std::fmt;
 
 use crate::address::Address;
+use crate::model::timers::PendingTimer;
+use crate::model::transition::{During, Input, Stimulus, Transition};
 use crate::payload::Payload;
-use crate::testing::local::{During, Stimulus};
-use crate::timer::PendingTimer;
 
 /// A message that was sent, with its sender and its receiver.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -76,6 +76,17 @@ impl Event {
         }
     }
 
+    /// The event as its node sees it, for [`Local::apply`](super::Local::apply).
+    pub fn transition(&self) -> Transition<'_> {
+        let Self::Crash { during: Some(Interrupted { event, persist }), .. } = self else {
+            return self.plain_stimulus().into();
+        };
+        match event.transition() {
+            Transition::Handle(input) => Transition::CrashIn { input, persist: *persist },
+            Transition::Crash | Transition::CrashIn { .. } | Transition::Stutter => Transition::Stutter,
+        }
+    }
+
     /// Calls `handle` with the event as its node sees it, for [`Local::handle`](crate::testing::Local::handle).
     pub fn with_stimulus<R>(&self, handle: impl FnOnce(Stimulus<'_>) -> R) -> R {
         match self {
@@ -99,14 +110,7 @@ impl Event {
     /// The event's handler and its input, without fields: `on_message(RequestVote)`; `crash` for a crash between
     /// handlers.
     pub fn handler(&self) -> String {
-        match self {
-            Self::Deliver(envelope) => format!("on_message({})", envelope.message.kind()),
-            Self::Fire { timer, .. } if timer.is_choice() => format!("choose({})", timer.timer.kind()),
-            Self::Fire { timer, .. } => format!("on_timer({})", timer.timer.kind()),
-            Self::Crash { during: None, .. } => "crash".to_owned(),
-            Self::Crash { during: Some(interrupted), .. } => interrupted.event.handler(),
-            Self::Restart { .. } => "recover".to_owned(),
-        }
+        self.transition().input().map_or_else(|| "crash".to_owned(), Input::handler)
     }
 }
 
@@ -114,9 +118,11 @@ impl fmt::Display for Event {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Deliver(e) => write!(f, "{} receives {:?} from {}", e.to, e.message, e.from),
-            Self::Fire { node, timer } if timer.is_action() => write!(f, "{node} performs {:?}", timer.timer),
-            Self::Fire { node, timer } if timer.is_choice() => write!(f, "{node} chooses {:?}", timer.timer),
-            Self::Fire { node, timer } => write!(f, "{node}'s timer {:?} fires", timer.timer),
+            Self::Fire { node, timer } => match timer.into() {
+                Input::Action(action) => write!(f, "{node} performs {action:?}"),
+                Input::Choice(option) => write!(f, "{node} chooses {option:?}"),
+                _ => write!(f, "{node}'s timer {:?} fires", timer.timer),
+            },
             Self::Crash { node, during: None } => write!(f, "{node} crashes"),
             Self::Crash { during: Some(Interrupted { event, persist }), .. } => {
                 write!(f, "{event}, and it crashes just before it persists")?;

@@ -1,0 +1,403 @@
+//! The state of a single node, and the effect of one event on it.
+
+mod bytes;
+mod offers;
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::address::Address;
+use crate::context::Durable;
+use crate::encoding::EncodeError;
+use crate::model::any_node::{AnyNode, Effects};
+use crate::model::timers::{PendingTimer, TimerQueue};
+use crate::model::transition::{Input, Output, Stimulus, Transition};
+use crate::payload::Payload;
+use offers::Choosing;
+pub use offers::within_budget;
+
+/// A node with its timer queue and its durable state: everything that an event at this node reads and changes.
+#[derive(Clone)]
+pub struct Local {
+    /// The node. While it is down, the node as it was first made.
+    pub node: Box<dyn AnyNode>,
+    /// Its pending timers.
+    pub timers: TimerQueue,
+    /// The state that it last persisted.
+    pub durable: Option<Durable>,
+    /// Whether it runs. A node that has crashed or has not started does not.
+    pub up: bool,
+    made: Arc<dyn AnyNode>,
+    /// The actions with a budget that have happened here, sorted, and how often.
+    spent: Vec<(Payload, u32)>,
+    choosing: Option<Arc<Choosing>>,
+    /// Not part of its identity.
+    cancelled: Vec<usize>,
+}
+
+/// A message with its receiver, as a handler sent it.
+pub type Sent = (Address, Payload);
+
+/// What a step does outside its node; see [`Local::apply`].
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Applied {
+    /// The messages that the node sent, in order.
+    pub sent: Vec<Sent>,
+    /// The number of the handler's calls of persist, from the first, to try as [`Transition::CrashIn`]: up to the last one before
+    /// which something was sent or saved. It is 0 for a handler that saves once, before it sends.
+    pub crash_points: usize,
+}
+
+/// The reason why a node does not accept an input now; see [`Local::admits`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Refusal<'a> {
+    /// The node is down.
+    Down,
+    /// The node is up, so it cannot restart.
+    Up,
+    /// A handler waits for a choice.
+    Choosing,
+    /// The timer is not pending, the action is not enabled, or the option is not offered.
+    NotPending,
+    /// This timer is certain to fire first.
+    WaitsFor(&'a PendingTimer),
+}
+
+/// The effects of a handler whose node is not saved yet; see [`Local::handle_unsaved`].
+#[derive(Debug)]
+pub struct Unsaved {
+    /// The messages that the node sent, in order.
+    pub sent: Vec<Sent>,
+    /// The number of messages that it had sent when it first persisted something, if it did. These do not have to wait
+    /// until that is saved; all others do.
+    pub persisted: Option<usize>,
+}
+
+impl Local {
+    /// A node that is about to start: [`Stimulus::Init`] comes first.
+    pub fn new(node: Box<dyn AnyNode>) -> Self {
+        let made = Arc::from(node.boxed());
+        Self {
+            node,
+            timers: TimerQueue::default(),
+            durable: None,
+            up: true,
+            made,
+            spent: Vec::new(),
+            choosing: None,
+            cancelled: Vec::new(),
+        }
+    }
+
+    /// A node that is down: [`Stimulus::Restart`] starts it.
+    pub fn new_down(node: Box<dyn AnyNode>) -> Self {
+        Self { up: false, ..Self::new(node) }
+    }
+
+    /// The same with another node, usually a copy made by [`AnyNode::rebuild`].
+    #[must_use]
+    pub fn with_node(&self, node: Box<dyn AnyNode>) -> Self {
+        let copy = self.replaced(node, self.timers.clone(), self.durable.clone(), self.up);
+        Self { spent: self.spent.clone(), choosing: self.choosing.clone(), ..copy }
+    }
+
+    /// A node in the place of this one, which loses the same as this one in a crash.
+    pub(crate) fn replaced(
+        &self,
+        node: Box<dyn AnyNode>,
+        timers: TimerQueue,
+        durable: Option<Durable>,
+        up: bool,
+    ) -> Self {
+        let made = Arc::clone(&self.made);
+        Self { node, timers, durable, up, made, spent: Vec::new(), choosing: None, cancelled: Vec::new() }
+    }
+
+    /// The places in the queue of the timers that the last event cancelled, for callers that keep deadlines. Each place counts after
+    /// the removal of those before it, and of the timer that fired.
+    pub fn cancelled(&self) -> &[usize] {
+        &self.cancelled
+    }
+
+    /// Checks that the node accepts an input now. Links, [`Delivery`](super::Delivery) and [shared budgets](within_budget) may
+    /// still rule it out.
+    ///
+    /// # Errors
+    ///
+    /// With the reason why it does not.
+    pub fn admits(&self, input: Input<'_>) -> Result<(), Refusal<'_>> {
+        let place = || self.timers.as_slice().iter().position(|entry| Input::from(entry) == input);
+        match input {
+            Input::Restart if self.up => Err(Refusal::Up),
+            Input::Restart => Ok(()),
+            _ if !self.up => Err(Refusal::Down),
+            Input::Init | Input::Message { .. } if self.is_choosing() => Err(Refusal::Choosing),
+            Input::Init | Input::Message { .. } => Ok(()),
+            Input::Action(_) | Input::Choice(_) => place().map(drop).ok_or(Refusal::NotPending),
+            Input::Timer(_) => match place() {
+                None => Err(Refusal::NotPending),
+                Some(_) if self.is_choosing() => Err(Refusal::Choosing),
+                Some(place) => {
+                    self.timers.blocker(place).map_or(Ok(()), |first| Err(Refusal::WaitsFor(first)))
+                }
+            },
+        }
+    }
+
+    /// Takes one step in place.
+    ///
+    /// A timer that fires is removed, so a handler that sets an equal timer again moves it to the end. A node that is down handles
+    /// only a restart, and one that is up ignores restarts. A crash in a handler happens only where it makes a difference: something
+    /// was sent or saved before that call of persist, and the call would change what is saved. Otherwise nothing happens.
+    ///
+    /// # Errors
+    ///
+    /// When something the handler sent, set or persisted has no canonical bytes. The node may have changed.
+    ///
+    /// # Panics
+    ///
+    /// Panics when the handler does.
+    pub fn apply(&mut self, address: Address, transition: Transition<'_>) -> Result<Applied, EncodeError> {
+        self.cancelled.clear();
+        match transition {
+            Transition::Handle(input) => Ok(self.run_until(address, input, None)?.0),
+            Transition::Crash => {
+                if self.up {
+                    self.crash();
+                }
+                Ok(Applied::default())
+            }
+            Transition::Stutter | Transition::CrashIn { input: Input::Init | Input::Restart, .. } => {
+                Ok(Applied::default())
+            }
+            Transition::CrashIn { input, persist } => {
+                let mut handled = self.clone();
+                let (Applied { sent, .. }, true) = handled.run_until(address, input, Some(persist))? else {
+                    return Ok(Applied::default());
+                };
+                handled.crash();
+                *self = handled;
+                Ok(Applied { sent, crash_points: 0 })
+            }
+        }
+    }
+
+    /// Runs a handler and applies its effects, up to the call of persist numbered `stop`. Also returns whether that is a crash point.
+    fn run_until(
+        &mut self,
+        address: Address,
+        input: Input<'_>,
+        stop: Option<usize>,
+    ) -> Result<(Applied, bool), EncodeError> {
+        let mut applied = Applied::default();
+        let (mut persists, mut saved) = (0, false);
+        for effect in self.run(address, input)? {
+            match effect.into() {
+                Output::Send(to, message) => {
+                    message.encoded()?;
+                    applied.sent.push((to, message));
+                }
+                Output::SetTimer(timer) => self.timers.set(timer),
+                Output::CancelTimer(value) => self.cancel_timer(&value),
+                Output::Persist(durable) => {
+                    durable.encoded()?;
+                    let changes = !is_saved(self.durable.as_ref(), &durable);
+                    let is_crash_point = changes && (saved || !applied.sent.is_empty());
+                    if stop == Some(persists) {
+                        return Ok((applied, is_crash_point));
+                    }
+                    persists += 1;
+                    if is_crash_point {
+                        applied.crash_points = persists;
+                    }
+                    if changes {
+                        (saved, self.durable) = (true, Some(durable));
+                    }
+                }
+            }
+        }
+        Ok((applied, false))
+    }
+
+    /// As [`apply`](Self::apply); returns the messages that the node sent, in order.
+    ///
+    /// # Errors
+    ///
+    /// As [`apply`](Self::apply).
+    pub fn handle(&mut self, address: Address, stimulus: Stimulus<'_>) -> Result<Vec<Sent>, EncodeError> {
+        self.apply(address, stimulus.into()).map(|applied| applied.sent)
+    }
+
+    /// As [`handle`](Self::handle); also returns the [crash points](Applied::crash_points).
+    ///
+    /// # Errors
+    ///
+    /// As [`apply`](Self::apply).
+    pub fn handle_and_count(
+        &mut self,
+        address: Address,
+        stimulus: Stimulus<'_>,
+    ) -> Result<(Vec<Sent>, usize), EncodeError> {
+        self.apply(address, stimulus.into()).map(|applied| (applied.sent, applied.crash_points))
+    }
+
+    /// As [`handle`](Self::handle), for a deployment: the state that the node persists is neither encoded nor compared with
+    /// the one before. It is in [`durable`](Self::durable), and the caller saves it before it sends the messages that need
+    /// it; [`DurableEncoder`](crate::testing::DurableEncoder) shows how.
+    ///
+    /// # Errors
+    ///
+    /// When something the handler sent to others or set has no canonical bytes. The node may have changed. Only the first
+    /// 4 MiB of a message are checked: a larger one is [not encoded](Payload::is_encoded) yet.
+    ///
+    /// # Panics
+    ///
+    /// Panics when the handler does.
+    pub fn handle_unsaved(
+        &mut self,
+        address: Address,
+        stimulus: Stimulus<'_>,
+    ) -> Result<Unsaved, EncodeError> {
+        let Transition::Handle(input) = stimulus.into() else {
+            return Ok(Unsaved { sent: self.handle(address, stimulus)?, persisted: None });
+        };
+        self.cancelled.clear();
+        let mut unsaved = Unsaved { sent: Vec::new(), persisted: None };
+        for effect in self.run(address, input)? {
+            match effect.into() {
+                Output::Send(to, message) => unsaved.sent.push((to, message)),
+                Output::SetTimer(timer) => self.timers.set(timer),
+                Output::CancelTimer(value) => self.cancel_timer(&value),
+                Output::Persist(durable) => {
+                    unsaved.persisted.get_or_insert(unsaved.sent.len());
+                    self.durable = Some(durable);
+                }
+            }
+        }
+        Ok(unsaved)
+    }
+
+    fn cancel_timer(&mut self, value: &Payload) {
+        let timers = self.timers.timers();
+        self.cancelled.extend((0..timers.len()).rev().filter(|place| timers[*place].timer == *value));
+        self.timers.cancel(value);
+    }
+
+    /// Runs the handler of an input, unless the node ignores it. The effects that it returns are not in force yet.
+    fn run(&mut self, address: Address, input: Input<'_>) -> Effects {
+        if self.up == matches!(input, Input::Restart) {
+            Ok(Vec::new())
+        } else if self.actions().is_empty() && !self.node.may_choose() {
+            self.call(address, input)
+        } else {
+            self.run_with_offers(address, input)
+        }
+    }
+
+    fn call(&mut self, address: Address, input: Input<'_>) -> Effects {
+        match input {
+            Input::Init => self.node.init(address),
+            Input::Restart => {
+                self.up = true;
+                self.node.recover(address, self.durable.clone())
+            }
+            Input::Message { from, message } => self.node.on_message(address, from, message),
+            Input::Timer(pending) => {
+                let effects = self.node.on_timer(address, &pending.timer)?;
+                self.timers.remove(pending);
+                Ok(effects)
+            }
+            Input::Action(value) => self.node.on_timer(address, value),
+            // An option has no handler of its own: it resumes that of the open choice.
+            Input::Choice(_) => Ok(Vec::new()),
+        }
+    }
+
+    /// Loses everything but the durable state and the spent budgets.
+    fn crash(&mut self) {
+        self.node = self.made.boxed();
+        self.timers.clear();
+        self.choosing = None;
+        self.up = false;
+    }
+}
+
+/// Whether a state is the one that is saved. The types are equal, or only the bytes are known.
+fn is_saved(saved: Option<&Durable>, state: &Durable) -> bool {
+    saved.is_some_and(|saved| saved.bytes() == state.bytes())
+}
+
+impl fmt::Debug for Local {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Local")
+            .field("node", &self.node)
+            .field("timers", &self.timers)
+            .field("durable", &self.durable)
+            .field("up", &self.up)
+            .finish_non_exhaustive()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+    use crate::{Context, Node};
+
+    #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+    struct Counter {
+        count: u32,
+    }
+
+    impl Node for Counter {
+        type Message = u32;
+        type Timer = String;
+
+        fn on_message(&mut self, _: Address, by: u32, ctx: &mut Context<u32, String>) {
+            self.count += by;
+            ctx.set_timer(format!("after {by}"), Duration::from_millis(5)..=Duration::MAX);
+            ctx.persist(self.count);
+        }
+    }
+
+    #[test]
+    fn a_node_comes_back_from_its_bytes() {
+        let new = Local::new(Box::new(Counter::default()));
+        let (own, client) = (Address::server(1), Address::client(1));
+        let mut local = new.clone();
+        let check = |local: &Local| {
+            let bytes = local.encode().unwrap();
+            let rebuilt = new.rebuild(&bytes).unwrap();
+            assert_eq!(rebuilt.encode().as_ref(), Ok(&bytes));
+            assert_eq!((rebuilt.up, &rebuilt.timers), (local.up, &local.timers));
+            for len in 0..bytes.len() {
+                assert!(new.rebuild(&bytes[..len]).is_err(), "{len} of {bytes:?}");
+            }
+        };
+        check(&local);
+        for by in [3, 4] {
+            let message = Payload::new(by).unwrap();
+            local.handle(own, Stimulus::Message { from: client, message: &message }).unwrap();
+            check(&local);
+        }
+        local.handle(own, Stimulus::Crash(None)).unwrap();
+        check(&local);
+    }
+
+    /// The same effects, whether they are encoded or not.
+    #[test]
+    fn unsaved_effects_are_the_same() {
+        let message = Payload::new(3_u32).unwrap();
+        let stimulus = Stimulus::Message { from: Address::client(1), message: &message };
+        let (own, mut saved) = (Address::server(1), Local::new(Box::new(Counter::default())));
+        let mut unsaved = saved.clone();
+        saved.handle(own, stimulus).unwrap();
+        assert_eq!(unsaved.handle_unsaved(own, stimulus).unwrap().persisted, Some(0));
+        assert_eq!(unsaved.encode(), saved.encode());
+    }
+}

@@ -1,0 +1,37 @@
+//! The semantics that searches, simulations, deployments and traces share. A lab's nodes need none of this.
+//!
+//! | rule | defined by |
+//! |---|---|
+//! | what a step or a crash does to its node | [`Local::apply`], for a [`Transition`] |
+//! | which inputs a node accepts | [`Local::admits`], [`TimerQueue::fireable`], [`within_budget`] |
+//! | which timer waits for which | [`blockers`] |
+//! | which messages may arrive, and what a delivery removes | [`Links`]; [`Outbox`] applies it to the messages of one sender |
+//! | partitions and stopped timers | [`Delivery`] |
+//!
+//! [`testing`](crate::testing) has an example.
+
+pub(crate) mod action;
+pub(crate) mod any_node;
+mod delivery;
+pub(crate) mod event;
+mod fault;
+pub mod guard;
+mod links;
+pub(crate) mod local;
+mod outbox;
+pub(crate) mod system;
+pub(crate) mod timers;
+pub(crate) mod transition;
+mod with_actions;
+
+pub use action::Action;
+pub use any_node::{AnyEffect, AnyNode, Effects};
+pub use delivery::Delivery;
+pub use event::{Envelope, Event, Interrupted};
+pub use fault::HandlerFault;
+pub use links::Links;
+pub use local::{Applied, Local, Refusal, Sent, Unsaved, within_budget};
+pub use outbox::{Outbox, dedup};
+pub use system::{System, SystemError};
+pub use timers::{PendingTimer, TimerQueue, blockers};
+pub use transition::{During, Input, Output, Stimulus, Transition};
