@@ -2,7 +2,7 @@
 //!
 //! A **state** of a system consists of the fields of every node, its pending timers, the data it persisted, and the
 //! messages it has sent. By default, the network never forgets: delivering a message removes nothing, so a search covers loss,
-//! duplication, delay and reordering without separate events for them. A [search](fn@bfs) visits states, checks
+//! duplication, delay and reordering without separate events for them. A [search](Query) visits states, checks
 //! [`Settings::invariants`] in each, and ends with a [`Verdict`]: every state was visited, a goal was found, something
 //! is violated, or a budget is spent.
 //!
@@ -18,7 +18,7 @@
 //! ```
 //! use framework::{Address, Context, Node};
 //! use framework::testing::{Outcome, Predicate, System};
-//! use search::{Settings, State};
+//! use search::{Query, Settings};
 //! use serde::{Deserialize, Serialize};
 //!
 //! #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -53,7 +53,7 @@
 //!     if x.leader && y.leader { Outcome::fails(format!("{a} and {b} both lead")) } else { Outcome::holds() }
 //! });
 //!
-//! let results = search::bfs(&State::initial(&system)?, &Settings::default().invariant(one_leader));
+//! let results = Query::new(Settings::default().invariant(one_leader)).run(&system)?.results;
 //! assert_eq!(results.verdict.to_string(), "violated: one leader: server1 and server2 both lead");
 //! let events: Vec<String> = results.trace.unwrap().events.iter().map(|event| event.to_string()).collect();
 //! assert_eq!(events, ["server1's timer Election fires", "server2's timer Election fires"]);
@@ -62,16 +62,15 @@
 //!
 //! # Where to read next
 //!
-//! - [`bfs`](fn@bfs), [`bfs_from`], [`guided`] and [`random_dfs`](fn@random_dfs): the strategies. A search can start from the goal states of another.
-//!   [`bfs_on_disk`] is for searches that outgrow memory or take hours. [`BreadthFirst::reduce`] drops dominated states.
+//! - [`Query`]: the way in, with its [`Strategy`], [`Liveness`] properties and storage. It gives a [`Report`].
 //! - [`Settings`] and [`Delivery`]: the properties to check, the possible events, and the limits.
 //! - [`Results`], [`Verdict`], [`Coverage`]: the output. [`replay`](fn@replay), [`shorten`](fn@shorten) and
 //!   [`minimize`](fn@minimize): tools for a [`Trace`].
 //! - [`guide`]: pages on crashes and on linearizability. [`can_always_finish`], [`livelock()`], [`profile()`] and [`Missed`] have
 //!   their own.
-//! - How it works: `ARCHITECTURE.md`, then the modules `space` and `visited`.
+//! - How it works: `docs/engine.md`, then the modules from `query` down to `model`.
 
-// From the top down: each module uses those below it.
+// From the top down. `settings` and `results` are the vocabulary of all layers.
 mod query;
 
 mod analysis;
@@ -84,6 +83,7 @@ mod storage;
 
 mod model;
 
+mod compat;
 mod results;
 mod settings;
 
@@ -98,29 +98,35 @@ pub mod guide {
 pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
-pub use analysis::livelock::livelock;
-pub use analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
-pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
-pub use analysis::trap::{
-    CanFinish, FinishAnswer, Probe, Trap, can_always_finish, can_always_finish_from, can_always_finish_within,
-};
-pub use counterexample::minimize::{Target, is_one_minimal, minimize};
-pub use counterexample::record;
-pub use counterexample::replay::{ReplayError, replay};
-pub use counterexample::shorten;
-pub use model::faults::Faults;
-pub use model::observe::Follower;
-pub use model::state::{State, StepError};
-pub use query::keep_going::{Findings, keep_going};
+pub use query::omission::Omission;
+pub use query::refusal::{Feature, Refusal};
+pub use query::report::{Conclusion, Details, QueryError, Report};
+pub use query::start::{Search, Start};
+pub use query::{DEFAULT_STATES, Liveness, Query, Strategy};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;
+
+pub use analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
+pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
+pub use analysis::trap::{CanFinish, FinishAnswer, Probe, Trap};
+
+pub use strategy::exhaustive::Reduction;
+pub use strategy::guided::Reach;
+pub use strategy::walk::random::Random;
+
+pub use counterexample::minimize::{Target, is_one_minimal, minimize};
+pub use counterexample::replay::{ReplayError, replay};
+pub use counterexample::{record, shorten};
+
 pub use storage::disk::{Disk, DiskError};
 pub use storage::peers::{Lost, PROCESSES_MAX, Peers, Share};
 pub use storage::space::NODES_MAX;
-pub use strategy::exhaustive::{BreadthFirst, Reduction, Searched, bfs, bfs_from, bfs_on_disk, bfs_with};
-pub use strategy::guided::{GUIDED_STEPS, Guided, Reach, guided};
-pub use strategy::walk::random::Random;
-pub use strategy::walk::{RandomDfs, random_dfs};
+
+pub use model::faults::Faults;
+pub use model::observe::Follower;
+pub use model::state::{State, StepError};
+
+pub use compat::*;
 
 // Former paths, kept for existing programs.
 #[doc(hidden)]

@@ -113,6 +113,11 @@ impl Verdict {
         }
     }
 
+    /// Returns whether the search found a bug: in the protocol, in a handler or in a predicate.
+    pub fn is_failure(&self) -> bool {
+        !matches!(self, Self::Exhausted | Self::GoalFound { .. } | Self::BudgetSpent(_) | Self::Canceled)
+    }
+
     /// Returns whether two verdicts have the same finding: the same invariant, goal or handler with the same problem.
     /// The minimizer preserves this, not just any failure.
     pub fn is_same_finding(&self, other: &Self) -> bool {
@@ -141,7 +146,7 @@ impl fmt::Display for Verdict {
                 if outcome.reason().is_empty() { Ok(()) } else { write!(f, ": {}", outcome.reason()) }
             }
             Self::Stuck { outcome } => {
-                f.write_str("stuck: no event can change the state any more")?;
+                f.write_str("deadlock: no event can change the state")?;
                 if outcome.reason().is_empty() { Ok(()) } else { write!(f, "; {}", outcome.reason()) }
             }
             Self::Livelock { goal, outcome, round: 0 } => {
@@ -169,7 +174,7 @@ impl fmt::Display for Verdict {
                     Budget::Memory => "memory",
                     Budget::Probes => "probe",
                 };
-                write!(f, "not decided: the {budget} limit was reached before every state was visited")
+                write!(f, "not decided: the {budget} limit was reached")
             }
             Self::Canceled => f.write_str("canceled"),
         }
@@ -343,7 +348,7 @@ impl fmt::Display for Coverage {
             (false, Some(depth)) => writeln!(f, "every state up to depth {depth} was visited and checked")?,
             (false, None) => writeln!(f, "some states were visited and checked, no depth completely")?,
         }
-        writeln!(f, "commutation rule: {}", self.commutation)?;
+        writeln!(f, "partial-order reduction: {}", self.commutation)?;
         if !self.symmetry.is_empty() {
             writeln!(f, "symmetry: {}", self.symmetry)?;
         }
@@ -371,13 +376,13 @@ impl fmt::Display for Coverage {
             writeln!(f, "growing: {growth}")?;
         }
         if let Some(field) = &self.most_varied {
-            writeln!(f, "the most different values: {field}")?;
+            writeln!(f, "fastest-growing field: {field}")?;
         }
         for fatal in &self.passed_over {
-            writeln!(f, "passed over, as if it changed nothing: {fatal}")?;
+            writeln!(f, "skipped as a no-op: {fatal}")?;
         }
         for invariant in &self.vacuous_invariants {
-            writeln!(f, "invariant `{invariant}` saw the same thing in every state: it says nothing here")?;
+            writeln!(f, "invariant `{invariant}` is vacuous: nothing that it reads ever changes")?;
         }
         Ok(())
     }

@@ -81,6 +81,11 @@ impl Faults {
         self
     }
 
+    /// Returns the number of crashes that are allowed.
+    pub fn max_crashes(&self) -> u16 {
+        self.crashes
+    }
+
     /// Returns whether nothing may crash or restart.
     pub fn is_off(&self) -> bool {
         self.crashes == 0 && self.restarts == 0

@@ -1,3 +1,160 @@
-//! The one way into a search.
+//! The one way into a search: a [`Query`] says what to check and how, and running it gives a [`Report`].
+//!
+//! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
+//! its refusals.
 
 pub(crate) mod keep_going;
+pub(crate) mod omission;
+pub(crate) mod refusal;
+pub(crate) mod report;
+mod run;
+pub(crate) mod start;
+mod text;
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use framework::testing::{Guidance, Predicate, Scenario};
+
+use crate::settings::Settings;
+use crate::storage::disk::Disk;
+use crate::storage::peers::Peers;
+
+/// The budget of a query without another limit, in states. Walks count every step.
+pub const DEFAULT_STATES: u64 = 3_000_000;
+
+/// The order in which states are visited.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Strategy {
+    /// Breadth-first search: can exhaust a system, and finds a shortest counterexample.
+    #[default]
+    Bfs,
+    /// [Random walks](crate::random_dfs).
+    Random,
+    /// [Guided walks](crate::guided), which also check progress after healing.
+    Guided,
+}
+
+impl Strategy {
+    /// Every strategy.
+    pub const ALL: &'static [Self] = &[Self::Bfs, Self::Random, Self::Guided];
+
+    /// Returns its name in options, reports and traces.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Bfs => "bfs",
+            Self::Random => "random",
+            Self::Guided => "guided",
+        }
+    }
+
+    /// Returns whether it samples executions, so that finding nothing proves nothing.
+    pub fn samples(self) -> bool {
+        self != Self::Bfs
+    }
+}
+
+impl fmt::Display for Strategy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+impl FromStr for Strategy {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        Self::ALL.iter().copied().find(|strategy| strategy.name() == name).ok_or_else(|| {
+            let names: Vec<&str> = Self::ALL.iter().map(|strategy| strategy.name()).collect();
+            format!("unknown strategy `{name}`; expected one of {}", names.join(", "))
+        })
+    }
+}
+
+/// A liveness property, which is decided on the graph of all states. For deadlocks, see [`Settings::stuck`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum Liveness {
+    /// The goal is reachable from every state; see [`can_always_finish`](crate::can_always_finish).
+    CanFinish(Predicate),
+    /// Every fair run reaches the goal; see [`livelock`](crate::livelock).
+    Eventually(Predicate),
+}
+
+/// A question about a system: a strategy, properties, limits and storage.
+///
+/// ```
+/// # fn check(system: framework::testing::System, safe: framework::testing::Predicate, done: framework::testing::Predicate) {
+/// use search::{Conclusion, Liveness, Query, Settings};
+///
+/// let mut query = Query::new(Settings::default().invariant(safe).crashes(1).restarts(1));
+/// query.liveness.push(Liveness::Eventually(done));
+/// let report = query.run(&system).expect("these options combine");
+/// assert_eq!(report.conclusion, Conclusion::Passed, "{report}");
+/// # }
+/// ```
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Query {
+    /// The safety properties, the permitted events and the limits. A goal in here ends the search.
+    pub settings: Settings,
+
+    /// The strategy.
+    pub strategy: Strategy,
+    /// The seed of walks.
+    pub seed: u64,
+    /// The hints for guided walks.
+    pub guidance: Guidance,
+    /// Whether a breadth-first search [drops dominated states](crate::BreadthFirst::reduce).
+    pub reduce: bool,
+    /// Whether the search [continues after a failure](crate::keep_going).
+    pub keep_going: bool,
+
+    /// Goals that some state must satisfy, since a system that does nothing violates nothing.
+    pub reachable: Vec<Predicate>,
+    /// The liveness properties. They are checked if the search finds no failure.
+    pub liveness: Vec<Liveness>,
+    /// Whether a skipped field or a vacuous invariant prevents a pass.
+    pub strict: bool,
+
+    /// The number of random walks.
+    pub probes: Option<u64>,
+    /// A [limit on the work](crate::BreadthFirst::max_handler_calls) of a breadth-first search.
+    pub max_handler_calls: Option<u64>,
+    /// Whether reaching a limit on depth, states, walks or time is a pass. Running out of memory never is.
+    pub accept_bound: bool,
+
+    /// The folder for checkpoints and spilled states.
+    pub disk: Option<Disk>,
+    /// The processes that share the search. Each of them runs the same query.
+    pub peers: Option<Arc<Peers>>,
+}
+
+impl Query {
+    /// Returns a query for a breadth-first search in memory.
+    pub fn new(settings: Settings) -> Self {
+        Self { settings, ..Self::default() }
+    }
+
+    /// Returns a query for the properties and goals of a scenario.
+    pub fn of(scenario: &Scenario) -> Self {
+        let settings = Settings {
+            invariants: scenario.invariants.clone(),
+            step_invariants: scenario.step_invariants.clone(),
+            monitors: scenario.monitors.clone(),
+            ..Settings::default()
+        };
+        Self { reachable: scenario.goals.clone(), ..Self::new(settings) }
+    }
+
+    /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.
+    fn is_unlimited(&self) -> bool {
+        let Settings { max_depth, max_states, max_time, max_memory, .. } = &self.settings;
+        let ends_bfs =
+            max_depth.is_some() || self.disk.is_some() || (max_memory.is_some() && !self.accept_bound);
+        let ends_strategy = if self.strategy.samples() { self.probes.is_some() } else { ends_bfs };
+        max_states.is_none() && max_time.is_none() && !ends_strategy
+    }
+}

@@ -29,7 +29,7 @@ pub struct Peers {
     link: Option<Mutex<Link>>,
 }
 
-static NONE: Peers = Peers { me: 0, count: 1, link: None };
+static NONE: Peers = Peers::alone();
 
 /// A connection to the program that passes messages on, and how much it was used.
 #[derive(Debug)]
@@ -64,6 +64,11 @@ impl From<io::Error> for Lost {
 }
 
 impl Peers {
+    /// Returns a group of one process. It can stand in for others while a query is validated.
+    pub const fn alone() -> Self {
+        Self { me: 0, count: 1, link: None }
+    }
+
     /// Returns the peers of a process that searches alone.
     pub(crate) fn none() -> &'static Self {
         &NONE

@@ -223,7 +223,7 @@ fn an_invariant_that_cannot_fail_is_in_the_report() {
     let results = search::bfs(&paxos(), &settings);
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::Depth));
     assert_eq!(results.coverage.vacuous_invariants, ["acceptor3 has promised nothing", "true"]);
-    assert!(results.coverage.to_string().contains("invariant `true` saw the same thing in every state"));
+    assert!(results.coverage.to_string().contains("invariant `true` is vacuous"));
 }
 
 #[test]

@@ -13,6 +13,7 @@ use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::strategy::bfs::Bfs;
 use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::exhaustive::BreadthFirst;
 use framework::testing::guard;
 use region::{Region, Round};
 
@@ -25,15 +26,15 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
         explain_missed: false,
         ..settings.clone()
     };
+    let starts = std::slice::from_ref(start);
     if guard::catch(|| goal.check(&start.view()).is_ok()).unwrap_or(false) {
-        return crate::strategy::exhaustive::bfs(start, &settings.goal(goal.clone()));
+        return BreadthFirst::new(&settings.goal(goal.clone())).run(starts).results;
     }
     if settings.faults.ignored.liveness {
-        return crate::strategy::exhaustive::bfs(start, &settings);
+        return BreadthFirst::new(&settings).run(starts).results;
     }
     // Runs end where they reach the goal.
     let settings = settings.prune(goal.clone()).stuck_unless(goal.clone());
-    let starts = std::slice::from_ref(start);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,
         Err(results) => return *results,

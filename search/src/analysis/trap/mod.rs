@@ -79,23 +79,7 @@ pub struct Probe {
     pub events_max: usize,
 }
 
-#[doc = include_str!("../../../docs/finish.md")]
-///
-/// Goals and stuck states of the settings are ignored; invariants are checked as always.
-pub fn can_always_finish(start: &State, settings: &Settings, goal: &Predicate) -> CanFinish {
-    can_always_finish_from(std::slice::from_ref(start), settings, goal)
-}
-
-/// Like [`can_always_finish`], from several states.
-///
-/// # Panics
-///
-/// Panics if `starts` is empty, or if its states belong to different systems.
-pub fn can_always_finish_from(starts: &[State], settings: &Settings, goal: &Predicate) -> CanFinish {
-    can_always_finish_within(starts, settings, goal, u64::MAX)
-}
-
-/// As [`can_always_finish_from`], with a [limit on handler calls](crate::BreadthFirst::max_handler_calls).
+/// As [`can_always_finish_from`](crate::can_always_finish_from), with a [limit on handler calls](crate::BreadthFirst::max_handler_calls).
 pub fn can_always_finish_within(
     starts: &[State],
     settings: &Settings,

@@ -1,4 +1,4 @@
-//! The breadth-first searches that callers start, with the reasons for missed goals.
+//! Exhaustive search: runs [`bfs`](super::bfs) or [`reduce`], and starts over whenever a reduction turns out to be unsound.
 
 pub(crate) mod plan;
 
@@ -7,6 +7,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::analysis::missed;
+use crate::counterexample::minimize::Target;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
@@ -18,44 +19,6 @@ use crate::strategy::bfs::Bfs;
 use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
 use crate::strategy::reduce::{self, Reduced, Stop};
-
-/// Searches from one state.
-///
-/// Visits the states in order of depth, so the trace to a violation or a goal is one of the shortest.
-///
-/// Source: DSLabs `Search.bfs`.
-pub fn bfs(start: &State, settings: &Settings) -> Results {
-    bfs_from(std::slice::from_ref(start), settings)
-}
-
-/// Searches from several states at once, such as all goal states of a stage before. They must be states of one system.
-///
-/// # Panics
-///
-/// Panics if `starts` is empty, or if its states belong to different systems.
-pub fn bfs_from(starts: &[State], settings: &Settings) -> Results {
-    BreadthFirst::new(settings).run(starts).results
-}
-
-#[doc = include_str!("../../../docs/together.md")]
-pub fn bfs_with(peers: &Peers, start: &State, settings: &Settings) -> Result<(Results, Vec<Share>), Lost> {
-    let searched = BreadthFirst::new(settings).run_with(std::slice::from_ref(start), peers)?;
-    Ok((searched.results, searched.shares))
-}
-
-/// Searches like [`bfs_from`], with a folder: states that memory has no room for go to files, and the search can continue from its
-/// last checkpoint after its process has ended. The results are the same.
-///
-/// # Errors
-///
-/// When the files cannot be used, or the search in the folder is not this one.
-///
-/// # Panics
-///
-/// As [`bfs_from`].
-pub fn bfs_on_disk(starts: &[State], settings: &Settings, disk: &Disk) -> Result<Results, DiskError> {
-    BreadthFirst::new(settings).run_on_disk(starts, disk).map(|searched| searched.results)
-}
 
 /// A breadth-first search with options beyond its [`Settings`].
 ///
@@ -127,7 +90,7 @@ impl Searched {
 }
 
 impl<'s> BreadthFirst<'s> {
-    /// Prepares the search that [`bfs_from`] runs.
+    /// Prepares the search that [`bfs_from`](crate::bfs_from) runs.
     pub fn new(settings: &'s Settings) -> Self {
         Self { settings, reduce: false, max_handler_calls: u64::MAX }
     }
@@ -154,12 +117,12 @@ impl<'s> BreadthFirst<'s> {
     ///
     /// # Panics
     ///
-    /// As [`bfs_from`].
+    /// As [`bfs_from`](crate::bfs_from).
     pub fn run(self, starts: &[State]) -> Searched {
         self.search(starts, Peers::none(), None).expect(IN_MEMORY)
     }
 
-    /// Searches with other processes, as [`bfs_with`].
+    /// Searches with other processes, as [`bfs_with`](crate::bfs_with).
     ///
     /// # Errors
     ///
@@ -171,7 +134,7 @@ impl<'s> BreadthFirst<'s> {
         })
     }
 
-    /// Searches with checkpoints, as [`bfs_on_disk`]. A reduced search does not spill: its states must fit into memory.
+    /// Searches with checkpoints, as [`bfs_on_disk`](crate::bfs_on_disk). A reduced search does not spill: its states must fit into memory.
     ///
     /// # Errors
     ///
@@ -201,10 +164,11 @@ impl<'s> BreadthFirst<'s> {
         reduce::obstacle(starts, self.settings).map_or(mode, |reason| Mode::Unreduced(reason.to_owned()))
     }
 
-    /// Searches, and begins again whenever the plan changes.
+    /// Searches, and starts over whenever the plan changes. If the last attempt runs out of budget, a failure that an earlier
+    /// one found is the result.
     fn search(self, starts: &[State], peers: &Peers, mut files: Option<&mut Files>) -> Fallible<Searched> {
         let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
-        let begun = std::time::Instant::now();
+        let (begun, mut known) = (std::time::Instant::now(), None);
         loop {
             let symmetry = self.settings.symmetry && plan.difference.is_none();
             let settings = Settings { symmetry, ..self.settings.clone() };
@@ -214,12 +178,15 @@ impl<'s> BreadthFirst<'s> {
             };
             (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
             let searched = if plan.mode == Mode::Reduced {
-                reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut plan)?
+                reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut plan, &mut known)?
             } else {
-                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut plan)?
+                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut plan, &mut known)?
             };
             if let Some(mut searched) = searched {
-                let Results { verdict, stats, coverage, .. } = &mut searched.results;
+                let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
+                if let Some(known) = known.filter(|_| matches!(verdict, Verdict::BudgetSpent(_))) {
+                    (*verdict, *trace) = (known.verdict, known.trace);
+                }
                 if let Some(difference) = plan.difference {
                     coverage.symmetry = format!("off: {difference}");
                 }
@@ -234,15 +201,23 @@ impl<'s> BreadthFirst<'s> {
     }
 
     /// Visits every state. Returns `None` if it has changed the plan.
-    fn plain(self, mut bfs: Bfs<'_>, starts: &[State], plan: &mut Plan) -> Fallible<Option<Searched>> {
+    fn plain(
+        self,
+        mut bfs: Bfs<'_>,
+        starts: &[State],
+        plan: &mut Plan,
+        known: &mut Option<Results>,
+    ) -> Fallible<Option<Searched>> {
         bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
         let position = bfs.resume(starts)?;
         let ending = bfs.run_from(position, starts)?;
         if plan.drops_symmetry(&bfs.engine.space) {
+            remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
         }
         if bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
             plan.mode = self.unless_obstacle(starts, Mode::Reduced);
+            remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
         }
         let shares = bfs.storage.peers.shares(bfs.storage.owned(), bfs.engine.begun.elapsed())?;
@@ -264,10 +239,20 @@ impl<'s> BreadthFirst<'s> {
 }
 
 /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
-fn reduced(mut search: Reduced<'_>, starts: &[State], plan: &mut Plan) -> Fallible<Option<Searched>> {
+fn reduced(
+    mut search: Reduced<'_>,
+    starts: &[State],
+    plan: &mut Plan,
+    known: &mut Option<Results>,
+) -> Fallible<Option<Searched>> {
     let ending = match search.run(starts) {
         Stop::Failed(failure) => return Err(failure),
-        _ if plan.drops_symmetry(&search.engine.space) => return Ok(None),
+        stop if plan.drops_symmetry(&search.engine.space) => {
+            if let Stop::Ended(ending) = stop {
+                remember(&mut search.engine, ending, starts, known);
+            }
+            return Ok(None);
+        }
         Stop::Unsound(reason) => {
             plan.mode = Mode::Unreduced(reason);
             return Ok(None);
@@ -284,4 +269,18 @@ fn reduced(mut search: Reduced<'_>, starts: &[State], plan: &mut Plan) -> Fallib
         results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
     }
     Ok(Some(Searched { reduction: Some(Reduction::On { tuples }), shares, ..Searched::of(results) }))
+}
+
+/// Keeps the failure of an attempt that is given up, if a replay confirms it.
+fn remember(engine: &mut Engine<'_>, ending: Ending, starts: &[State], known: &mut Option<Results>) {
+    if known.is_some() || !matches!(ending, Ending::Found(_)) {
+        return;
+    }
+    let results = engine.finish(ending, starts);
+    let target = Target::new(&results.verdict, engine.settings);
+    let recurs =
+        results.trace.as_ref().is_some_and(|trace| target.is_reached_by(&trace.start, &trace.events));
+    if results.verdict.is_failure() && recurs {
+        *known = Some(results);
+    }
 }

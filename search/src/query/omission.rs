@@ -1,0 +1,117 @@
+//! What a search without a failure has left out.
+
+use std::fmt;
+
+use framework::testing::{Delivery, Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
+use trace::numbers::counted;
+
+use super::Query;
+use crate::model::state::State;
+use crate::results::{Budget, Results, Verdict};
+use crate::settings::Settings;
+
+/// Something about which a pass says nothing.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Omission {
+    /// Walks sampled the executions.
+    Sampled,
+    /// The states after this many.
+    States(u64),
+    /// The states beyond this depth.
+    Depth(u32),
+    /// The successors of the states that the prune with this name cut.
+    Pruned(String),
+    /// The events of links or timers that are switched off.
+    SwitchedOff,
+    /// The executions with more crashes than this.
+    Crashes(u16),
+    /// A field that serde skips, so that states which differ in it count as one.
+    SkippedField(String),
+    /// An invariant or monitor that applied to no node, or to none that ever changed.
+    Vacuous(String),
+}
+
+impl Omission {
+    /// Returns whether it points to a mistake in the model, and so fails a [strict](Query::strict) query.
+    pub fn is_suspicious(&self) -> bool {
+        matches!(self, Self::SkippedField(_) | Self::Vacuous(_))
+    }
+
+    /// Returns the line of a report for some omissions, unless there are none.
+    pub fn line<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Option<String> {
+        let parts: Vec<String> = omissions.into_iter().map(Self::to_string).collect();
+        (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
+    }
+}
+
+impl fmt::Display for Omission {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Sampled => f.write_str("executions that were not sampled"),
+            Self::States(states) => write!(f, "all but the first {}", counted(*states, "state")),
+            Self::Depth(depth) => write!(f, "states beyond depth {depth}"),
+            Self::Pruned(prune) => write!(f, "states after `{prune}`"),
+            Self::SwitchedOff => f.write_str("links and timers that are switched off"),
+            Self::Crashes(0) => f.write_str("crashes"),
+            Self::Crashes(count) => write!(f, "crashes beyond {count}"),
+            Self::SkippedField(field) => write!(f, "the field `{field}`, which serde skips"),
+            Self::Vacuous(name) => write!(f, "the invariant `{name}`, which applied to nothing"),
+        }
+    }
+}
+
+/// Lists the omissions of a search. `inapplicable` is the result of [`inapplicable`].
+pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> Vec<Omission> {
+    let Results { verdict, stats, coverage, .. } = results;
+    let mut omissions = Vec::from_iter(match verdict {
+        Verdict::BudgetSpent(_) if query.strategy.samples() => Some(Omission::Sampled),
+        Verdict::BudgetSpent(Budget::Depth) => Some(Omission::Depth(stats.depth)),
+        Verdict::BudgetSpent(_) => Some(Omission::States(stats.states)),
+        _ => None,
+    });
+    let cutting = coverage.prunes.iter().filter(|(_, states)| *states > 0);
+    omissions.extend(cutting.map(|(prune, _)| Omission::Pruned(prune.clone())));
+    omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
+    omissions.push(Omission::Crashes(query.settings.faults.max_crashes()));
+    omissions.extend(coverage.ignored_fields.iter().cloned().map(Omission::SkippedField));
+    omissions.extend(coverage.vacuous_invariants.iter().chain(inapplicable).cloned().map(Omission::Vacuous));
+    omissions.sort();
+    omissions.dedup();
+    omissions
+}
+
+/// Returns the names of the properties that apply to no node of the system, typically because they name another type.
+///
+/// Reading a node of the right type is recorded even while it is down, and a predicate that reads nothing is constant. So one
+/// evaluation decides this, however small the search. That does not hold for a step invariant that looks at the event first, so
+/// only those of one node are judged.
+pub(super) fn inapplicable(settings: &Settings, start: &State) -> Vec<String> {
+    let reads_nothing = |check: &dyn Fn(&View<'_>)| {
+        let view = start.view();
+        guard::catch(|| check(&view)).is_ok() && view.read_set() == ReadSet::default()
+    };
+    let of_states = settings.invariants.iter().filter(|invariant| {
+        let (view, nodes) = (start.view(), start.addresses());
+        match invariant.parts() {
+            // It reads a single node of its type, too.
+            Parts::EachPair(check) if nodes.iter().all(|node| view.is_up(*node)) => {
+                let mut pairs = (0..nodes.len()).flat_map(|i| (0..i).map(move |j| (nodes[j], nodes[i])));
+                pairs.all(|(a, b)| guard::catch(|| check(&view, a, b).is_none()) == Ok(true))
+            }
+            _ => reads_nothing(&|view| drop(invariant.check(view))),
+        }
+    });
+    let of_steps = settings.step_invariants.iter().filter(|invariant| {
+        let at = |node| {
+            let event = &Event::Restart { node };
+            reads_nothing(&|view| drop(invariant.check(&Step { before: view, event, after: view })))
+        };
+        invariant.is_of_node() && start.addresses().iter().copied().all(at)
+    });
+    let workers = || start.locals.iter().filter_map(|local| local.node.as_worker());
+    let monitors =
+        settings.monitors.iter().filter(|monitor| !workers().any(|worker| monitor.observes(worker)));
+    let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
+    names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
+}

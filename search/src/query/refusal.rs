@@ -1,0 +1,131 @@
+//! The combinations of options that a query refuses.
+
+use std::fmt;
+
+use super::{Liveness, Query, Strategy};
+
+/// An option of a [`Query`] that can conflict with another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Feature {
+    /// A strategy.
+    Strategy(Strategy),
+    /// [`Query::probes`].
+    Probes,
+    /// [`Query::reduce`].
+    Reduce,
+    /// [`Settings::symmetry`](crate::Settings::symmetry).
+    Symmetry,
+    /// [`Settings::goals`](crate::Settings::goals).
+    UntilGoal,
+    /// [`Settings::prunes`](crate::Settings::prunes).
+    Prune,
+    /// [`Settings::step_invariants`](crate::Settings::step_invariants).
+    StepInvariants,
+    /// [`Liveness::CanFinish`].
+    CanFinish,
+    /// [`Liveness::Eventually`].
+    Livelock,
+    /// [`Query::keep_going`].
+    KeepGoing,
+    /// [`Query::disk`].
+    Checkpoint,
+    /// [`Query::peers`].
+    Processes,
+}
+
+impl fmt::Display for Feature {
+    /// Writes the name of its command-line option, without the dashes.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Strategy(strategy) => return write!(f, "strategy {strategy}"),
+            Self::Probes => "probes",
+            Self::Reduce => "reduce",
+            Self::Symmetry => "symmetry",
+            Self::UntilGoal => "until-goal",
+            Self::Prune => "prune",
+            Self::StepInvariants => "step invariants",
+            Self::CanFinish => "can-finish",
+            Self::Livelock => "livelock",
+            Self::KeepGoing => "keep-going",
+            Self::Checkpoint => "checkpoint",
+            Self::Processes => "processes",
+        })
+    }
+}
+
+/// Two options that do not combine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", self.text(&|feature| format!("`{feature}`")))]
+pub struct Refusal {
+    feature: Feature,
+    needs: &'static str,
+    conflict: Feature,
+}
+
+impl Refusal {
+    /// Explains the refusal, with the caller's own names for the options.
+    pub fn text(&self, name: &dyn Fn(Feature) -> String) -> String {
+        format!("{} needs {}; leave {} out", name(self.feature), self.needs, name(self.conflict))
+    }
+}
+
+impl Liveness {
+    fn feature(&self) -> Feature {
+        match self {
+            Self::CanFinish(_) => Feature::CanFinish,
+            Self::Eventually(_) => Feature::Livelock,
+        }
+    }
+}
+
+impl Query {
+    /// Checks that the options combine, as [`run`](Self::run) does first.
+    ///
+    /// # Errors
+    ///
+    /// When two of them conflict.
+    pub fn validate(&self) -> Result<(), Refusal> {
+        use Feature::{CanFinish, Checkpoint, KeepGoing, Livelock, Processes, Reduce, Symmetry, UntilGoal};
+        let strategy = Feature::Strategy(self.strategy);
+        let refuse = |features: &[Feature], needs, conflicts: &[Feature]| {
+            let used = |features: &[Feature]| features.iter().copied().find(|feature| self.uses(*feature));
+            match used(features).zip(used(conflicts)) {
+                Some((feature, conflict)) => Err(Refusal { feature, needs, conflict }),
+                None => Ok(()),
+            }
+        };
+        let liveness: Vec<Feature> = self.liveness.iter().map(Liveness::feature).collect();
+        if self.strategy.samples() {
+            refuse(&liveness, "all states", &[strategy])?;
+            refuse(&[Symmetry, Reduce, Checkpoint, Processes], "a breadth-first search", &[strategy])?;
+        }
+        if self.strategy != Strategy::Random && self.probes.is_some() {
+            let needs = "the strategy `random`";
+            return Err(Refusal { feature: Feature::Probes, needs, conflict: Feature::Probes });
+        }
+        refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
+        refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
+        refuse(&[Livelock], "runs that no bound cuts short", &[Feature::Prune])?;
+        refuse(&[Checkpoint], "a single process", &[Processes])?;
+        refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
+        let single = [UntilGoal, CanFinish, Livelock, Checkpoint, Processes];
+        refuse(&[KeepGoing], "a search that it can repeat in memory", &single)
+    }
+
+    fn uses(&self, feature: Feature) -> bool {
+        match feature {
+            Feature::Strategy(strategy) => self.strategy == strategy,
+            Feature::Probes => self.probes.is_some(),
+            Feature::Reduce => self.reduce,
+            Feature::Symmetry => self.settings.symmetry,
+            Feature::UntilGoal => !self.settings.goals.is_empty(),
+            Feature::Prune => !self.settings.prunes.is_empty(),
+            Feature::StepInvariants => !self.settings.step_invariants.is_empty(),
+            Feature::CanFinish | Feature::Livelock => self.liveness.iter().any(|it| it.feature() == feature),
+            Feature::KeepGoing => self.keep_going,
+            Feature::Checkpoint => self.disk.is_some(),
+            Feature::Processes => self.peers.is_some(),
+        }
+    }
+}

@@ -1,0 +1,130 @@
+//! The answer to a query.
+
+use trace::TraceFile;
+use trace::file::{Finding, Origin};
+
+use super::Query;
+use super::omission::Omission;
+use super::refusal::Refusal;
+use crate::analysis::missed::report::Missed;
+use crate::analysis::trap::{CanFinish, FinishAnswer};
+use crate::counterexample::record::record_with_goals;
+use crate::model::state::State;
+use crate::results::{Results, Trace};
+use crate::storage::disk::DiskError;
+use crate::storage::peers::{Lost, Share};
+use crate::strategy::exhaustive::Reduction;
+use crate::strategy::guided::Reach;
+
+/// The reason why a query has no report.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum QueryError {
+    /// Its options do not combine.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// Its files cannot be used, or belong to another search.
+    #[error(transparent)]
+    Disk(#[from] DiskError),
+    /// Another process exited, or computed something else.
+    #[error(transparent)]
+    Lost(#[from] Lost),
+}
+
+/// The outcome of a whole query. Where several apply, it is the first in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Conclusion {
+    /// A search found one of the [failures](Report::failures).
+    Failed,
+    /// No visited state satisfies a goal.
+    GoalNotFound,
+    /// A goal is unreachable from some state.
+    Trapped,
+    /// A limit was reached that the query does not accept, or it was canceled.
+    Undecided,
+    /// The query is strict, and an omission is [suspicious](Omission::is_suspicious).
+    Vacuous,
+    /// Every property holds, apart from the [omissions](Report::omissions).
+    Passed,
+}
+
+/// The answer to a [`Query`]. It displays as a few lines, without the events of a counterexample.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+#[must_use = "the conclusion may be a failure"]
+pub struct Report {
+    /// The outcome.
+    pub conclusion: Conclusion,
+    /// The main search, unless a later one found a failure. With `keep_going`, the last one.
+    pub results: Results,
+    /// With `keep_going`, the searches before the last one. Each found a distinct failure.
+    pub earlier: Vec<Results>,
+    /// The names of the goals that no visited state satisfies.
+    pub missed_goals: Vec<String>,
+    /// Why the first of them was missed, or why a search that ran out of budget found no goal.
+    pub missed: Option<Missed>,
+    /// The answer to each [`Liveness::CanFinish`](crate::Liveness::CanFinish), with the name of its goal.
+    pub can_finish: Vec<(String, CanFinish)>,
+    /// What the search left out; empty if it found a failure.
+    pub omissions: Vec<Omission>,
+    /// Defaults that took effect, and properties that were confirmed.
+    pub notes: Vec<String>,
+    /// What the strategy has to say about the main search.
+    pub details: Details,
+}
+
+/// The parts of a [`Report`] that depend on the strategy.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Details {
+    /// The report of [`Query::reduce`].
+    pub reduction: Option<Reduction>,
+    /// The part of each process, if there were several.
+    pub shares: Vec<Share>,
+    /// Whether [`Query::max_handler_calls`] ended the search.
+    pub out_of_work: bool,
+    /// The coverage of a guided search.
+    pub reach: Option<Reach>,
+    /// The state in which the first healing run reached its goal.
+    pub recovered: Option<State>,
+}
+
+impl Report {
+    /// Returns the searches that found a failure, in order.
+    pub fn failures(&self) -> impl Iterator<Item = &Results> {
+        self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())
+    }
+
+    /// Returns whether dominated states were dropped.
+    pub fn is_reduced(&self) -> bool {
+        matches!(self.details.reduction, Some(Reduction::On { .. }))
+    }
+}
+
+impl Query {
+    /// Records the trace of one of its searches, if that has one.
+    pub fn record(&self, results: &Results, origin: Origin) -> Option<TraceFile> {
+        record_with_goals(results, &self.settings, &self.reachable, origin, self.strategy.name())
+    }
+
+    /// Records the way to the state nearest to a missed goal, or else into a trap.
+    pub fn record_missed(&self, report: &Report, origin: Origin) -> Option<TraceFile> {
+        let record = |trace: &Trace, kind: &str, name: String, reason: String| {
+            let way = Results { trace: Some(trace.clone()), ..report.results.clone() };
+            let mut file = self.record(&way, origin)?;
+            file.verdict = Finding { kind: kind.to_owned(), name, reason, ..Finding::default() };
+            Some(file)
+        };
+        if let Some(near) = report.missed.as_ref().and_then(|missed| missed.goals.first()) {
+            let reason = format!("goal not found: no visited state satisfies `{}`", near.goal);
+            return record(&near.trace, "goal-not-found", near.goal.clone(), reason);
+        }
+        let (goal, trap) = report.can_finish.iter().find_map(|(goal, found)| match &found.answer {
+            FinishAnswer::Trap(trap) => Some((goal, trap)),
+            _ => None,
+        })?;
+        let reason = format!("`{goal}` is unreachable from the last state");
+        record(&trap.trace, "goal-lost", format!("`{goal}` is still possible"), reason)
+    }
+}

@@ -1,0 +1,272 @@
+//! Runs a query: the main search, then a search for each goal, then the liveness checks.
+
+use framework::testing::Predicate;
+use trace::numbers::counted;
+
+use super::keep_going::keep_going;
+use super::report::{Conclusion, Details, QueryError, Report};
+use super::start::Start;
+use super::{DEFAULT_STATES, Liveness, Query, Strategy, omission};
+use crate::analysis::livelock::livelock;
+use crate::analysis::trap::{CanFinish, FinishAnswer, can_always_finish_within};
+use crate::model::state::State;
+use crate::results::{Budget, Results, Verdict};
+use crate::settings::Settings;
+use crate::storage::disk::Disk;
+use crate::strategy::exhaustive::{BreadthFirst, Searched};
+use crate::strategy::guided::{Guided, guided};
+use crate::strategy::walk::{RandomDfs, random_dfs};
+
+impl Query {
+    /// Answers the query.
+    ///
+    /// # Errors
+    ///
+    /// When its options do not combine, or its files or peers fail.
+    ///
+    /// # Panics
+    ///
+    /// Without a start state, or with several for anything but a breadth-first search and [`Liveness::CanFinish`].
+    pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
+        self.validate()?;
+        let mut settings = self.settings.clone();
+        if self.is_unlimited() {
+            settings.max_states = Some(DEFAULT_STATES);
+        }
+        let run = Run { query: self, start, settings };
+        let mut report = run.main_search()?;
+        if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
+            report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
+        }
+        if report.earlier.is_empty() {
+            run.reach_goals(&mut report)?;
+            run.check_liveness(&mut report);
+        }
+        report.conclusion = self.conclude(&report);
+        if report.conclusion == Conclusion::Failed {
+            report.omissions.clear();
+        }
+        Ok(report)
+    }
+
+    /// Runs the strategy once.
+    fn search(
+        &self,
+        starts: &[State],
+        settings: &Settings,
+        disk: Option<&Disk>,
+    ) -> Result<(Results, Details), QueryError> {
+        Ok(match self.strategy {
+            Strategy::Bfs => {
+                let search = BreadthFirst::new(settings).reduce(self.reduce).max_handler_calls(self.calls());
+                let Searched { results, reduction, shares, out_of_work } = match (&self.peers, disk) {
+                    (Some(peers), _) => search.run_with(starts, peers)?,
+                    (None, Some(disk)) => search.run_on_disk(starts, disk)?,
+                    (None, None) => search.run(starts),
+                };
+                (results, Details { reduction, shares, out_of_work, ..Details::default() })
+            }
+            Strategy::Random => {
+                let random = RandomDfs { seed: self.seed, probes: self.probes };
+                (random_dfs(only(starts), settings, random), Details::default())
+            }
+            Strategy::Guided => {
+                let Guided { results, reach, recovered } =
+                    guided(only(starts), settings, &self.guidance, self.seed);
+                (results, Details { reach: Some(reach), recovered, ..Details::default() })
+            }
+        })
+    }
+
+    fn calls(&self) -> u64 {
+        self.max_handler_calls.unwrap_or(u64::MAX)
+    }
+
+    /// Returns whether a search without a finding went as far as the query demands.
+    fn is_enough(&self, verdict: &Verdict) -> bool {
+        match verdict {
+            Verdict::Exhausted => true,
+            Verdict::BudgetSpent(budget) => self.accept_bound && *budget != Budget::Memory,
+            _ => false,
+        }
+    }
+
+    fn conclude(&self, report: &Report) -> Conclusion {
+        let verdict = &report.results.verdict;
+        let answers = || report.can_finish.iter().map(|(_, found)| found);
+        // An exhausted search leaves it open if a prune hides successors, which is no accepted bound.
+        let is_open = |found: &CanFinish| {
+            let verdict = &found.search.verdict;
+            matches!(found.answer, FinishAnswer::NotDecided { .. })
+                && (*verdict == Verdict::Exhausted || !self.is_enough(verdict))
+        };
+        let is_decided = matches!(verdict, Verdict::GoalFound { .. }) || self.is_enough(verdict);
+        if report.failures().next().is_some() {
+            Conclusion::Failed
+        } else if !report.missed_goals.is_empty() {
+            Conclusion::GoalNotFound
+        } else if answers().any(|found| matches!(found.answer, FinishAnswer::Trap(_))) {
+            Conclusion::Trapped
+        } else if !is_decided || answers().any(is_open) {
+            Conclusion::Undecided
+        } else if self.strict && report.omissions.iter().any(|omission| omission.is_suspicious()) {
+            Conclusion::Vacuous
+        } else {
+            Conclusion::Passed
+        }
+    }
+}
+
+/// A query with its start, and its settings with the defaults filled in.
+struct Run<'a> {
+    query: &'a Query,
+    start: &'a dyn Start,
+    settings: Settings,
+}
+
+impl Run<'_> {
+    fn main_search(&self) -> Result<Report, QueryError> {
+        let query = self.query;
+        let (mut notes, mut inapplicable, mut can_finish) = (Vec::new(), Vec::new(), Vec::new());
+        let mut details = Ok(Details::default());
+        let mut once = |settings: &Settings| {
+            let search = &mut |starts: &[State], settings: &Settings| {
+                let results = match query.liveness.first() {
+                    // Its search visits the same states and checks the same invariants.
+                    Some(Liveness::CanFinish(goal)) if settings.stuck.is_none() => {
+                        let found = can_always_finish_within(starts, settings, goal, query.calls());
+                        can_finish.push((goal.name().to_owned(), found.clone()));
+                        found.search
+                    }
+                    _ => split(query.search(starts, settings, query.disk.as_ref()), &mut details),
+                };
+                // Only predicates that the search has survived are safe to call again.
+                if results.stats.states > 0 && !results.verdict.is_failure() {
+                    inapplicable = omission::inapplicable(settings, &starts[0]);
+                }
+                results
+            };
+            self.start.search(settings, search, &mut notes)
+        };
+        let (earlier, results) = if query.keep_going {
+            let findings = keep_going(&self.settings, once);
+            (findings.failures, findings.rest)
+        } else {
+            (Vec::new(), once(&self.settings))
+        };
+        if results.verdict.is_failure() {
+            can_finish.clear();
+        }
+        Ok(Report {
+            conclusion: Conclusion::Undecided,
+            omissions: omission::of(query, &results, &inapplicable),
+            missed: results.missed.clone(),
+            missed_goals: Vec::new(),
+            details: details?,
+            results,
+            earlier,
+            can_finish,
+            notes,
+        })
+    }
+
+    /// Searches for each goal, within the limits of the main search.
+    fn reach_goals(&self, report: &mut Report) -> Result<(), QueryError> {
+        let query = self.query;
+        if !query.is_enough(&report.results.verdict) {
+            return Ok(());
+        }
+        if !self.settings.goals.is_empty() {
+            report.missed_goals = self.settings.goals.iter().map(|goal| goal.name().to_owned()).collect();
+            return Ok(());
+        }
+        for (number, goal) in (1..).zip(&query.reachable) {
+            let folder = |disk: &Disk| Disk::new(disk.folder.join(format!("goal-{number}"))).or_resume();
+            let (disk, mut details) = (query.disk.as_ref().map(folder), Ok(Details::default()));
+            let found = self.again(&self.settings.clone().goal(goal.clone()), &mut |starts, settings| {
+                split(query.search(starts, settings, disk.as_ref()), &mut details)
+            });
+            details?;
+            if let Verdict::GoalFound { .. } = found.verdict {
+                let is_least = !report.is_reduced() && !query.strategy.samples();
+                let first =
+                    if is_least { format!(", first at depth {}", found.stats.depth) } else { String::new() };
+                report.notes.push(format!("goal reached: {}{first}", goal.name()));
+            } else if query.is_enough(&found.verdict) {
+                report.missed_goals.push(goal.name().to_owned());
+                report.missed = report.missed.take().or(found.missed);
+            } else {
+                report.results = found;
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_liveness(&self, report: &mut Report) {
+        // The main search may have answered the first.
+        for property in &self.query.liveness[report.can_finish.len()..] {
+            if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
+                return;
+            }
+            match property {
+                Liveness::CanFinish(goal) => self.find_trap(goal, report),
+                // That no state satisfies a goal says more than a run that misses it.
+                Liveness::Eventually(_) if !report.missed_goals.is_empty() => {}
+                Liveness::Eventually(goal) => self.find_livelock(goal, report),
+            }
+        }
+    }
+
+    fn find_trap(&self, goal: &Predicate, report: &mut Report) {
+        let search = self.again(&self.settings, &mut |starts, settings| {
+            let found = can_always_finish_within(starts, settings, goal, self.query.calls());
+            report.can_finish.push((goal.name().to_owned(), found.clone()));
+            found.search
+        });
+        if search.verdict.is_failure() {
+            report.results = search;
+        }
+    }
+
+    fn find_livelock(&self, goal: &Predicate, report: &mut Report) {
+        // The main search has checked these, and the states of monitors would multiply those of the system.
+        let (invariants, step_invariants, monitors) = Default::default();
+        let settings = Settings { invariants, step_invariants, monitors, ..self.settings.clone() };
+        let found = self.again(&settings, &mut |starts, settings| livelock(only(starts), settings, goal));
+        let goal = goal.name();
+        match found.verdict {
+            Verdict::Exhausted | Verdict::GoalFound { .. } => {
+                report.notes.push(format!("no livelock: every fair run reaches `{goal}`"));
+            }
+            Verdict::BudgetSpent(_) => {
+                report.notes.push(format!("whether every fair run reaches `{goal}` is not decided"));
+                report.results.verdict = found.verdict;
+            }
+            _ => report.results = found,
+        }
+    }
+
+    /// Runs a search after the main one.
+    fn again(&self, settings: &Settings, search: super::start::Search<'_>) -> Results {
+        self.start.search(settings, search, &mut Vec::new())
+    }
+}
+
+/// Returns the results of a search, and stores its details or its error.
+fn split(
+    searched: Result<(Results, Details), QueryError>,
+    rest: &mut Result<Details, QueryError>,
+) -> Results {
+    let (results, details) = match searched {
+        Ok((results, details)) => (results, Ok(details)),
+        Err(error) => (Verdict::Canceled.into(), Err(error)),
+    };
+    *rest = details;
+    results
+}
+
+fn only(starts: &[State]) -> &State {
+    assert_eq!(starts.len(), 1, "this search starts from one state");
+    &starts[0]
+}

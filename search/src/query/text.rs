@@ -1,0 +1,123 @@
+//! The text of a report.
+
+use std::fmt;
+
+use trace::numbers::{counted, grouped, rough, seconds};
+use trace::text::one_line;
+
+use super::omission::Omission;
+use super::report::{Conclusion, Report};
+use crate::analysis::trap::FinishAnswer;
+use crate::results::{Stats, Verdict};
+
+/// The most events that are listed on the way into a trap.
+const EVENTS_MAX: usize = 15;
+
+impl Report {
+    /// Returns the first line: the verdict of [`results`](Self::results), or what prevents a pass in spite of it.
+    pub fn headline(&self) -> String {
+        let (verdict, goals) = (&self.results.verdict, self.missed_goals.join("` or `"));
+        one_line(&match self.conclusion {
+            Conclusion::GoalNotFound if *verdict == Verdict::Exhausted => {
+                format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
+            }
+            Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),
+            Conclusion::Trapped => "trap: a goal is unreachable from some states".to_owned(),
+            Conclusion::Vacuous => {
+                "not a pass in strict mode: a field is skipped, or an invariant is vacuous".to_owned()
+            }
+            Conclusion::Passed if matches!(verdict, Verdict::BudgetSpent(_)) => {
+                "passed within its bound: no failure in the visited states".to_owned()
+            }
+            _ => verdict.to_string(),
+        })
+    }
+
+    /// Returns the lines after the headline, one fact each.
+    pub fn facts(&self) -> Vec<String> {
+        let results = &self.results;
+        let mut lines = vec![results.stats.to_string()];
+        let mut add = |text: String| lines.extend(text.lines().map(str::to_owned));
+        self.details.reach.iter().for_each(|reach| add(reach.to_string()));
+        self.details.reduction.iter().for_each(|reduction| add(one_line(&format!("reduction: {reduction}"))));
+        match results.stats.states {
+            0 if results.verdict.is_failure() => {
+                add("the nodes could not be started, so no state was visited".to_owned())
+            }
+            0 => add("no state was visited".to_owned()),
+            _ => add(results.coverage.to_string()),
+        }
+        if matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous) {
+            lines.extend(Omission::line(&self.omissions).map(|line| one_line(&line)));
+        }
+        lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
+        lines.extend(self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)));
+        lines
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}\n{}", self.headline(), self.facts().join("\n"))
+    }
+}
+
+impl fmt::Display for Stats {
+    /// Writes `81 states, depth 12, 324 steps, 20 handler calls, 0.01 s (8100 states/s), 37 bytes a state`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}, depth {}", counted(self.states, "state"), grouped(self.depth.into()))?;
+        if self.probes > 0 {
+            write!(f, ", {}", counted(self.probes, "probe"))?;
+        }
+        let (steps, calls) = (counted(self.generated, "step"), counted(self.handler_calls, "handler call"));
+        write!(f, ", {steps}, {calls}, {}", seconds(self.elapsed))?;
+        // The rate of a very short search is meaningless.
+        if self.elapsed.as_millis() >= 10 {
+            write!(f, " ({} states/s)", rough(self.states_per_second()))?;
+        }
+        if self.states >= 1000 {
+            write!(f, ", {:.0} bytes a state", self.bytes_per_state())?;
+        }
+        Ok(())
+    }
+}
+
+/// Describes whether a goal is reachable from every state.
+fn answer(goal: &str, answer: &FinishAnswer) -> Vec<String> {
+    match answer {
+        FinishAnswer::Always { goal_states } => {
+            vec![format!(
+                "`{goal}` can be reached from every state, and holds in {}",
+                counted(*goal_states, "state")
+            )]
+        }
+        FinishAnswer::Trap(trap) => {
+            let deadlocks = match trap.at_rest {
+                0 => "none of them is a deadlock".to_owned(),
+                states => format!("{} among them", counted(states, "deadlock")),
+            };
+            let visited = if trap.exhausted { "" } else { " (of those that were visited)" };
+            let traps = counted(trap.traps, "state");
+            let mut lines = vec![format!("`{goal}` is out of reach from {traps}{visited}; {deadlocks}")];
+            let events = trap.state.history();
+            let first = events.len().saturating_sub(EVENTS_MAX);
+            lines.push(match events.last() {
+                None => "It is out of reach from the start.".to_owned(),
+                Some(last) => format!("It is lost at event {}, {last}:", events.len()),
+            });
+            lines.extend((first > 0).then(|| format!("  … {first} events before")));
+            lines.extend((1..).zip(&events).skip(first).map(|(i, event)| format!(" {i:>2}. {event}")));
+            lines
+        }
+        FinishAnswer::NotDecided { reason, probe } => {
+            let mut lines = vec![format!("whether `{goal}` can always be reached is not decided: {reason}")];
+            lines.extend(probe.map(|probe| {
+                let (reached, sampled, events) = (probe.reached, probe.sampled, grouped(probe.events_max as u64));
+                format!(
+                    "evidence, not a proof: with a healed network {reached} of {sampled} sampled states reached it within {events} events"
+                )
+            }));
+            lines
+        }
+    }
+}
