@@ -13,7 +13,7 @@ use trace::file::Origin;
 use trace::text::{self, Layout};
 
 use crate::command::Process;
-use crate::{answer, human, supervised, unsupervised};
+use crate::{answer, supervised, unsupervised};
 
 /// The largest number of lines that a demo prints.
 const LINES_MAX: usize = 40;
@@ -97,8 +97,8 @@ impl Demo {
         let width = Layout::default().width.min(width);
         let mut lines = text::wrapped(self.introduction, width);
         lines.push(String::new());
-        lines.push(human::verdict(&results.verdict, &[]));
-        lines.extend(text::wrapped(&human::numbers(&results.stats), width));
+        lines.push(results.verdict.to_string());
+        lines.extend(text::wrapped(&results.stats.to_string(), width));
         if let Some(trace) = trace {
             let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();

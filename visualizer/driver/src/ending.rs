@@ -1,12 +1,26 @@
 //! The exit code of a search.
 
-use search::{Budget, Verdict};
+use search::{Budget, Conclusion, Report, Verdict};
 use shell::ExitCode;
 
-/// The exit code of a search that ended with `verdict`; `goal_asked` says whether it was to find a goal.
-pub(crate) fn exit_code(verdict: &Verdict, goal_asked: bool) -> ExitCode {
+/// The exit code of a whole query. Of several failures, the first decides.
+pub(crate) fn conclusion_code(report: &Report) -> ExitCode {
+    match report.conclusion {
+        Conclusion::Passed => ExitCode::Success,
+        Conclusion::GoalNotFound => ExitCode::GoalNotFound,
+        Conclusion::Trapped => ExitCode::CannotFinish,
+        Conclusion::Vacuous => ExitCode::Vacuous,
+        _ => match exit_code(&report.failures().next().unwrap_or(&report.results).verdict) {
+            // The search is exhausted, but a liveness property is undecided.
+            ExitCode::Success => ExitCode::BudgetSpent,
+            code => code,
+        },
+    }
+}
+
+/// The exit code of one search.
+pub(crate) fn exit_code(verdict: &Verdict) -> ExitCode {
     match verdict {
-        Verdict::Exhausted if goal_asked => ExitCode::GoalNotFound,
         Verdict::Exhausted | Verdict::GoalFound { .. } => ExitCode::Success,
         Verdict::Violated { .. } => ExitCode::Violated,
         Verdict::Stuck { .. } => ExitCode::Stuck,
@@ -39,27 +53,26 @@ mod tests {
         let violated = Verdict::Violated { invariant: "i".to_owned(), outcome: Outcome::fails("r") };
         let panicked = Verdict::PredicatePanicked { predicate: "p".to_owned(), panic: "no".to_owned() };
         let verdicts = [
-            (Verdict::Exhausted, [0, 12]),
-            (Verdict::GoalFound { goal: "g".to_owned() }, [0, 0]),
-            (violated, [10, 10]),
-            (Verdict::Stuck { outcome: Outcome::fails("r") }, [11, 11]),
-            (Verdict::Livelock { goal: "g".to_owned(), outcome: Outcome::fails("r"), round: 2 }, [18, 18]),
-            (Verdict::HandlerPanicked(fault()), [14, 14]),
-            (Verdict::HandlerHung(fault()), [15, 15]),
-            (panicked, [16, 16]),
-            (Verdict::PredicateDied { predicate: "p".to_owned(), problem: "no".to_owned() }, [16, 16]),
-            (Verdict::HandlerDied(fault()), [17, 17]),
-            (Verdict::BudgetSpent(Budget::Depth), [20, 20]),
-            (Verdict::BudgetSpent(Budget::States), [20, 20]),
-            (Verdict::BudgetSpent(Budget::Time), [20, 20]),
-            (Verdict::BudgetSpent(Budget::Probes), [20, 20]),
-            (Verdict::BudgetSpent(Budget::Memory), [21, 21]),
-            (Verdict::Canceled, [22, 22]),
-            (Verdict::Nondeterministic(fault()), [30, 30]),
+            (Verdict::Exhausted, 0),
+            (Verdict::GoalFound { goal: "g".to_owned() }, 0),
+            (violated, 10),
+            (Verdict::Stuck { outcome: Outcome::fails("r") }, 11),
+            (Verdict::Livelock { goal: "g".to_owned(), outcome: Outcome::fails("r"), round: 2 }, 18),
+            (Verdict::HandlerPanicked(fault()), 14),
+            (Verdict::HandlerHung(fault()), 15),
+            (panicked, 16),
+            (Verdict::PredicateDied { predicate: "p".to_owned(), problem: "no".to_owned() }, 16),
+            (Verdict::HandlerDied(fault()), 17),
+            (Verdict::BudgetSpent(Budget::Depth), 20),
+            (Verdict::BudgetSpent(Budget::States), 20),
+            (Verdict::BudgetSpent(Budget::Time), 20),
+            (Verdict::BudgetSpent(Budget::Probes), 20),
+            (Verdict::BudgetSpent(Budget::Memory), 21),
+            (Verdict::Canceled, 22),
+            (Verdict::Nondeterministic(fault()), 30),
         ];
-        for (verdict, numbers) in verdicts {
-            let codes = [false, true].map(|goal_asked| exit_code(&verdict, goal_asked).number());
-            assert_eq!(codes, numbers, "{verdict:?}");
+        for (verdict, number) in verdicts {
+            assert_eq!(exit_code(&verdict).number(), number, "{verdict:?}");
         }
     }
 }

@@ -56,6 +56,9 @@ pub(crate) struct Report<'a> {
     pub(crate) can_finish: Vec<finish::Report<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) notes: &'a [String],
+    /// What a search without a failure left out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) left_out: Vec<String>,
     /// With `--keep-going`, the report of each failure. The fields above are those of the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) failures: Vec<Self>,
@@ -99,13 +102,15 @@ impl<'a> Violation<'a> {
             }),
             Verdict::HandlerPanicked(fault)
             | Verdict::HandlerHung(fault)
+            | Verdict::HandlerDied(fault)
             | Verdict::Nondeterministic(fault) => Some(Self {
                 name: &fault.handler,
                 reason: &fault.problem,
                 node: Some(fault.node.to_string()),
                 blame: Vec::new(),
             }),
-            Verdict::PredicatePanicked { predicate, panic } => {
+            Verdict::PredicatePanicked { predicate, panic }
+            | Verdict::PredicateDied { predicate, problem: panic } => {
                 Some(Self { name: predicate, reason: panic, node: None, blame: Vec::new() })
             }
             _ => None,
@@ -160,6 +165,7 @@ impl<'a> Report<'a> {
             missed: None,
             can_finish: Vec::new(),
             notes: &[],
+            left_out: Vec::new(),
             failures: Vec::new(),
             rest: None,
         }

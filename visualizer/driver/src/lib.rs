@@ -20,8 +20,8 @@
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `command.rs`, `options.rs`, `switches.rs` | `search` and `doctor`, and their options |
-//! | `human.rs`, `json.rs`, `missed.rs`, `finish.rs` | the report of a search |
+//! | `command.rs`, `command/`, `options.rs`, `switches.rs` | `search` and `doctor`, and their options |
+//! | `json.rs`, `missed.rs`, `finish.rs` | the JSON report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
 //! | `live.rs` | the system of a viewer's question |
 //! | `cluster/` | the commands that run nodes as processes |
@@ -38,7 +38,6 @@ mod ending;
 mod fault;
 mod finish;
 mod growth;
-mod human;
 mod json;
 mod live;
 mod missed;

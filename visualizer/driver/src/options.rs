@@ -8,28 +8,27 @@ use std::time::Duration;
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use framework::testing::{Bound, Lab, LabOption, LabOptions, Links};
-use search::Disk;
+use search::{Disk, Strategy};
 use shell::{ExitCode, LINKS_OPTION};
 
 use crate::switches::{self, LinkSwitch, NodeSwitch, Partition, Switches};
 use crate::{amount, bounds};
 
-/// The default depth of a random probe.
-pub(crate) const RANDOM_DEPTH: u32 = 1000;
-/// The default number of random probes, unless another limit is given.
-pub(crate) const RANDOM_PROBES: u64 = 1000;
-/// The default number of states of a search for all states, unless another limit is given: some seconds, and less than a
-/// gigabyte.
-pub(crate) const STATES: u64 = 3_000_000;
-
-/// The id of `--keep-going`, which no option of a lab can have.
-const KEEP_GOING: &str = "--keep-going";
+/// Flags of `search` that give way to a lab's option with the same name: an id that no such option can have, and the help.
+const KEEP_GOING: (&str, &str) =
+    ("--keep-going", "Continue after a failure, and save one trace for each distinct failure");
+const STRICT: (&str, &str) = ("--strict", "Fail if serde skips a field or an invariant applies to nothing");
+const ACCEPT_BOUND: (&str, &str) = (
+    "--accept-bound",
+    "Pass at a limit on depth, states, walks or time, if every goal was reached within it",
+);
 
 /// The request of the user.
 #[derive(Clone, Debug)]
 pub(crate) struct Request {
     pub(crate) lab: LabOptions,
     pub(crate) strategy: Strategy,
+    pub(crate) probes: Option<u64>,
     pub(crate) max_depth: Option<u32>,
     pub(crate) max_states: Option<u64>,
     pub(crate) max_time: Option<Duration>,
@@ -37,6 +36,8 @@ pub(crate) struct Request {
     pub(crate) threads: Option<usize>,
     pub(crate) until_goal: bool,
     pub(crate) keep_going: bool,
+    pub(crate) strict: bool,
+    pub(crate) accept_bound: bool,
     pub(crate) prune_done: bool,
     pub(crate) minimize: bool,
     pub(crate) stuck: bool,
@@ -55,32 +56,6 @@ pub(crate) struct Request {
     pub(crate) trace: Option<PathBuf>,
     /// The command line, without the options that affect only the output.
     pub(crate) command: String,
-    /// Assumptions that the user should know.
-    pub(crate) notes: Vec<String>,
-}
-
-/// The order in which the search visits states.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Strategy {
-    /// Breadth first: visits all states.
-    Bfs,
-    /// Phased walks with restarts from novel states, and checks of progress after healing.
-    Guided,
-    /// Random probes, depth first.
-    Random {
-        /// The number of probes.
-        probes: Option<u64>,
-    },
-}
-
-impl Strategy {
-    pub(crate) fn word(self) -> &'static str {
-        match self {
-            Self::Bfs => "bfs",
-            Self::Guided => "guided",
-            Self::Random { .. } => "random",
-        }
-    }
 }
 
 /// The command line of `search` or `doctor`.
@@ -89,11 +64,15 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
     let command = command.args(lab.bounds().iter().map(bounds::option));
     let command =
         with_links(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()));
-    let keep_going = flag("keep-going").id(KEEP_GOING).help_heading("Search");
-    let keep_going = keep_going
-        .conflicts_with_all(["until-goal", "can-finish", "livelock", "checkpoint", "processes", "hosts"])
-        .help("Continue after a failure, and save one trace for each distinct failure");
-    if verb == "search" { unless_taken(command, keep_going) } else { command }
+    if verb != "search" {
+        let refused = ["checkpoint", "resume", "processes", "hosts", "reduce"];
+        return refused
+            .into_iter()
+            .fold(command, |command, option| command.mut_arg(option, |arg| arg.hide(true)));
+    }
+    [KEEP_GOING, STRICT, ACCEPT_BOUND].into_iter().fold(command, |command, (id, help)| {
+        unless_taken(command, flag(&id[2..]).id(id).help(help).help_heading("Search"))
+    })
 }
 
 fn with_links(command: Command) -> Command {
@@ -210,9 +189,9 @@ fn with_search_options(command: Command) -> Command {
     command
         .arg(
             search(valued("strategy", "STRATEGY"))
-                .value_parser(["bfs", "random", "guided"])
+                .value_parser(PossibleValuesParser::new(Strategy::ALL.iter().map(|strategy| strategy.name())))
                 .default_value("bfs")
-                .help("Visit all states breadth first (3000000 unless another limit is given), walk random probes, or look for deep safety and liveness bugs with guided walks"),
+                .help("Exhaustive breadth-first search, random walks, or guided walks for deep safety and liveness bugs"),
         )
         .arg(
             search(valued("max-depth", "N"))
@@ -222,25 +201,25 @@ fn with_search_options(command: Command) -> Command {
         .arg(
             search(valued("max-states", "N"))
                 .value_parser(trace::numbers::count)
-                .help("End after this many states; walks count every step"),
+                .help("Stop after this many states; walks count every step. 3000000 unless another limit is given"),
         )
         .arg(
             search(valued("max-time", "TIME"))
                 .value_parser(amount::duration)
-                .help("End after this time, such as `30s`"),
+                .help("Stop after this time, such as `30s`"),
         )
         .arg(
             search(valued("max-memory", "SIZE"))
                 .value_parser(amount::size)
-                .help("End when this much memory is used, such as `4G`; with `--checkpoint`, use the disk then"),
+                .help("Memory limit, such as `4G`; with `--checkpoint`, spill to disk instead of stopping"),
         )
         .arg(
             search(valued("threads", "N"))
                 .value_parser(amount::threads)
-                .help("Threads to use; all cores unless given. Changes the time only"),
+                .help("Number of threads; all cores by default. Results do not depend on it"),
         )
         .arg(search(valued("processes", "N")).value_parser(amount::processes).help(
-            "Processes on this machine that share the search, each with a part of the states; changes nothing but the time",
+            "Number of processes on this machine, each with a share of the states. Results do not depend on it",
         ))
         .arg(search(valued("hosts", "FILE")).value_parser(value_parser!(PathBuf)).help(
             "Share the search with other machines, each of which runs this command: their addresses, such as `10.0.0.1:7000`, one a line",
@@ -248,40 +227,39 @@ fn with_search_options(command: Command) -> Command {
         .arg(
             search(valued("probes", "N"))
                 .value_parser(trace::numbers::count)
-                .help("Number of probes with `--strategy random`"),
+                .help("Number of walks with `--strategy random`"),
         )
         .arg(search(flag("until-goal")).help(
-            "End at the first state that satisfies a goal of the lab; without it all states are visited",
+            "Stop at the first state that satisfies a goal",
         ))
         .arg(search(flag("stuck")).help(
-            "Look for states in which nothing can change any more, and that satisfy no goal of the lab",
+            "Look for deadlocks: states that satisfy no goal and that no event changes",
         ))
         .arg(
             search(flag("can-finish"))
-                .help("Check also whether each goal of the lab can be reached from every state"),
+                .help("Also check that each goal is reachable from every state"),
         )
         .arg(search(flag("livelock")).help(
-            "Look for events that can repeat forever without reaching a goal of the lab, though every message arrives and \
-             every timer fires",
+            "Look for livelocks: fair cycles that never reach a goal",
         ))
         .arg(search(flag("reduce")).help(
             "Drop a state if another has the same nodes and more messages; checks the same invariants in far fewer states",
         ))
         .arg(search(flag("symmetry")).help(
-            "Visit only one of the states that differ in nothing but the places of servers that are alike",
+            "Symmetry reduction: visit one of the states that differ only by a permutation of servers",
         ))
         .arg(
             search(valued("checkpoint", "DIR"))
                 .value_parser(value_parser!(PathBuf))
-                .help("Save the search in a folder now and then, and the states there that memory has no room for"),
+                .help("Write periodic checkpoints to a folder, and spill states to it when memory is full"),
         )
         .arg(
             search(flag("resume"))
                 .requires("checkpoint")
-                .help("Continue the search in the folder of `--checkpoint`, even if it was killed"),
+                .help("Resume the search in the folder of `--checkpoint`, even after a kill"),
         )
-        .arg(search(flag("prune-done")).help("Do not continue from states in which all clients are done"))
-        .arg(search(flag("no-minimize")).help("Show a failing trace as it was found, not shortened"))
+        .arg(search(flag("prune-done")).help("Prune states in which all clients are done"))
+        .arg(search(flag("no-minimize")).help("Do not minimize counterexamples"))
 }
 
 /// The options for the network and the timers.
@@ -310,7 +288,7 @@ fn with_network_options(command: Command) -> Command {
                 .value_parser(switches::partition)
                 .help("Deliver messages within groups only, such as `server1,server2|server3`"),
         )
-        .arg(network(flag("no-timers")).help("Let no timer fire"))
+        .arg(network(flag("no-timers")).help("Disable all timers"))
         .arg(
             network(repeated("timers", "NODE=off"))
                 .value_parser(switches::node_switch)
@@ -362,48 +340,22 @@ fn request(
     matches: &ArgMatches,
     args: &[OsString],
 ) -> Result<Request, String> {
-    let mut notes = Vec::new();
-    let mut max_depth = matches.get_one::<u32>("max-depth").copied();
-    let max_states = matches.get_one::<u64>("max-states").copied();
-    let max_time = matches.get_one::<Duration>("max-time").copied();
-    let mut probes = matches.get_one::<u64>("probes").copied();
-    let is_strategy = |name: &str| matches.get_one::<String>("strategy").is_some_and(|word| word == name);
-    let (random, guided) = (is_strategy("random"), is_strategy("guided"));
-    if guided && max_states.is_none() && max_time.is_none() {
-        notes.push(format!("a guided search needs a limit, assumed `--max-states {}`", search::GUIDED_STEPS));
-    }
-    if random {
-        let mut assumed = Vec::new();
-        if max_depth.is_none() {
-            max_depth = Some(RANDOM_DEPTH);
-            assumed.push(format!("--max-depth {RANDOM_DEPTH}"));
-        }
-        if probes.is_none() && max_states.is_none() && max_time.is_none() {
-            probes = Some(RANDOM_PROBES);
-            assumed.push(format!("--probes {RANDOM_PROBES}"));
-        }
-        if !assumed.is_empty() {
-            notes.push(format!("a random search needs a limit, assumed `{}`", assumed.join(" ")));
-        }
-    } else if probes.is_some() {
-        return Err("`--probes` counts random probes; it needs `--strategy random`".to_owned());
-    }
+    let is_set = |(id, _): (&str, &str)| matches!(matches.try_get_one(id), Ok(Some(true)));
     Ok(Request {
         lab: lab_options(matches, own),
-        strategy: if random {
-            Strategy::Random { probes }
-        } else if guided {
-            Strategy::Guided
-        } else {
-            Strategy::Bfs
-        },
-        max_depth,
-        max_states,
-        max_time,
+        strategy: matches
+            .get_one::<String>("strategy")
+            .map_or(Ok(Strategy::default()), |name| name.parse())?,
+        probes: matches.get_one("probes").copied(),
+        max_depth: matches.get_one("max-depth").copied(),
+        max_states: matches.get_one("max-states").copied(),
+        max_time: matches.get_one("max-time").copied(),
         max_memory: matches.get_one("max-memory").copied(),
         threads: matches.get_one("threads").copied(),
         until_goal: matches.get_flag("until-goal"),
-        keep_going: matches!(matches.try_get_one(KEEP_GOING), Ok(Some(true))),
+        keep_going: is_set(KEEP_GOING),
+        strict: is_set(STRICT),
+        accept_bound: is_set(ACCEPT_BOUND),
         prune_done: matches.get_flag("prune-done"),
         minimize: !matches.get_flag("no-minimize"),
         stuck: matches.get_flag("stuck"),
@@ -421,7 +373,6 @@ fn request(
         json: matches.get_flag("json"),
         trace: matches.get_one("trace").cloned(),
         command: shell::line(command, &without_output_options(args)),
-        notes,
     })
 }
 
@@ -533,7 +484,6 @@ mod tests {
         assert!(request.minimize && !request.json && !request.until_goal && !request.prune_done);
         assert_eq!((request.max_depth, request.max_states, request.max_time), (None, None, None));
         assert_eq!(request.command, "cargo lab search toy");
-        assert!(request.notes.is_empty());
     }
 
     #[test]
@@ -567,17 +517,6 @@ mod tests {
     }
 
     #[test]
-    fn a_random_search_gets_a_limit() {
-        let request = parsed("--strategy random").unwrap();
-        assert_eq!(request.strategy, Strategy::Random { probes: Some(1000) });
-        assert_eq!(request.max_depth, Some(1000));
-        insta::assert_snapshot!(request.notes.join("\n"), @"a random search needs a limit, assumed `--max-depth 1000 --probes 1000`");
-        let request = parsed("--strategy random --max-depth 50 --max-time 2m").unwrap();
-        assert_eq!(request.strategy, Strategy::Random { probes: None });
-        assert!(request.notes.is_empty());
-    }
-
-    #[test]
     fn errors_name_the_thing_and_say_what_was_expected() {
         let lines = [
             "--pongs 3",
@@ -590,7 +529,6 @@ mod tests {
             "--clients -1",
             "--link server1=off",
             "--timers off",
-            "--probes 3",
             "stray",
         ];
         let errors: Vec<String> =

@@ -5,6 +5,7 @@ use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
@@ -29,7 +30,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// The processes that search together with this one.
 pub(crate) struct Together {
     /// `None` when everything has been said.
-    peers: Option<Peers>,
+    peers: Option<Arc<Peers>>,
     /// The program that connects them, if this process has started it.
     connector: Option<Child>,
 }
@@ -63,23 +64,18 @@ impl Together {
             }
             joined.join().expect("joining does not panic")
         });
-        let peers = Some(peers.map_err(|lost| lost.to_string())?);
+        let peers = Some(Arc::new(peers.map_err(|lost| lost.to_string())?));
         Ok(Self { peers, connector: Some(connector) })
     }
 
     /// Joins the process that has started this one.
     pub(crate) fn join() -> Result<Self, Lost> {
         let socket: OwnedFd = io::stdin().as_fd().try_clone_to_owned()?;
-        Ok(Self { peers: Some(Peers::join(UnixStream::from(socket))?), connector: None })
+        Ok(Self { peers: Some(Arc::new(Peers::join(UnixStream::from(socket))?)), connector: None })
     }
 
-    pub(crate) fn peers(&self) -> &Peers {
-        self.peers.as_ref().expect("they are there until the end")
-    }
-
-    /// Returns whether this process reports what all have found.
-    pub(crate) fn reports(&self) -> bool {
-        self.connector.is_some()
+    pub(crate) fn peers(&self) -> Arc<Peers> {
+        self.peers.clone().expect("they are there until the end")
     }
 }
 

@@ -1,33 +1,22 @@
 //! A search as the body of a test.
 
+use std::path::PathBuf;
 use std::rc::Rc;
-use std::thread;
+use std::{slice, thread};
 
 use foreign::{Host, Identity};
-use framework::testing::{Lab, LabOptions, Links, Predicate, Scenario};
-use search::record::record_with_goals;
-use search::{BreadthFirst, Budget, RandomDfs, Results, Settings, State, Verdict};
+use framework::testing::{Lab, LabOptions, Links, Predicate};
+use search::{Disk, Liveness, Omission, Query, Results, Search, Settings, Start, State, Strategy, Verdict};
 use trace::file::{Options, Origin};
 
 use crate::model::Model;
 use crate::notices;
 use crate::report::Report;
 
-/// The budget of a search that has no other, as on the command line.
-const STATES: u64 = 3_000_000;
-
-/// The default length of a random walk.
-const WALK: u32 = 1000;
+/// The name of a check outside a test.
+const UNNAMED: &str = "check";
 
 type Build = Rc<dyn Fn(&Host) -> Model>;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Strategy {
-    Bfs,
-    Reduced,
-    Random(u64),
-    Guided(u64),
-}
 
 /// A search that passes if it visits every state, finds no failure, and reaches each goal of the model.
 ///
@@ -37,28 +26,17 @@ enum Strategy {
 #[must_use = "nothing is checked until `assert_ok` is called"]
 pub struct Check {
     model: Model,
-    settings: Settings,
+    query: Query,
     origin: Origin,
-    strategy: Strategy,
-    accept_bound: bool,
-    keep_going: bool,
     foreign: Option<(Identity, Build)>,
 }
 
 impl Check {
     /// A check of a model. Its traces can be shown and exported.
     pub fn new(model: Model) -> Self {
-        let Scenario { invariants, step_invariants, monitors, .. } = model.scenario.clone();
-        let settings = Settings { invariants, step_invariants, monitors, ..Settings::default() };
-        Self {
-            model,
-            settings,
-            origin: Origin::default(),
-            strategy: Strategy::Bfs,
-            accept_bound: false,
-            keep_going: false,
-            foreign: None,
-        }
+        let mut query = Query::of(&model.scenario);
+        query.guidance = model.guidance.clone();
+        Self { model, query, origin: Origin::default(), foreign: None }
     }
 
     /// A check of a [`Protocol`](crate::Protocol). Its traces can also be replayed by the protocol's program.
@@ -95,65 +73,114 @@ impl Check {
 
     /// Allows this many crashes, and as many restarts.
     pub fn crashes(mut self, count: u16) -> Self {
-        self.settings = self.settings.crashes(count).restarts(count);
+        self.query.settings = self.query.settings.crashes(count).restarts(count);
         self
     }
 
     /// Does not continue from the states in which a predicate holds.
     pub fn prune(mut self, prune: Predicate) -> Self {
-        self.settings.prunes.push(prune);
+        self.query.settings.prunes.push(prune);
         self
     }
 
     /// Limits the number of events in an execution.
     pub fn max_depth(mut self, depth: u32) -> Self {
-        self.settings.max_depth = Some(depth);
+        self.query.settings.max_depth = Some(depth);
         self
     }
 
     /// Limits the number of states; walks count every step.
     pub fn max_states(mut self, states: u64) -> Self {
-        self.settings.max_states = Some(states);
+        self.query.settings.max_states = Some(states);
         self
     }
 
     /// Lets the check pass at its limit of depth, states or time. It must still reach each goal within that limit.
     pub fn accept_bound(mut self) -> Self {
-        self.accept_bound = true;
+        self.query.accept_bound = true;
         self
     }
 
     /// Continues after a failure, and reports each distinct one.
     pub fn keep_going(mut self) -> Self {
-        self.keep_going = true;
+        self.query.keep_going = true;
         self
     }
 
-    /// Searches breadth first, and [drops dominated states](BreadthFirst::reduce).
+    /// Fails if serde skips a field, or an invariant applies to nothing. Otherwise a pass only mentions them.
+    pub fn strict(mut self) -> Self {
+        self.query.strict = true;
+        self
+    }
+
+    /// Also fails on a deadlock: a state that satisfies no goal, and that no event changes.
+    pub fn deadlock(mut self) -> Self {
+        self.query.settings.stuck = Some(self.query.reachable.clone());
+        self
+    }
+
+    /// Also checks that each goal is reachable from every state.
+    ///
+    /// # Panics
+    ///
+    /// When the model has no goal.
+    #[track_caller]
+    pub fn can_finish(self) -> Self {
+        self.for_each_goal(Liveness::CanFinish)
+    }
+
+    /// Also checks that every fair run reaches each goal.
+    ///
+    /// # Panics
+    ///
+    /// When the model has no goal.
+    #[track_caller]
+    pub fn livelock(self) -> Self {
+        self.for_each_goal(Liveness::Eventually)
+    }
+
+    #[track_caller]
+    fn for_each_goal(mut self, property: fn(Predicate) -> Liveness) -> Self {
+        assert!(!self.query.reachable.is_empty(), "the model has no goal; add one with `Model::goal`");
+        self.query.liveness.extend(self.query.reachable.iter().cloned().map(property));
+        self
+    }
+
+    /// Chooses a strategy, and the seed of its walks.
+    pub fn strategy(mut self, strategy: Strategy, seed: u64) -> Self {
+        (self.query.strategy, self.query.seed, self.query.reduce) = (strategy, seed, false);
+        self
+    }
+
+    /// Searches breadth first, and [drops dominated states](search::BreadthFirst::reduce).
     pub fn reduce(mut self) -> Self {
-        self.strategy = Strategy::Reduced;
+        (self.query.strategy, self.query.reduce) = (Strategy::Bfs, true);
         self
     }
 
     /// Takes random walks. They only sample, so passing needs [`accept_bound`](Self::accept_bound).
-    pub fn random(mut self, seed: u64) -> Self {
-        self.strategy = Strategy::Random(seed);
-        self
+    pub fn random(self, seed: u64) -> Self {
+        self.strategy(Strategy::Random, seed)
     }
 
     /// Takes [guided walks](search::guided). They only sample, so passing needs [`accept_bound`](Self::accept_bound).
-    pub fn guided(mut self, seed: u64) -> Self {
-        self.strategy = Strategy::Guided(seed);
+    pub fn guided(self, seed: u64) -> Self {
+        self.strategy(Strategy::Guided, seed)
+    }
+
+    /// Writes checkpoints to a folder and spills states to it. Resumes the search that the folder already has.
+    pub fn checkpoint(mut self, folder: impl Into<PathBuf>) -> Self {
+        self.query.disk = Some(Disk::new(folder).or_resume());
         self
     }
 
     /// Changes any other setting of the engine, such as symmetry, threads or partitions.
     pub fn configure(mut self, change: impl FnOnce(&mut Settings)) -> Self {
-        change(&mut self.settings);
+        change(&mut self.query.settings);
         self
     }
 
-    /// Searches.
+    /// Searches. A pass prints what it left out, unless that is only crashes.
     ///
     /// # Panics
     ///
@@ -162,6 +189,9 @@ impl Check {
     pub fn assert_ok(self) {
         let report = self.run();
         assert!(report.is_ok(), "{report}");
+        if report.left_out().iter().any(|omission| !matches!(omission, Omission::Crashes(_))) {
+            notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), report.left_out());
+        }
     }
 
     /// Searches for a known bug.
@@ -180,7 +210,7 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the model has no nodes, or they cannot be started.
+    /// When the model has no nodes or they cannot be started, the options do not combine, or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
         assert!(!self.model.system().is_empty(), "the model has no nodes");
@@ -189,111 +219,49 @@ impl Check {
             Err(error) => panic!("the nodes cannot be started: {error}"),
         };
         notices::warn_if_unoptimized();
-        // The test harness names each thread after its test.
-        let test = thread::current().name().filter(|name| *name != "main").map(str::to_owned);
+        let test = test_name();
         self.origin.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
-        let name = test.unwrap_or_else(|| "check".to_owned());
-        self.complete_settings(&name);
+        let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
-        let mut notes = Vec::new();
-        let (mut failures, rest) = if self.keep_going {
-            let findings =
-                search::keep_going(&self.settings, |settings| self.search(&start, settings, &mut notes));
-            (findings.failures, findings.rest)
-        } else {
-            (Vec::new(), self.search(&start, &self.settings, &mut notes))
-        };
-        let mut report = Report::new(rest.clone(), notes);
-        if is_failure(&rest.verdict) {
-            failures.push(rest);
-        } else if !failures.is_empty() {
-            report.fail(format!("Apart from these failures: {}", rest.verdict));
-        } else if let Some(advice) = self.undecided(&rest.verdict) {
-            report.fail(format!("{}\n{}{advice}", rest.verdict, rest.coverage));
-        } else {
-            failures = self.reach_goals(&start, &mut report);
-        }
-        let strategy = match self.strategy {
-            Strategy::Bfs | Strategy::Reduced => "bfs",
-            Strategy::Random(_) => "random",
-            Strategy::Guided(_) => "guided",
-        };
-        for failure in failures {
-            let goals = &self.model.scenario.goals;
-            let trace = record_with_goals(&failure, &self.settings, goals, self.origin.clone(), strategy);
-            report.add(failure, trace.as_ref(), &name);
-        }
-        report
-    }
-
-    fn complete_settings(&mut self, name: &str) {
-        let settings = &mut self.settings;
+        let Query { settings, reachable, strategy, .. } = &mut self.query;
         // A goal would end the search before all states are checked.
-        self.model.scenario.goals.append(&mut settings.goals);
-        let ends_at_depth =
-            settings.max_depth.is_some() && matches!(self.strategy, Strategy::Bfs | Strategy::Reduced);
-        if !ends_at_depth && settings.max_time.is_none() {
-            settings.max_states.get_or_insert(STATES);
+        reachable.append(&mut settings.goals);
+        // `configure` asks for symmetry where it applies.
+        settings.symmetry &= !strategy.samples() && settings.step_invariants.is_empty();
+        settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
+        let links = self.model.system().links();
+        let answer = match &self.foreign {
+            Some((identity, build)) => self.query.run(&Foreign { identity: *identity, build, links }),
+            None => self.query.run(&start),
+        };
+        match answer {
+            Ok(answer) => Report::new(&self.query, answer, &self.origin, &name),
+            Err(error) => panic!("{error}"),
         }
-        if let Strategy::Random(_) = self.strategy {
-            settings.max_depth.get_or_insert(WALK);
-        }
-        settings.progress.get_or_insert_with(|| notices::progress(name.to_owned()));
-    }
-
-    /// Searches once, and notes the identity on which a verdict about foreign nodes rests.
-    fn search(&self, start: &State, settings: &Settings, notes: &mut Vec<String>) -> Results {
-        let Some((identity, build)) = &self.foreign else { return self.by_strategy(start, settings) };
-        let build = |host: &Host| Ok(build(host).links(self.model.system().links()).scenario.system);
-        let checked =
-            foreign::check(*identity, build, settings, |start, settings| self.by_strategy(start, settings));
-        let checked = checked.expect("the same nodes have started before");
-        notes.push(checked.to_string());
-        checked.results
-    }
-
-    fn by_strategy(&self, start: &State, settings: &Settings) -> Results {
-        match self.strategy {
-            Strategy::Bfs => search::bfs(start, settings),
-            Strategy::Reduced => {
-                BreadthFirst::new(settings).reduce(true).run(std::slice::from_ref(start)).results
-            }
-            Strategy::Random(seed) => search::random_dfs(start, settings, RandomDfs { seed, probes: None }),
-            Strategy::Guided(seed) => search::guided(start, settings, &self.model.guidance, seed).results,
-        }
-    }
-
-    /// Returns advice if a search without a failure does not pass.
-    fn undecided(&self, verdict: &Verdict) -> Option<&'static str> {
-        match verdict {
-            Verdict::Exhausted => None,
-            Verdict::BudgetSpent(Budget::Memory) => {
-                Some("Bound the search with `max_states`, `max_depth` or `prune`.")
-            }
-            Verdict::BudgetSpent(_) if self.accept_bound => None,
-            _ => Some("Raise the limit, shrink the space with `prune` or `reduce`, or call `accept_bound`."),
-        }
-    }
-
-    /// Searches for each goal. Returns the failures of these searches, such as a goal that panics.
-    fn reach_goals(&self, start: &State, report: &mut Report) -> Vec<Results> {
-        let mut failures = Vec::new();
-        for goal in &self.model.scenario.goals {
-            let found = self.search(start, &self.settings.clone().goal(goal.clone()), &mut Vec::new());
-            if is_failure(&found.verdict) {
-                failures.push(found);
-            } else if !matches!(found.verdict, Verdict::GoalFound { .. }) {
-                let why = found.missed.map(|missed| missed.lines().join("\n")).unwrap_or_default();
-                report.fail(format!("goal not found: no visited state satisfies `{}`\n{why}", goal.name()));
-            }
-        }
-        failures
     }
 }
 
-fn is_failure(verdict: &Verdict) -> bool {
-    !matches!(
-        verdict,
-        Verdict::Exhausted | Verdict::GoalFound { .. } | Verdict::BudgetSpent(_) | Verdict::Canceled
-    )
+/// The test harness names each thread after its test.
+fn test_name() -> Option<String> {
+    thread::current().name().filter(|name| *name != "main").map(str::to_owned)
+}
+
+/// Foreign nodes, which are built anew for each search.
+struct Foreign<'a> {
+    identity: Identity,
+    build: &'a Build,
+    links: Links,
+}
+
+impl Start for Foreign<'_> {
+    /// Notes the identity on which the verdict rests.
+    fn search(&self, settings: &Settings, search: Search<'_>, notes: &mut Vec<String>) -> Results {
+        let build = |host: &Host| Ok((self.build)(host).links(self.links).scenario.system);
+        let checked = foreign::check(self.identity, build, settings, |start, settings| {
+            search(slice::from_ref(start), settings)
+        });
+        let checked = checked.expect("the same nodes have started before");
+        notes.extend(checked.to_string().lines().skip(1).map(str::to_owned));
+        checked.results
+    }
 }

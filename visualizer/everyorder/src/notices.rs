@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Once};
 
-use search::ProgressCallback;
+use search::{Omission, ProgressCallback};
 use trace::numbers::{bytes, counted, seconds};
 
 /// The profile for a project's manifest. Cargo ignores the profiles of dependencies.
@@ -29,6 +29,13 @@ pub(crate) fn warn_if_unoptimized() {
                  Use `--release`, or add this to the workspace's Cargo.toml:\n\n{PROFILE}"
             );
         });
+    }
+}
+
+/// Says what a passing check left out.
+pub(crate) fn passed(name: &str, omissions: &[Omission]) {
+    if let Some(line) = Omission::line(omissions) {
+        let _closed = writeln!(io::stderr(), "{name}: passed; {}", trace::text::one_line(&line));
     }
 }
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
-use std::{env, fmt};
+use std::{env, fmt, iter};
 
-use search::Results;
+use search::{Budget, Conclusion, Omission, Query, Results, Verdict};
 use shell::Workspace;
 use trace::TraceFile;
-use trace::numbers::{counted, seconds};
+use trace::file::Origin;
 use trace::text::{self, Layout};
 
 /// The result of a [`Check`](crate::Check). It displays as the message of a failed test.
@@ -21,45 +21,80 @@ pub struct Report {
     pub failures: Vec<Results>,
     /// The saved traces.
     pub traces: Vec<PathBuf>,
+    answer: search::Report,
+    /// The text of each failure, or of a missed goal.
     counterexamples: Vec<String>,
-    problems: Vec<String>,
-    notes: Vec<String>,
+    /// The errors of traces that could not be saved.
+    unsaved: Vec<String>,
 }
 
 impl Report {
-    pub(crate) fn new(results: Results, notes: Vec<String>) -> Self {
-        Self { results, notes, failures: vec![], traces: vec![], counterexamples: vec![], problems: vec![] }
+    /// Saves the traces of an answer under the name of the test.
+    pub(crate) fn new(query: &Query, answer: search::Report, origin: &Origin, test: &str) -> Self {
+        let (results, failures): (_, Vec<Results>) =
+            (answer.results.clone(), answer.failures().cloned().collect());
+        let found = failures.iter().map(|failure| {
+            (vec![text::one_line(&failure.verdict.to_string())], query.record(failure, origin.clone()))
+        });
+        let mut found: Vec<_> = found.collect();
+        if matches!(answer.conclusion, Conclusion::GoalNotFound | Conclusion::Trapped) {
+            let why = answer.missed.iter().flat_map(|missed| missed.lines());
+            found.push((
+                iter::once(answer.headline()).chain(why).collect(),
+                query.record_missed(&answer, origin.clone()),
+            ));
+        }
+        let mut report =
+            Self { results, failures, answer, traces: vec![], counterexamples: vec![], unsaved: vec![] };
+        for (mut lines, trace) in found {
+            lines.extend(trace.iter().flat_map(|trace| report.save(trace, test)));
+            report.counterexamples.push(lines.join("\n"));
+        }
+        report
     }
 
     /// Whether the check passed.
     #[must_use]
     pub fn is_ok(&self) -> bool {
-        self.counterexamples.is_empty() && self.problems.is_empty()
+        self.conclusion() == Conclusion::Passed
     }
 
-    pub(crate) fn fail(&mut self, problem: String) {
-        self.problems.push(problem);
+    /// The outcome of the whole check.
+    #[must_use]
+    pub fn conclusion(&self) -> Conclusion {
+        self.answer.conclusion
     }
 
-    /// Adds a failure, and saves its trace under the name of the test.
-    pub(crate) fn add(&mut self, failure: Results, trace: Option<&TraceFile>, test: &str) {
-        let mut lines = vec![text::one_line(&failure.verdict.to_string())];
-        if let Some(trace) = trace {
-            let here = env::current_dir().unwrap_or_default();
-            let path = Workspace::of_project(&here).trace_path(&file_name(test));
-            let mut layout = Layout { width: text::columns(false), ..Layout::default() };
-            match trace.save(&path) {
-                Ok(()) => {
-                    let shown = path.strip_prefix(&here).unwrap_or(&path).to_string_lossy();
-                    layout.next.push(format!("everyorder show {}", shell::quoted(&shown)));
-                    self.traces.push(path);
-                }
-                Err(error) => self.fail(error.to_string()),
+    /// What a check without a failure did not cover.
+    #[must_use]
+    pub fn left_out(&self) -> &[Omission] {
+        &self.answer.omissions
+    }
+
+    /// Saves a trace, and returns its text.
+    fn save(&mut self, trace: &TraceFile, test: &str) -> Vec<String> {
+        let here = env::current_dir().unwrap_or_default();
+        let path = Workspace::of_project(&here).trace_path(&file_name(test));
+        let mut layout = Layout { width: text::columns(false), ..Layout::default() };
+        match trace.save(&path) {
+            Ok(()) => {
+                let shown = path.strip_prefix(&here).unwrap_or(&path).to_string_lossy();
+                layout.next.push(format!("everyorder show {}", shell::quoted(&shown)));
+                self.traces.push(path);
             }
-            lines.extend(text::body(trace, &layout));
+            Err(error) => self.unsaved.push(error.to_string()),
         }
-        self.counterexamples.push(lines.join("\n"));
-        self.failures.push(failure);
+        text::body(trace, &layout)
+    }
+
+    fn advice(&self) -> Option<&'static str> {
+        (self.conclusion() == Conclusion::Undecided).then_some(match self.results.verdict {
+            Verdict::BudgetSpent(Budget::Memory) => {
+                "Bound the search with `max_states`, `max_depth` or `prune`."
+            }
+            Verdict::Exhausted => "Remove the prunes, which hide whether a goal stays reachable.",
+            _ => "Raise the limit, shrink the space with `prune` or `reduce`, or call `accept_bound`.",
+        })
     }
 }
 
@@ -81,13 +116,15 @@ fn file_name(test: &str) -> String {
 
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Results { verdict, stats, .. } = &self.results;
-        if self.is_ok() && self.notes.is_empty() {
-            writeln!(f, "{verdict}")?;
-        }
-        for part in self.counterexamples.iter().chain(&self.problems).chain(&self.notes) {
+        for part in self.counterexamples.iter().chain(&self.unsaved) {
             writeln!(f, "{part}\n")?;
         }
-        write!(f, "{}, depth {}, {}", counted(stats.states, "state"), stats.depth, seconds(stats.elapsed))
+        if self.counterexamples.is_empty() {
+            writeln!(f, "{}", self.answer.headline())?;
+        } else if !self.failures.is_empty() && !self.results.verdict.is_failure() {
+            writeln!(f, "Apart from these failures: {}", self.results.verdict)?;
+        }
+        f.write_str(&self.answer.facts().join("\n"))?;
+        self.advice().map_or(Ok(()), |advice| write!(f, "\n{advice}"))
     }
 }

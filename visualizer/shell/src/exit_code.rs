@@ -30,6 +30,8 @@ pub enum ExitCode {
     HandlerDied,
     /// A run can continue forever without reaching a goal of the lab.
     Livelock,
+    /// A strict search found a skipped field, or an invariant that applies to nothing.
+    Vacuous,
     /// A limit of depth, states, time or probes ended the search.
     BudgetSpent,
     /// The memory limit ended the search.
@@ -51,7 +53,7 @@ pub enum ExitCode {
 }
 
 /// Every exit code, in order of its number.
-const ALL: [ExitCode; 19] = [
+const ALL: [ExitCode; 20] = [
     ExitCode::Success,
     ExitCode::Violated,
     ExitCode::Stuck,
@@ -62,6 +64,7 @@ const ALL: [ExitCode; 19] = [
     ExitCode::PredicatePanicked,
     ExitCode::HandlerDied,
     ExitCode::Livelock,
+    ExitCode::Vacuous,
     ExitCode::BudgetSpent,
     ExitCode::MemorySpent,
     ExitCode::Canceled,
@@ -87,6 +90,7 @@ impl ExitCode {
             Self::PredicatePanicked => 16,
             Self::HandlerDied => 17,
             Self::Livelock => 18,
+            Self::Vacuous => 19,
             Self::BudgetSpent => 20,
             Self::MemorySpent => 21,
             Self::Canceled => 22,
@@ -107,18 +111,17 @@ impl ExitCode {
     /// The meaning, as a line of `--help`.
     pub const fn meaning(self) -> &'static str {
         match self {
-            Self::Success => {
-                "every state visited, nothing wrong, every goal reached; or --until-goal found one"
-            }
+            Self::Success => "passed: no failure, and every goal reached; or --until-goal found one",
             Self::Violated => "an invariant is violated",
-            Self::Stuck => "--stuck or --livelock found a state in which nothing can change any more",
-            Self::CannotFinish => "--can-finish found a state from which a goal is out of reach",
-            Self::GoalNotFound => "every state visited, but a goal of the lab is satisfied in none",
+            Self::Stuck => "--stuck or --livelock found a deadlock",
+            Self::CannotFinish => "--can-finish found a state from which a goal is unreachable",
+            Self::GoalNotFound => "no visited state satisfies a goal",
             Self::HandlerPanicked => "a handler, or the set-up of the lab, panicked",
-            Self::HandlerHung => "a handler did not return",
-            Self::PredicatePanicked => "an invariant, goal or prune panicked, or ended the process",
-            Self::HandlerDied => "a handler ended the process: stack overflow, abort, exit, out of memory",
-            Self::Livelock => "--livelock found events that can repeat forever without reaching a goal",
+            Self::HandlerHung => "a handler hung",
+            Self::PredicatePanicked => "an invariant, goal or prune panicked, or killed the process",
+            Self::HandlerDied => "a handler killed the process: stack overflow, abort, exit, out of memory",
+            Self::Livelock => "livelock: a fair run never reaches a goal",
+            Self::Vacuous => "--strict found a skipped field, or an invariant that applies to nothing",
             Self::BudgetSpent => "not decided: depth, state, time or probe limit reached",
             Self::MemorySpent => "not decided: memory limit reached",
             Self::Canceled => "not decided: canceled",

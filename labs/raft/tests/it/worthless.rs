@@ -55,8 +55,8 @@ fn worthless_solutions_do_not_pass() {
       elections: violated: one vote a term: server3 voted for server3 in term 1, then for server2 in the same term (in the step: server3 receives Vote(1) from server2)
       replication: violated: a leader has the votes of a majority: server2 is leader in term 1 without the votes of a majority of 3 servers: server1 voted for server1, server3 voted for server1
     NeverGrants
-      elections: not decided: the depth limit was reached before every state was visited
-      replication: not decided: the depth limit was reached before every state was visited
+      elections: not decided: the depth limit was reached
+      replication: not decided: the depth limit was reached
     Panics
       elections: handler panicked: on_message(Request) of server1 (Server): a handler that is not written yet
       replication: handler panicked: on_message(Request) of server1 (Server): a handler that is not written yet

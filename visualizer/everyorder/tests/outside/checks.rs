@@ -2,7 +2,7 @@
 
 use everyorder::foreign::{Foreign, Identity, Outputs};
 use everyorder::trace::TraceFile;
-use everyorder::{Address, Check, Context, Links, Model, Node, Options, Predicate};
+use everyorder::{Address, Check, Context, Links, Model, Node, Options, Predicate, StepPredicate};
 use serde::{Deserialize, Serialize};
 
 use crate::protocol::PROTOCOL;
@@ -90,6 +90,59 @@ fn each_distinct_failure_gets_its_own_trace() {
     let found: Vec<_> = traces.map(|trace| (trace.verdict.name, trace.steps.len())).collect();
     assert_eq!(found, [("not 2".to_owned(), 2), ("not 4".to_owned(), 4)]);
     assert!(!report.is_ok());
+}
+
+#[test]
+fn a_pass_says_what_it_left_out() {
+    let left_out = |check: Check| {
+        let report = check.run();
+        assert!(report.is_ok(), "{report}");
+        report.to_string().lines().find_map(|line| line.strip_prefix("left out: ")).unwrap().to_owned()
+    };
+    let check = || Check::new(counter()).accept_bound();
+    assert_eq!(left_out(check().max_depth(5)), "states beyond depth 5; crashes");
+    assert_eq!(left_out(check().max_states(5).crashes(1)), "all but the first 5 states; crashes beyond 1");
+    assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
+    assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
+}
+
+/// Remembers a message in a field that is no part of its state.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Forgetful {
+    #[serde(skip)]
+    heard: bool,
+}
+
+impl Node for Forgetful {
+    type Message = ();
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+        self.heard = true;
+    }
+}
+
+#[test]
+fn a_strict_check_fails_on_what_a_plain_one_mentions() {
+    let second = Address::server(2);
+    let cases = [
+        (counter().invariant(Predicate::for_each("it", |_, node: &Forgetful| node.heard.into())), "`it`"),
+        (counter().invariant(Predicate::holds("it", |view| view.nodes::<Forgetful>().count() == 0)), "`it`"),
+        (counter().invariant(Predicate::for_each_pair("it", |_: (_, &Counter), _| false.into())), "`it`"),
+        (
+            counter().step_invariant(StepPredicate::for_each("it", |_, _: &Forgetful, _, _| false.into())),
+            "`it`",
+        ),
+        (counter().node(second, Forgetful::default()), "`Forgetful.heard`"),
+    ];
+    for (model, name) in cases {
+        // Too few states for an invariant to be suspicious only because nothing changed.
+        let check = Check::new(model).links(Links::AtMostOnce);
+        let (plain, strict) = (check.clone().run(), check.strict().run());
+        assert!(plain.is_ok() && plain.to_string().contains(name), "{plain}");
+        assert!(!strict.is_ok() && strict.to_string().contains(name), "{strict}");
+    }
+    Check::new(counter().invariant(count("small", |n| n < 2))).links(Links::AtMostOnce).strict().assert_ok();
 }
 
 /// A counter whose view hides the first message.

@@ -9,21 +9,23 @@ use tempfile::{TempDir, tempdir};
 
 use crate::protocol::PROTOCOL;
 
-/// Runs `everyorder …` or `lock …`, checks the exit code, and returns the output.
-#[track_caller]
-fn run(dir: &TempDir, line: &str, code: i32) -> String {
+/// Runs `everyorder …` or an example, and returns the exit code and the output.
+pub(crate) fn output(dir: &TempDir, line: &str) -> (i32, String) {
     let (program, args) = line.split_once(' ').unwrap();
-    let program =
-        Path::new(env!("CARGO_BIN_EXE_everyorder")).with_file_name(program.replace("lock", "examples/lock"));
-    let mut command = Command::new(program);
-    command.args(args.split(' ')).current_dir(dir).env_clear().env("PATH", dir.path());
-    let output = command.output().expect("the example `lock` should be built");
-    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert!(
-        output.status.code() == Some(code) && !text.contains("cargo lab"),
-        "{line}: {}\n{text}",
-        output.status
+    let folder = if program == "everyorder" { "" } else { "examples/" };
+    let mut command = Command::new(
+        Path::new(env!("CARGO_BIN_EXE_everyorder")).with_file_name(format!("{folder}{program}")),
     );
+    command.args(args.split_whitespace()).current_dir(dir).env_clear().env("PATH", dir.path());
+    let output = command.output().expect("the examples should be built");
+    (output.status.code().unwrap(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+/// Checks the exit code, and returns the output.
+#[track_caller]
+fn run(dir: &TempDir, line: &str, expected: i32) -> String {
+    let (code, text) = output(dir, line);
+    assert!(code == expected && !text.contains("cargo lab"), "{line}: exit code {code}\n{text}");
     text
 }
 

@@ -1,0 +1,209 @@
+//! Saves the traces of a report, and prints it as text or JSON.
+
+use std::io;
+use std::path::PathBuf;
+
+use search::{Conclusion, Report, Results, Verdict};
+use serde::Serialize;
+use shell::{Console, ExitCode, Workspace};
+use trace::file::{Options, Origin};
+use trace::numbers::counted;
+use trace::text::{self, Layout, one_line};
+use trace::{TraceFile, TraceFileError};
+
+use super::job::Job;
+use crate::ending::{conclusion_code, exit_code};
+use crate::{bounds, finish, json, missed};
+
+/// The intended number of lines for the way to the state nearest to a goal.
+const WAY_LINES: usize = 16;
+
+/// A report, with the job that made it.
+pub(super) struct Output<'a> {
+    pub(super) job: &'a Job<'a>,
+    pub(super) report: &'a Report,
+}
+
+impl<'a> Output<'a> {
+    /// Writes everything, and returns the exit code.
+    pub(super) fn write(&self, console: &mut Console<'_>) -> ExitCode {
+        let code = conclusion_code(self.report);
+        if self.report.earlier.is_empty() {
+            self.write_one(code, console)
+        } else {
+            self.write_all(code, console)
+        }
+    }
+
+    fn write_one(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+        let (Job { query, request, .. }, report) = (self.job, self.report);
+        let found = query.record(&report.results, self.origin());
+        let way = if found.is_none() { query.record_missed(report, self.origin()) } else { None };
+        let trace = found.as_ref().or(way.as_ref());
+        let mut report = report.clone();
+        if trace.is_none() && request.trace.is_some() {
+            report.notes.push("no trace saved: the search found nothing".to_owned());
+        }
+        let saved =
+            trace.map(|trace| self.save(trace, console)).transpose().map_err(|error| console.error(error));
+        let path = saved.clone().ok().flatten().flatten();
+        let output = Output { job: self.job, report: &report };
+        let written = if request.json {
+            let json = json::Report {
+                trace: path.as_deref(),
+                missed: report.missed.as_ref().map(missed::Report::of),
+                can_finish: report
+                    .can_finish
+                    .iter()
+                    .map(|(goal, found)| finish::Report::of(goal, found))
+                    .collect(),
+                ..output.json(&report.results, code)
+            };
+            print_json(&json, console)
+        } else {
+            let mut lines = output.summary();
+            lines.extend(self.missed_lines(way.as_ref(), path.as_deref(), console.width));
+            lines.extend(self.trace_lines(found.as_ref(), path.as_deref(), console.width));
+            console.print(&lines)
+        };
+        match console.written(written, code) {
+            ExitCode::Success if saved.is_err() => ExitCode::Internal,
+            code => code,
+        }
+    }
+
+    /// Writes the failures of `--keep-going`.
+    fn write_all(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+        let failures: Vec<&Results> = self.report.failures().collect();
+        let (mut lines, mut paths) = (Vec::new(), Vec::new());
+        for (number, failure) in (1..).zip(&failures) {
+            let trace = self.job.query.record(failure, self.origin());
+            let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
+            lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
+            lines.extend(self.trace_lines(trace.as_ref(), path.as_deref(), console.width));
+            lines.push(String::new());
+            paths.push(path);
+        }
+        let written = if self.job.request.json {
+            let of = |results: &'a Results| self.json(results, exit_code(&results.verdict));
+            // The details describe the last search.
+            let failure = |i: usize| json::Report {
+                trace: paths[i].as_deref(),
+                guided: None,
+                reduction: None,
+                ..of(failures[i])
+            };
+            let (all, rest) =
+                ((0..failures.len()).map(failure).collect(), Box::new(of(&self.report.results)));
+            print_json(&json::Report { failures: all, rest: Some(rest), ..failure(0) }, console)
+        } else {
+            lines.push(format!("Found {}. The search for more:", counted(failures.len() as u64, "failure")));
+            lines.extend(self.summary());
+            console.print(&lines)
+        };
+        console.written(written, code)
+    }
+
+    fn summary(&self) -> Vec<String> {
+        let (Job { request, scenario, query, .. }, report) = (self.job, self.report);
+        let is_exhausted =
+            report.conclusion == Conclusion::Passed && report.results.verdict == Verdict::Exhausted;
+        let headline = if is_exhausted && (report.is_reduced() || !request.bounds.is_empty()) {
+            bounds::exhausted(&scenario.system, &request.bounds, request.switches.crashes, &query.settings)
+        } else {
+            report.headline()
+        };
+        std::iter::once(headline).chain(report.facts()).collect()
+    }
+
+    fn json(&self, results: &'a Results, code: ExitCode) -> json::Report<'a> {
+        let (Job { lab, request, query, .. }, report) = (self.job, self.report);
+        json::Report {
+            notes: &report.notes,
+            left_out: report.omissions.iter().map(ToString::to_string).collect(),
+            reduction: report.details.reduction.as_ref(),
+            guided: report.details.reach.as_ref(),
+            bounds: request.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect(),
+            ..json::Report::new(lab, &request.command, query.strategy.name(), results, code)
+        }
+    }
+
+    /// Explains a missed goal. `way` leads to the nearest state or into a trap, and is saved at `path`.
+    fn missed_lines(&self, way: Option<&TraceFile>, path: Option<&str>, width: usize) -> Vec<String> {
+        let mut lines = Vec::new();
+        if let Some(missed) = &self.report.missed {
+            lines.push(String::new());
+            lines.extend(missed.lines());
+            if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
+                lines.push("The way to that state:".to_owned());
+                lines.extend(text::way(way, &Layout { width, max_lines: WAY_LINES, ..Layout::default() }));
+            }
+        }
+        if let Some(path) = path.filter(|_| way.is_some()) {
+            lines
+                .extend(["Next:".to_owned(), format!("  {} show {}", shell::program(), shell::quoted(path))]);
+        }
+        lines
+    }
+
+    fn trace_lines(&self, trace: Option<&TraceFile>, saved: Option<&str>, width: usize) -> Vec<String> {
+        let Some(trace) = trace else { return Vec::new() };
+        // The trace of a goal is only saved on request.
+        let (path, saving) = match saved {
+            Some(path) => (shell::quoted(path), None),
+            None => ("trace.json".into(), Some(format!("{} --trace trace.json", self.job.request.command))),
+        };
+        let next = saving.into_iter().chain([format!("{} show {path}", shell::program())]).collect();
+        let body = text::body(trace, &Layout { next, width, ..Layout::default() });
+        std::iter::once(String::new()).chain(body).collect()
+    }
+
+    fn origin(&self) -> Origin {
+        let request = &self.job.request;
+        let options = &request.lab;
+        Origin {
+            lab: self.job.lab.to_owned(),
+            command: request.command.clone(),
+            options: Options {
+                servers: options.servers,
+                clients: options.clients,
+                workload: options.workload.clone(),
+                seed: options.seed,
+                own: options.own.clone(),
+            },
+        }
+    }
+
+    /// Returns the path that the user chose, or one in the folder of failing traces.
+    fn path(&self, kind: &str, console: &Console<'_>) -> Option<PathBuf> {
+        match &self.job.request.trace {
+            Some(path) => Some(console.here.join(path)),
+            None => {
+                Some(Workspace::find(&console.here).ok()?.trace_path(&format!("{}-{kind}", self.job.lab)))
+            }
+        }
+    }
+
+    /// Saves a trace, and returns its path. That of a goal is only saved on request.
+    fn save(&self, trace: &TraceFile, console: &Console<'_>) -> Result<Option<String>, TraceFileError> {
+        let is_goal = matches!(self.report.results.verdict, Verdict::GoalFound { .. });
+        let is_wanted = !is_goal || self.job.request.trace.is_some();
+        let Some(path) = self.path(&trace.verdict.kind, console).filter(|_| is_wanted) else {
+            return Ok(None);
+        };
+        trace.save(&path)?;
+        Ok(Some(console.relative(&path)))
+    }
+
+    /// Saves a trace with a number after its name, and returns the path.
+    fn save_numbered(&self, trace: &TraceFile, number: usize, console: &mut Console<'_>) -> Option<String> {
+        let path = self.path("failure", console)?;
+        let path = path.with_file_name(format!("{}-{number}.json", path.file_stem()?.display()));
+        trace.save(&path).map_err(|error| console.error(error)).ok()?;
+        Some(console.relative(&path))
+    }
+}
+
+pub(super) fn print_json(report: &impl Serialize, console: &mut Console<'_>) -> io::Result<()> {
+    console.print(&[serde_json::to_string(report).map_err(io::Error::other)?])
+}
