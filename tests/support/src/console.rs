@@ -127,7 +127,7 @@ impl Console {
         for line in &record.block {
             text.push_str(&format!("{line}\n"));
         }
-        if !record.block.is_empty() {
+        if record.verdict != Judgement::Pass && !record.block.is_empty() {
             text.push('\n');
         }
         self.print(&text);

@@ -6,12 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use format::StageRecord;
-use search::{Settings, State};
+use search::{Omission, Settings, State};
 use supervisor::{Child, Supervision};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 
 use crate::failed::Failure;
+use crate::left_out::LeftOut;
 use crate::replay::Replay;
 use crate::request::{Answer, LiveStage, Request};
 
@@ -99,6 +100,11 @@ impl Context {
         locked(&self.reporter.answer).stages.push(record);
     }
 
+    /// Records what a stage with these settings left out.
+    pub(crate) fn note_omissions(&self, omissions: &[Omission], settings: &Settings) {
+        locked(&self.reporter.left_out).add(omissions, settings);
+    }
+
     /// Saves the trace of the test; returns its name in records.
     pub(crate) fn save_trace(&self, file: &TraceFile) -> Option<String> {
         let request = self.traces.as_ref()?;
@@ -121,12 +127,13 @@ pub(crate) struct Reporter {
     child: Mutex<Option<Child>>,
     live: Option<PathBuf>,
     answer: Mutex<Answer>,
+    left_out: Mutex<LeftOut>,
 }
 
 impl Reporter {
     /// A reporter to the supervisor of this process, if there is one.
     pub(crate) fn new(child: Option<Child>, live: Option<PathBuf>) -> Self {
-        Self { child: Mutex::new(child), live, answer: Mutex::default() }
+        Self { child: Mutex::new(child), live, answer: Mutex::default(), left_out: Mutex::default() }
     }
 
     fn begin_stage(&self, stage: LiveStage) {
@@ -139,7 +146,8 @@ impl Reporter {
 
     /// Reports the result; returns whether that succeeded. Only the first result counts.
     pub(crate) fn finish(&self, failure: Option<Failure>) -> bool {
-        let answer = Answer { failure, ..locked(&self.answer).clone() };
+        let answer =
+            Answer { failure, left_out: locked(&self.left_out).line(), ..locked(&self.answer).clone() };
         self.send(&answer)
     }
 

@@ -3,7 +3,7 @@
 //! The reduction only decides what the plain search would leave open, or proves sooner that it would find nothing. So goal
 //! states and shortest counterexamples stay those of the plain search.
 
-use search::{BreadthFirst, Budget, Searched, Settings, State, Verdict};
+use search::{Budget, Query, Report, Settings, State, Verdict};
 
 /// The result that a stage needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,38 +34,54 @@ pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
     settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
 }
 
+/// Runs the query of a stage.
+pub(crate) fn run(query: &Query, starts: &[State]) -> Report {
+    query.run(&starts).expect("the options of a stage combine, and it does no I/O")
+}
+
 /// Searches. The result depends on no clock.
-pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Searched {
-    let states = settings.max_states.unwrap_or(u64::MAX);
-    let calls = handler_calls(settings, need);
-    let reduced = |share: u64, minimize| {
-        // All depths include those of the stage.
-        let settings =
-            Settings { max_states: Some(states / share), max_depth: None, minimize, ..settings.clone() };
-        BreadthFirst::new(&settings).reduce(true).max_handler_calls(calls / share).run(starts)
+pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Report {
+    let search = |settings: Settings, reduce, calls| {
+        let mut query = Query::new(Settings {
+            symmetry: settings.symmetry && settings.step_invariants.is_empty(),
+            ..settings
+        });
+        (query.reduce, query.max_handler_calls) = (reduce, Some(calls));
+        query.settings.max_states.get_or_insert(u64::MAX);
+        run(&query, starts)
     };
-    if need == Need::Budget && settings.max_depth.is_none() {
-        let searched = reduced(SHARE_BEFORE, false);
+    let calls = handler_calls(settings, need);
+    let reduced = |share: u64| {
+        // All depths include those of the stage.
+        let max_states = settings.max_states.map(|states| states / share);
+        search(Settings { max_states, max_depth: None, ..settings.clone() }, true, calls / share)
+    };
+    let before = (need == Need::Budget && settings.max_depth.is_none()).then(|| reduced(SHARE_BEFORE));
+    let before = match before {
         // A second search would hang or die again.
-        if matches!(
-            searched.results.verdict,
-            Verdict::Exhausted | Verdict::HandlerHung(_) | Verdict::HandlerDied(_)
-        ) {
-            return searched;
+        Some(report)
+            if matches!(
+                report.results.verdict,
+                Verdict::Exhausted | Verdict::HandlerHung(_) | Verdict::HandlerDied(_)
+            ) =>
+        {
+            return report;
         }
-    }
-    let plain = BreadthFirst::new(settings).max_handler_calls(calls).run(starts);
-    if need == Need::Decision
-        && matches!(plain.results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory))
-    {
-        let searched = reduced(SHARE_AFTER, settings.minimize);
-        // A finding may lie beyond the depth of the stage.
-        let has_finding = searched.results.trace.is_some() && settings.max_depth.is_none();
-        if has_finding || searched.results.verdict == Verdict::Exhausted {
-            return searched;
-        }
-    }
-    plain
+        before => before,
+    };
+    let plain = search(settings.clone(), false, calls);
+    let Verdict::BudgetSpent(budget) = plain.results.verdict else { return plain };
+    let after = || {
+        (need == Need::Decision && matches!(budget, Budget::States | Budget::Memory))
+            .then(|| reduced(SHARE_AFTER))
+    };
+    before.or_else(after).filter(|report| decides(report, settings)).unwrap_or(plain)
+}
+
+/// Returns whether a reduced search, which has no depth limit, is exhausted or has a finding within the depth of the stage.
+fn decides(report: &Report, settings: &Settings) -> bool {
+    let Some(trace) = &report.results.trace else { return report.results.verdict == Verdict::Exhausted };
+    settings.max_depth.is_none_or(|max| trace.start.depth() as usize + trace.events.len() <= max as usize)
 }
 
 #[cfg(test)]
@@ -121,6 +137,8 @@ mod tests {
         let settings =
             settings.invariant(Predicate::for_each("low", |_, node: &Counter| (node.count < 10).into()));
         assert_eq!(verdict(&settings, Need::Decision), "violated");
+        assert_eq!(verdict(&settings, Need::Budget), "violated");
+        assert_eq!(verdict(&settings.clone().max_depth(10), Need::Decision), "violated");
         // An invariant need not hold beyond the depth of its stage.
         assert_eq!(verdict(&settings.max_depth(9), Need::Decision), "budget-states");
     }
@@ -128,7 +146,7 @@ mod tests {
     #[test]
     fn a_narrow_deep_space_is_bounded_by_work() {
         let searched = search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget);
-        assert!(searched.out_of_work);
+        assert!(searched.details.out_of_work);
         assert_eq!(searched.results.stats.states, 1_000);
         let found = search::can_always_finish_within(
             &start(i32::MAX, 0),

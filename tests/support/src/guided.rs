@@ -7,10 +7,11 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::Guidance;
 use rustix::time::{ClockId, clock_gettime};
-use search::{Faults, Random, RandomDfs, Results, Settings, State};
+use search::{Faults, Query, Random, Report, Settings, State, Strategy};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
+use crate::effort;
 use crate::failed::{Failed, Failure};
 use crate::judge;
 use crate::search_test::{Reached, SearchTest};
@@ -120,8 +121,10 @@ impl SearchTest {
             return Ok(None);
         }
         let begun = cpu_time();
-        let (mut results, recovered) =
-            hunt.map_or(Strategy::Guided, |hunt| hunt.strategy).search(drawn, settings, seed);
+        let strategy = hunt.map_or(Strategy::Guided, |hunt| hunt.strategy);
+        let Report { mut results, details, omissions, .. } = search(strategy, drawn, settings, seed);
+        let recovered = details.recovered;
+        context.note_omissions(&omissions, settings);
         if hunt.is_some() {
             results.stats.elapsed = cpu_time() - begun;
         }
@@ -154,12 +157,7 @@ impl Hunt {
     fn of_environment() -> Result<Option<Self>, Failed> {
         let Ok(text) = env::var(HUNT) else { return Ok(None) };
         let hunt = text.split_once(',').and_then(|(strategy, seconds)| {
-            let strategy = match strategy {
-                "bfs" => Strategy::Bfs,
-                "random" => Strategy::Random,
-                "guided" => Strategy::Guided,
-                _ => return None,
-            };
+            let strategy = strategy.parse().ok()?;
             Some(Self { strategy, until: Duration::try_from_secs_f64(seconds.parse().ok()?).ok()? })
         });
         let advice =
@@ -168,30 +166,15 @@ impl Hunt {
     }
 }
 
-#[derive(Clone, Copy)]
-enum Strategy {
-    Bfs,
-    Random,
-    Guided,
-}
-
-impl Strategy {
-    /// Returns the results, and a state in which a healing run made progress.
-    fn search(self, drawn: &Drawn, settings: &Settings, seed: u64) -> (Results, Option<State>) {
-        let start = &drawn.start;
-        match self {
-            // A state costs about a tenth of a walk's step, so each system gets a similar time.
-            Self::Bfs => (search::bfs(start, &settings.clone().max_states(10 * drawn.steps)), None),
-            Self::Random => {
-                let settings = settings.clone().max_depth(start.depth() + 200);
-                (search::random_dfs(start, &settings, RandomDfs { seed, probes: None }), None)
-            }
-            Self::Guided => {
-                let guided = search::guided(start, settings, &drawn.guidance, seed);
-                (guided.results, guided.recovered)
-            }
-        }
-    }
+fn search(strategy: Strategy, drawn: &Drawn, settings: &Settings, seed: u64) -> Report {
+    let mut query = Query::new(match strategy {
+        // A state costs about a tenth of a walk's step, so each system gets a similar time.
+        Strategy::Bfs => settings.clone().max_states(10 * drawn.steps),
+        Strategy::Random => settings.clone().max_depth(drawn.start.depth() + 200),
+        _ => settings.clone(),
+    });
+    (query.strategy, query.seed, query.guidance) = (strategy, seed, drawn.guidance.clone());
+    effort::run(&query, std::slice::from_ref(&drawn.start))
 }
 
 fn cpu_time() -> Duration {

@@ -21,7 +21,7 @@ use crate::child;
 use crate::console;
 use crate::console::{Console, ProgressLine};
 use crate::corpus;
-use crate::failed::Failure;
+use crate::failed::{Failure, WIDTH};
 use crate::filters::Filters;
 use crate::part::{Part, Test};
 use crate::places::Places;
@@ -282,7 +282,8 @@ impl Session {
 
     /// Makes the record of a test.
     fn record(&self, test: &Test, seed: u64, outcome: supervise::ProcessResult) -> TestRecord {
-        let supervise::ProcessResult { answer: Answer { failure, stages, stage }, output, elapsed } = outcome;
+        let supervise::ProcessResult { answer: Answer { failure, stages, stage, left_out }, output, elapsed } =
+            outcome;
         let failure = failure.or_else(|| never_ran(test, &stages));
         let mut record = TestRecord {
             test: test.name.clone(),
@@ -299,7 +300,12 @@ impl Session {
             seconds: Some(elapsed.as_secs_f64()),
             ..TestRecord::default()
         };
-        let Some(failure) = failure else { return record };
+        let Some(failure) = failure else {
+            let lines =
+                left_out.iter().flat_map(|line| text::wrapped(&text::one_line(line), WIDTH.min(self.width)));
+            record.block = lines.map(|line| format!("  {line}")).collect();
+            return record;
+        };
         record.verdict = failure.judgement;
         record.stage = stage;
         record.message = Some(text::fit(&text::one_line(&failure.message), 1000));

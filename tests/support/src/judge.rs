@@ -171,11 +171,9 @@ fn inconclusive(stage: &StageContext<'_>, results: &Results) -> Failure {
     if *verdict == Verdict::BudgetSpent(Budget::States) {
         failure.say("No violation was found, but some states were not visited, so this is not a pass.");
         if let Some(field) = &results.coverage.most_varied {
-            failure.say(format!(
-                "Does something grow although nothing new happens? What has the most different values: {field}."
-            ));
+            failure.say(format!("Does a field grow without bound? The fastest-growing field: {field}."));
         }
-        failure.say(format!("All that multiplies the states: cargo lab doctor {}", stage.context.lab));
+        failure.say(format!("To profile the state explosion: cargo lab doctor {}", stage.context.lab));
     }
     failure
 }

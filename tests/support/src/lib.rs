@@ -56,6 +56,7 @@ mod guided;
 mod harness;
 mod judge;
 mod judge_run;
+mod left_out;
 mod live;
 mod part;
 mod places;

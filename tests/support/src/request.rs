@@ -45,6 +45,8 @@ pub(crate) struct Answer {
     pub(crate) stages: Vec<StageRecord>,
     /// The last stage that began.
     pub(crate) stage: Option<String>,
+    /// What the stages did not cover.
+    pub(crate) left_out: Option<String>,
 }
 
 /// The stage that a search is in, for the terminal.

@@ -2,7 +2,7 @@
 
 use format::{Judgement, StageRecord};
 use framework::testing::{Predicate, StepPredicate};
-use search::{Delivery, RandomDfs, Results, Settings, State};
+use search::{Delivery, Liveness, Query, Report, Results, Settings, State, Strategy};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
@@ -42,12 +42,6 @@ pub enum Covering {
     Depth(u32),
     /// This many random probes.
     Probes(u64),
-}
-
-/// The kind of a stage's search.
-enum Strategy {
-    Bfs(Need),
-    Random(RandomDfs),
 }
 
 /// A stage of a search test. Change its settings, give it an aim ([`goal`](Stage::goal),
@@ -168,7 +162,12 @@ impl<'a, Aim> Stage<'a, Aim> {
     }
 
     /// Searches, or repeats the failure of an earlier run, and judges the result.
-    fn run(&mut self, starts: &[State], strategy: Strategy, judge: Judge) -> Result<Results, Failed> {
+    fn run(
+        &mut self,
+        starts: &[State],
+        search: impl FnOnce(&Settings) -> Report,
+        judge: Judge,
+    ) -> Result<Results, Failed> {
         let context = &mut self.test.context;
         context.begin_stage(&self.name, self.settings.max_states);
         let stage = StageContext { context, name: &self.name, settings: &self.settings, starts };
@@ -177,13 +176,9 @@ impl<'a, Aim> Stage<'a, Aim> {
             context.end_stage(stage_record(&self.name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        let (results, out_of_work) = match strategy {
-            Strategy::Random(random) => (search::random_dfs(&starts[0], &self.settings, random), false),
-            Strategy::Bfs(need) => {
-                let searched = effort::search(starts, &self.settings, need);
-                (searched.results, searched.out_of_work)
-            }
-        };
+        let Report { results, details, omissions, .. } = search(&self.settings);
+        let out_of_work = details.out_of_work;
+        context.note_omissions(&omissions, &self.settings);
         let mut failure = judge(&stage, &results);
         if let Some(failure) = failure.as_mut().filter(|_| out_of_work) {
             let calls = trace::numbers::grouped(results.stats.handler_calls);
@@ -246,7 +241,11 @@ impl Stage<'_, ToGoal> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
-        let results = self.run(start.states(), Strategy::Bfs(Need::Goal), &judge::goal_stage)?;
+        let results = self.run(
+            start.states(),
+            |settings| effort::search(start.states(), settings, Need::Goal),
+            &judge::goal_stage,
+        )?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
             unreachable!("a goal stage passes only with a goal")
         };
@@ -271,7 +270,11 @@ impl Stage<'_, Perhaps> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Option<Reached>, Failed> {
-        let results = self.run(start.states(), Strategy::Bfs(Need::Decision), &judge::optional_stage)?;
+        let results = self.run(
+            start.states(),
+            |settings| effort::search(start.states(), settings, Need::Decision),
+            &judge::optional_stage,
+        )?;
         Ok(match results.verdict {
             search::Verdict::GoalFound { goal } => {
                 Some(Reached { goal, states: results.goal_states, stats: results.stats })
@@ -309,16 +312,21 @@ impl Stage<'_, StillPossible> {
             return Ok(Explored { stats: search::Stats::default() });
         }
         let need = if self.aim.enough.is_some() { Need::Budget } else { Need::Decision };
-        let found = search::can_always_finish_within(
-            starts,
-            settings,
-            &self.aim.goal,
-            effort::handler_calls(settings, need),
-        );
-        let failure = judge::possible_stage(&stage, &found, &self.aim.goal, self.aim.enough.is_some());
-        context.end_stage(stage_record(name, &found.search, failure.as_ref()));
+        let mut query =
+            Query::new(Settings { goals: Vec::new(), stuck: None, symmetry: false, ..settings.clone() });
+        query.liveness.push(Liveness::CanFinish(self.aim.goal.clone()));
+        query.max_handler_calls = Some(effort::handler_calls(settings, need));
+        let report = effort::run(&query, starts);
+        context.note_omissions(&report.omissions, settings);
+        let failure = match report.can_finish.first() {
+            Some((_, found)) => {
+                judge::possible_stage(&stage, found, &self.aim.goal, self.aim.enough.is_some())
+            }
+            None => Some(judge::failing(&stage, &report.results, None)),
+        };
+        context.end_stage(stage_record(name, &report.results, failure.as_ref()));
         match failure {
-            None => Ok(Explored { stats: found.search.stats }),
+            None => Ok(Explored { stats: report.results.stats }),
             Some(failure) => Err(failure.into()),
         }
     }
@@ -346,17 +354,18 @@ impl Stage<'_, Covering> {
             });
             return Ok(Explored { stats: search::Stats::default() });
         }
-        let aim = self.aim;
-        let strategy = match aim {
+        let (aim, starts, seed) = (self.aim, start.states(), self.test.context.seed);
+        let search = |settings: &Settings| match aim {
             Covering::Probes(probes) => {
-                assert_eq!(start.states().len(), 1, "random probes start from one state");
-                Strategy::Random(RandomDfs { seed: self.test.context.seed, probes: Some(probes) })
+                let mut query = Query::new(Settings { symmetry: false, ..settings.clone() });
+                (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
+                effort::run(&query, starts)
             }
-            Covering::States(_) => Strategy::Bfs(Need::Budget),
-            Covering::All | Covering::Depth(_) => Strategy::Bfs(Need::Decision),
+            Covering::States(_) => effort::search(starts, settings, Need::Budget),
+            Covering::All | Covering::Depth(_) => effort::search(starts, settings, Need::Decision),
         };
         let results =
-            self.run(start.states(), strategy, &|stage, results| judge::covering_stage(stage, results, aim))?;
+            self.run(starts, search, &|stage, results| judge::covering_stage(stage, results, aim))?;
         Ok(Explored { stats: results.stats })
     }
 }

@@ -26,7 +26,7 @@ pub(crate) fn coverage(coverage: &Coverage, notes: bool) -> Vec<String> {
         shown.vacuous_invariants.clear();
     }
     let text = shown.to_string();
-    let always = ["every state", "some states", "commutation rule"];
+    let always = ["every state", "some states", "partial-order reduction"];
     let of_interest = text.lines().filter(|line| !always.iter().any(|start| line.starts_with(start)));
     let mut lines: Vec<String> = of_interest.map(str::to_owned).collect();
     if coverage.handlers.is_empty() {

@@ -184,7 +184,7 @@ fn blocks_for_students() {
     let blocks: Vec<String> = whole()
         .records
         .iter()
-        .filter(|record| !record.block.is_empty() && record.number != Some(19))
+        .filter(|record| record.verdict != Judgement::Pass && record.number != Some(19))
         .map(|record| format!("{}\n{}\n", record.test, record.block.join("\n")))
         .collect();
     insta::assert_snapshot!(masked(&blocks.join("\n")));

@@ -1,0 +1,38 @@
+//! What the stages of a passing test have left out, taken together.
+
+use std::collections::BTreeSet;
+
+use search::{Omission, Settings};
+
+/// The omissions of a test's stages. Its scenario decides which links, timers and crashes it has, so those are not listed.
+#[derive(Debug, Default)]
+pub(crate) struct LeftOut {
+    omissions: BTreeSet<Omission>,
+    /// The invariants that applied to something in some stage.
+    applied: BTreeSet<String>,
+}
+
+impl LeftOut {
+    /// Adds the omissions of a stage with these settings.
+    pub(crate) fn add(&mut self, omissions: &[Omission], settings: &Settings) {
+        let is_relevant = |omission: &&Omission| match omission {
+            Omission::SwitchedOff | Omission::Crashes(_) => false,
+            // A stage that looks for a goal claims nothing about the other states.
+            _ => omission.is_suspicious() || settings.goals.is_empty(),
+        };
+        self.omissions.extend(omissions.iter().filter(is_relevant).cloned());
+        let states = settings.invariants.iter().map(|invariant| invariant.name());
+        let steps = settings.step_invariants.iter().map(|invariant| invariant.name());
+        let names = states.chain(steps).chain(settings.monitors.iter().map(|monitor| monitor.name()));
+        let applied =
+            names.map(str::to_owned).filter(|name| !omissions.contains(&Omission::Vacuous(name.clone())));
+        self.applied.extend(applied);
+    }
+
+    /// Returns the line for the student, unless nothing was left out.
+    pub(crate) fn line(&self) -> Option<String> {
+        let applied =
+            |omission: &Omission| matches!(omission, Omission::Vacuous(name) if self.applied.contains(name));
+        Omission::line(self.omissions.iter().filter(|omission| !applied(omission)))
+    }
+}
