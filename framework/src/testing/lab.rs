@@ -173,6 +173,11 @@ pub trait Lab: Send + Sync {
         None
     }
 
+    /// Whether searches fail if serde skips a field or an invariant applies to nothing, as with `--strict`.
+    fn is_strict(&self) -> bool {
+        false
+    }
+
     /// Summarizes a node for people who watch a running cluster. By default, these are its short fields.
     fn summary(&self, own: Address, node: &dyn AnyNode) -> Summary {
         let _ = own;

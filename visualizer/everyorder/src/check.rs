@@ -54,7 +54,9 @@ impl Check {
         let LabOptions { servers, clients, workload, seed, own } = options;
         let options = Options { servers, clients, workload, seed, own };
         let origin = Origin { lab: protocol.name().to_owned(), options, ..Origin::default() };
-        Self { origin, ..Self::new(Model { scenario, guidance }) }
+        let mut check = Self { origin, ..Self::new(Model { scenario, guidance }) };
+        check.query.strict = protocol.is_strict();
+        check
     }
 
     /// A check of [foreign nodes](::foreign), which audits their views and confirms each counterexample on new objects. `build` is

@@ -13,6 +13,7 @@ pub struct Protocol {
     options: &'static [LabOption],
     bounds: fn() -> Vec<Bound>,
     workload: Option<&'static str>,
+    strict: bool,
 }
 
 impl Protocol {
@@ -30,7 +31,7 @@ impl Protocol {
             !name.is_empty() && rest.is_empty(),
             "a protocol's name consists of letters, digits, `-` and `_`"
         );
-        Self { name, build, options: &[], bounds: Vec::new, workload: None }
+        Self { name, build, options: &[], bounds: Vec::new, workload: None, strict: false }
     }
 
     /// Declares further options, which `build` reads with [`LabOptions::own`].
@@ -48,6 +49,12 @@ impl Protocol {
     /// Sets the default of `--workload`.
     pub const fn with_workload(mut self, commands: &'static str) -> Self {
         self.workload = Some(commands);
+        self
+    }
+
+    /// Makes every search [strict](crate::Check::strict).
+    pub const fn strict(mut self) -> Self {
+        self.strict = true;
         self
     }
 
@@ -76,6 +83,10 @@ impl Lab for Protocol {
 
     fn default_workload(&self) -> Option<&'static str> {
         self.workload
+    }
+
+    fn is_strict(&self) -> bool {
+        self.strict
     }
 
     fn guidance(&self, options: &LabOptions, _: &System) -> Guidance {

@@ -40,6 +40,7 @@ impl<'a> Job<'a> {
         let (delivery, alone) =
             request.switches.delivery(&nodes).map_err(|error| NoScenario::Refused(error.to_string()))?;
         let mut query = query(&request, &scenario);
+        query.strict |= lab.is_strict();
         query.settings.delivery = delivery;
         (query.settings.cancel, query.settings.supervision) = (process.cancel.clone(), process.supervision);
         validate(lab, &request, &scenario, &query).map_err(NoScenario::Refused)?;
