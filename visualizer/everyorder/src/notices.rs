@@ -7,13 +7,16 @@ use std::sync::{Arc, Once};
 use search::{Omission, ProgressCallback};
 use trace::numbers::{bytes, counted, seconds};
 
-/// The profile for a project's manifest. Cargo ignores the profiles of dependencies.
-pub(crate) const PROFILE: &str = "\
-[profile.dev.package]
-everyorder.opt-level = 1
-framework.opt-level = 3
-search.opt-level = 3
-";
+/// The prefix that packaging gives to the names of the inner crates.
+pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
+
+/// Returns the profile for a project's manifest. Cargo ignores the profiles of dependencies.
+pub(crate) fn profile(is_package: bool) -> String {
+    let prefix = if is_package { PACKAGE_PREFIX } else { "" };
+    format!(
+        "[profile.dev.package]\neveryorder.opt-level = 1\n{prefix}framework.opt-level = 3\n{prefix}search.opt-level = 3\n"
+    )
+}
 
 /// The seconds between two lines of progress.
 const INTERVAL: u64 = 5;
@@ -26,7 +29,8 @@ pub(crate) fn warn_if_unoptimized() {
             let _closed = writeln!(
                 io::stderr(),
                 "warning: everyorder is not optimized, so searches are several times slower.\n\
-                 Use `--release`, or add this to the workspace's Cargo.toml:\n\n{PROFILE}"
+                 Use `--release`, or add this to the workspace's Cargo.toml:\n\n{}",
+                profile(env!("IS_PACKAGE") == "true")
             );
         });
     }

@@ -7,7 +7,7 @@ use clap::{Arg, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
 
 use super::source::{PACKAGES, Source};
-use crate::notices::PROFILE;
+use crate::notices::profile;
 
 /// The names that cargo forbids for a program, and those of the project's direct dependencies.
 const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
@@ -70,7 +70,7 @@ fn create(folder: &Path, name: &str, Source { keys, patch }: &Source) -> io::Res
         include_str!("../../template/manifest.in"),
         name = name,
         keys = keys,
-        profile = PROFILE,
+        profile = profile(!patch.is_empty()),
         patch = patch
     );
     let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));

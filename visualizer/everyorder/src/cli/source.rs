@@ -5,6 +5,8 @@ use std::{env, fs};
 
 use serde_json::Value;
 
+use crate::notices::PACKAGE_PREFIX;
+
 /// The packages of this project that `everyorder` depends on.
 pub(super) const PACKAGES: &[&str] = &[
     "deploy",
@@ -28,7 +30,7 @@ pub(super) const PACKAGES: &[&str] = &[
 pub(super) struct Source {
     /// The keys of the dependency.
     pub(super) keys: String,
-    /// A `[patch]` table, or nothing.
+    /// A `[patch]` table if the source is a package, or nothing.
     pub(super) patch: String,
 }
 
@@ -54,8 +56,8 @@ impl Source {
         })?;
         let mut patch = String::new();
         if folder.join("Cargo.toml.orig").is_file() {
-            patch.push_str("\n# Keep all of these: on crates.io, these names do not belong to everyorder.\n[patch.crates-io]\n");
-            for name in PACKAGES {
+            patch.push_str("\n# These packages are not published.\n[patch.crates-io]\n");
+            for name in PACKAGES.iter().map(|name| format!("{PACKAGE_PREFIX}{name}")) {
                 let package = folder.with_file_name(format!("{name}-{}", env!("CARGO_PKG_VERSION")));
                 if !package.is_dir() {
                     return Err(format!(
