@@ -66,8 +66,7 @@
 //! - [`Settings`] and [`Delivery`]: the properties to check, the possible events, and the limits.
 //! - [`Results`], [`Verdict`], [`Coverage`]: the output. [`replay`](fn@replay), [`shorten`](fn@shorten) and
 //!   [`minimize`](fn@minimize): tools for a [`Trace`].
-//! - [`guide`]: pages on crashes and on linearizability. [`can_always_finish`], [`livelock()`], [`profile()`] and [`Missed`] have
-//!   their own.
+//! - [`can_always_finish`], [`livelock()`], [`profile()`] and [`Missed`]: analyses of the visited states.
 //! - How it works: `docs/engine.md`, then the modules from `query` down to `model`.
 
 // From the top down. `settings` and `results` are the vocabulary of all layers.
@@ -91,7 +90,8 @@ mod settings;
 pub mod guide {
     #[doc = include_str!("../docs/faults.md")]
     pub mod faults {}
-    #[doc = include_str!("../docs/linearizability.md")]
+    /// A [`Monitor`](framework::linearizability::Monitor) checks linearizability during a search; see
+    /// `docs/linearizability.md`.
     pub mod linearizability {}
 }
 

@@ -18,3 +18,12 @@ mod library {}
 
 #[doc = include_str!("../../../docs/own-tests.md")]
 mod own_tests {}
+
+#[doc = include_str!("../../../docs/predicates.md")]
+mod predicates {}
+
+#[doc = include_str!("../../../docs/linearizability.md")]
+mod linearizability {}
+
+#[doc = include_str!("../../../docs/stages.md")]
+mod stages {}

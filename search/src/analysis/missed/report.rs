@@ -8,7 +8,9 @@ use serde::Serialize;
 use crate::model::state::State;
 use crate::results::Trace;
 
-#[doc = include_str!("../../../docs/missed.md")]
+/// Why a search found no goal: the nearest state, the parts of the goal that fail there, and the obstacles.
+///
+/// See "Missed goals" in `docs/predicates.md`.
 #[derive(Clone, Debug)]
 pub struct Missed {
     /// The near miss of each goal, in the order of the settings.

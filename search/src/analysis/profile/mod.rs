@@ -119,7 +119,10 @@ impl ProfileRow {
     }
 }
 
-#[doc = include_str!("../../../docs/profile.md")]
+/// Finds the fields, timers and messages that cause state explosion.
+///
+/// It omits one of them at a time from the visited states, and counts the distinct states that remain. See "State
+/// explosion" in `docs/searching.md`.
 ///
 /// Invariants, monitors, goals and stuck states of the settings are ignored; prunes and budgets apply as always.
 pub fn profile(start: &State, settings: &Settings) -> Profile {
