@@ -39,7 +39,7 @@ pub trait Design: Default + Send + Sync + 'static {
     /// Creates a client.
     fn client(&self) -> Self::Client;
 
-    /// Makes a ping of a server that is at work in the view with this number.
+    /// Makes a ping of a server that is active in the view with this number.
     fn ping(&self, view: u64) -> MessageOf<Self>;
     /// Makes a question for the current view.
     fn get_view(&self) -> MessageOf<Self>;

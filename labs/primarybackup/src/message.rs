@@ -12,7 +12,7 @@ use crate::view::View;
 pub enum Message {
     /// From a server to the view server: it is alive.
     Ping {
-        /// The number of the latest view in which the server is at work; 0 if there was none.
+        /// The number of the latest view in which the server is active; 0 if there was none.
         view: u64,
     },
     /// From anyone to the view server.
