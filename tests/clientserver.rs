@@ -31,14 +31,14 @@ fn part() -> Part {
                 .points(5),
         )
         .test(
-            Test::run(3, "single_client_basic_operations", "A client gets the right response to each command", t03)
+            Test::run(3, "single_client_basic_operations", "A client gets the correct response to each command", t03)
                 .points(20),
         )
         .test(
             Test::run(
                 4,
                 "multi_client_different_key_appends",
-                "Ten clients that append to keys of their own do not disturb each other",
+                "Ten clients that append to separate keys do not disturb each other",
                 t04,
             )
             .points(20),
@@ -47,7 +47,7 @@ fn part() -> Part {
             Test::run(
                 5,
                 "multi_client_same_key_appends",
-                "The appends of ten clients to one key are executed in some order",
+                "The appends of ten clients to one key are linearizable",
                 t05,
             )
             .points(30),
@@ -57,7 +57,7 @@ fn part() -> Part {
             Test::unreliable(
                 6,
                 "single_client_can_finish_operations",
-                "A client whose messages are lost repeats its request until it is answered",
+                "A client whose messages are lost retries its request until it is answered",
                 t06,
             )
             .points(20),
@@ -66,7 +66,7 @@ fn part() -> Part {
             Test::unreliable(
                 7,
                 "single_client_basic_operations",
-                "A client gets the right response to each command, although messages are lost and duplicated",
+                "A client gets the correct response to each command, although messages are lost and duplicated",
                 t07,
             )
             .points(20),
@@ -84,7 +84,7 @@ fn part() -> Part {
             Test::unreliable(
                 9,
                 "multi_client_different_key_appends",
-                "Ten clients append to keys of their own, exactly once",
+                "Ten clients append to separate keys, exactly once",
                 t09,
             )
             .points(20),
@@ -93,7 +93,7 @@ fn part() -> Part {
             Test::unreliable(
                 10,
                 "multi_client_same_key_appends",
-                "The appends of ten clients to one key are executed in some order, exactly once",
+                "The appends of ten clients to one key are linearizable and executed once",
                 t10,
             )
             .points(20),
@@ -125,7 +125,7 @@ fn part() -> Part {
             Test::search(
                 14,
                 "single_client_append_append_get",
-                "The same append twice is two commands, the same request twice is one",
+                "Identical appends are two commands, but a duplicate request is one",
                 t14,
             )
             .points(20)
@@ -147,7 +147,7 @@ fn part() -> Part {
             Test::search(
                 16,
                 "multi_client_same_key",
-                "The appends of three clients to one key are executed in some order, in every state",
+                "The appends of three clients to one key are linearizable in every state",
                 t16,
             )
             .points(20)

@@ -43,7 +43,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 2,
                 "crashed_server_is_replaced",
-                "Another server takes the place of one that has crashed for good",
+                "A new server replaces one that has failed permanently",
                 runs::crashed_is_replaced::<D>,
             )
             .points(8),
@@ -52,7 +52,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 3,
                 "replace_group",
-                "All servers are replaced, and the old ones can be switched off",
+                "All servers are replaced, and the old ones can be shut down",
                 runs::all_are_replaced::<D>,
             )
             .points(8),
@@ -61,7 +61,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 4,
                 "every_server_leaves_once",
-                "Each server leaves and returns, also the one that leads",
+                "Each server leaves and returns, including the leader",
                 runs::each_leaves_once::<D>,
             )
             .points(8),
@@ -79,7 +79,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 6,
                 "several_changes",
-                "Changes that follow each other within a few slots take effect one after the other",
+                "Changes within a few slots of each other take effect in order",
                 runs::several_changes::<D>,
             )
             .points(6),
@@ -88,7 +88,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 7,
                 "removed_servers_are_quiet",
-                "Servers that left while they were cut off do not disturb the others for long",
+                "Servers that left while they were cut off do not disrupt the others for long",
                 runs::removed_are_quiet::<D>,
             )
             .points(4),
@@ -97,7 +97,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::unreliable(
                 8,
                 "members_come_and_go",
-                "Members change again and again while servers crash and messages are lost",
+                "The membership changes repeatedly while servers crash and messages are lost",
                 runs::come_and_go::<D>,
             )
             .points(4),
@@ -114,7 +114,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
 }
 
 fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
-    part.section("In all orders of events")
+    part.section("Searches")
         .test(
             Test::search(
                 10,
@@ -138,7 +138,7 @@ fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 12,
                 "next_leader_finishes",
-                "A leader that finds a change in the log brings it to an end",
+                "A leader that finds a change in the log completes it",
                 searches::next_leader_finishes::<D>,
             )
             .points(6),
@@ -174,7 +174,7 @@ fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 16,
                 "random",
-                "Two changes and two clients are correct on random paths",
+                "Two changes and two clients are correct on random walks",
                 searches::random::<D>,
             )
             .points(2),

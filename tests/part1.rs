@@ -35,7 +35,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::run(
                 2,
                 "single_client",
-                "A client gets the right response to each command, and asks again at one pace",
+                "A client gets the correct response to each command, and retries at a steady rate",
                 t02::<D>,
             )
             .points(3),
@@ -44,7 +44,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::run(
                 3,
                 "many_clients_same_key",
-                "The appends of ten clients to one key are executed in some order",
+                "The appends of ten clients to one key are linearizable",
                 t03::<D>,
             )
             .points(3),
@@ -82,7 +82,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 7,
                 "append_append_get",
-                "The same append twice is two commands, the same request twice is one",
+                "Identical appends are two commands, but a duplicate request is one",
                 t07::<D>,
             )
             .points(5)
@@ -93,7 +93,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 8,
                 "two_clients_same_key",
-                "The appends of two clients to one key are executed in some order, in every state",
+                "The appends of two clients to one key are linearizable in every state",
                 t08::<D>,
             )
             .points(6)
@@ -104,7 +104,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 9,
                 "random_infinite_workload",
-                "Clients with endless workloads have correct results on random paths",
+                "Clients with endless workloads have correct results on random walks",
                 t09::<D>,
             )
             .points(4)

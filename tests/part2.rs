@@ -69,7 +69,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::unreliable(
                 5,
                 "leader_within_bound",
-                "With a fifth of all messages lost, five servers elect a leader within seconds, again and again",
+                "With a fifth of all messages lost, five servers elect a leader within seconds, repeatedly",
                 t05::<D>,
             )
             .points(6),
@@ -92,7 +92,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             )
             .points(4),
         )
-        .section("In all orders of events")
+        .section("Searches")
         .test(
             Test::search(
                 8,
@@ -143,7 +143,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 12,
                 "no_leader_in_minority",
-                "Two connected servers of five elect no leader in any order of events",
+                "Two connected servers of five elect no leader in a bounded search",
                 t12::<D>,
             )
             .points(6)
@@ -164,7 +164,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 14,
                 "random_elections",
-                "Elections of three and five servers are correct on random paths",
+                "Elections of three and five servers are correct on random walks",
                 t14::<D>,
             )
             .points(3)

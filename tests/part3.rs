@@ -92,7 +92,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 7,
                 "concurrent_clients",
-                "Ten clients that append to one key at the same time get results that one order explains",
+                "Ten clients that append to one key at the same time get linearizable results",
                 runs::concurrent_clients::<D>,
             )
             .points(4),
@@ -128,7 +128,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 11,
                 "constant_repartition",
-                "While five servers are partitioned again and again, clients soon get correct results",
+                "While five servers are repeatedly partitioned, clients soon get correct results",
                 runs::constant_repartition::<D>,
             )
             .points(5),
@@ -145,12 +145,12 @@ fn runs<D: Design + Default>(part: Part) -> Part {
 }
 
 fn searches<D: Design + Default>(part: Part) -> Part {
-    part.section("In all orders of events")
+    part.section("Searches")
         .test(
             Test::search(
                 13,
                 "group_of_one",
-                "A server that is alone in its group is a majority",
+                "A single-server group has a majority",
                 searches::group_of_one::<D>,
             )
             .points(4)
@@ -161,7 +161,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 14,
                 "two_commands",
-                "Two commands are stored, committed and applied in turn, and all states nearby are correct",
+                "Two commands are stored, committed and applied in turn, and nearby states are safe",
                 searches::two_commands::<D>,
             )
             .points(10)
@@ -186,7 +186,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 16,
                 "no_commit_in_minority",
-                "Two servers of five commit nothing, in any order of events",
+                "Two servers of five commit nothing in a bounded search",
                 searches::minority::<D>,
             )
             .points(6)
@@ -197,7 +197,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 17,
                 "figure8_counted",
-                "Figure 8: a leader does not count the servers that have an entry of an earlier term",
+                "Figure 8: a leader does not commit an entry of an earlier term by counting replicas",
                 figure8::counted::<D>,
             )
             .points(10)
@@ -276,7 +276,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 24,
                 "random_three_servers",
-                "Three servers with two clients are correct on random paths",
+                "Three servers with two clients are correct on random walks",
                 searches::random_three::<D>,
             )
             .points(2)
@@ -287,7 +287,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 25,
                 "random_five_servers",
-                "Five servers with two clients are correct on random paths",
+                "Five servers with two clients are correct on random walks",
                 searches::random_five::<D>,
             )
             .points(2)

@@ -61,7 +61,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 4,
                 "figure8_crashes",
-                "Leaders crash again and again right after they get a command, and every command is executed once",
+                "Leaders repeatedly crash right after they get a command, and every command is executed once",
                 runs::figure8_reliable::<D>,
             )
             .points(6),
@@ -159,7 +159,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 13,
                 "random_with_crashes",
-                "Three servers that crash and restart are correct on random paths",
+                "Three servers that crash and restart are correct on random walks",
                 searches::random::<D>,
             )
             .points(3)

@@ -70,7 +70,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 5,
                 "all_crash",
-                "All servers crash at once, again and again, and nothing is lost",
+                "All servers repeatedly crash at once, and nothing is lost",
                 runs::all_crash::<D>,
             )
             .points(4),
@@ -105,7 +105,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
 }
 
 fn searches<D: Design + Default>(part: Part) -> Part {
-    part.section("In all orders of events")
+    part.section("Searches")
         .test(
             Test::search(
                 9,
@@ -210,7 +210,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 18,
                 "random",
-                "Three servers with snapshots and crashes are correct on random paths",
+                "Three servers with snapshots and crashes are correct on random walks",
                 searches::random::<D>,
             )
             .points(3)

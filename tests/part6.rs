@@ -65,7 +65,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             )
             .points(4),
         )
-        .section("In all orders of events")
+        .section("Searches")
         .test(
             Test::search(
                 5,
@@ -124,7 +124,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 10,
                 "random",
-                "Reads and writes of three clients are linearizable on random paths",
+                "Reads and writes of three clients are linearizable on random walks",
                 searches::random::<D>,
             )
             .points(3)

@@ -93,7 +93,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
 }
 
 fn votes<D: Reconfigurable + Default>(part: Part) -> Part {
-    part.section("Elections in all orders of events")
+    part.section("Searches of elections")
         .test(
             Test::search(
                 7,
@@ -152,7 +152,7 @@ fn votes<D: Reconfigurable + Default>(part: Part) -> Part {
 }
 
 fn transfers<D: Reconfigurable + Default>(part: Part) -> Part {
-    part.section("Transfer in all orders of events")
+    part.section("Searches of transfers")
         .test(
             Test::search(
                 12,
@@ -190,7 +190,7 @@ fn transfers<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 15,
                 "random",
-                "Servers that transfer leadership and crash are correct on random paths",
+                "Servers that transfer leadership and crash are correct on random walks",
                 transfer::random::<D>,
             )
             .points(2)

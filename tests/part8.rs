@@ -154,7 +154,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 12,
                 "removed_servers",
-                "Servers that were removed while they were cut off do not disturb the others",
+                "Servers that were removed while they were cut off do not disrupt the others",
                 runs::removed_servers_do_not_disturb::<D>,
             )
             .points(3),
@@ -172,7 +172,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::unreliable(
                 14,
                 "members_come_and_go",
-                "Members change again and again while servers crash and messages are lost",
+                "The membership changes repeatedly while servers crash and messages are lost",
                 runs::members_come_and_go::<D>,
             )
             .points(5),
@@ -185,7 +185,7 @@ fn small<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 15,
                 "one_replaces_the_other",
-                "From {1} to {2}: every state of the change",
+                "From {1} to {2}: the change is safe and completes",
                 tiny::one_replaces_the_other::<D>,
             )
             .points(5)
@@ -308,7 +308,7 @@ fn majorities<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 26,
                 "reads_ask_both",
-                "A read without log entry is confirmed by both majorities",
+                "A read without a log entry is confirmed by both majorities",
                 quorums::reads_ask_both::<D>,
             )
             .points(3)
@@ -489,7 +489,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 44,
                 "old_requests",
-                "A duplicate request of an administrator is not executed again",
+                "A duplicate request from an administrator is not executed again",
                 history::old_requests::<D>,
             )
             .points(3)
@@ -509,7 +509,7 @@ fn logs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 46,
                 "random",
-                "Two changes, two clients and a crash on random paths",
+                "Two changes, two clients and a crash on random walks",
                 history::random::<D>,
             )
             .points(2)

@@ -59,7 +59,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 2,
                 "single_client_simple_operations",
-                "A client gets the right response to each command",
+                "A client gets the correct response to each command",
                 runs::simple_operations::<D>,
             )
             .points(5),
@@ -108,7 +108,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 8,
                 "multiple_clients_put_get",
-                "Ten clients that use keys of their own get the right responses",
+                "Ten clients that use separate keys get the correct responses",
                 runs::many_clients::<D>,
             )
             .points(10),
@@ -117,7 +117,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 9,
                 "multiple_clients_concurrent_appends",
-                "Ten clients that append to one key at the same time get results that one order explains",
+                "Ten clients that append to one key at the same time get linearizable results",
                 runs::concurrent_appends::<D>,
             )
             .points(10),
@@ -148,7 +148,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 12,
                 "single_client_simple_operations",
-                "A client gets the right response to each command, although messages are lost and duplicated",
+                "A client gets the correct response to each command, although messages are lost and duplicated",
                 runs::unreliable_operations::<D>,
             )
             .points(10),
@@ -166,7 +166,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::unreliable(
                 14,
                 "multiple_clients_put_get",
-                "Ten clients that use keys of their own get the right responses, although messages are lost",
+                "Ten clients that use separate keys get the correct responses, although messages are lost",
                 runs::unreliable_many_clients::<D>,
             )
             .points(15),
@@ -193,7 +193,7 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 17,
                 "constant_repartition",
-                "While five servers are partitioned again and again, no client waits long",
+                "While five servers are repeatedly partitioned, no client waits long",
                 runs::constant_repartition::<D>,
             )
             .points(20),
@@ -219,12 +219,12 @@ fn unreliable_runs<D: Design + Default>(part: Part) -> Part {
 }
 
 fn searches<D: Design + Default>(part: Part) -> Part {
-    part.section("In all orders of events")
+    part.section("Searches")
         .test(
             Test::search(
                 20,
                 "single_client_simple_operations",
-                "Three commands are chosen in turn, lost messages are sent again, and all states nearby are correct",
+                "Three commands are chosen in turn, lost messages are sent again, and nearby states are safe",
                 searches::simple_operations::<D>,
             )
             .points(20)
@@ -236,7 +236,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 21,
                 "no_progress_in_minority",
-                "Two servers of five choose nothing, in any order of events",
+                "Two servers of five choose nothing in a bounded search",
                 searches::minority::<D>,
             )
             .points(15)
@@ -259,7 +259,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 23,
                 "multiple_leader_changes",
-                "A new leader proposes the command of the latest ballot that it finds, also among several",
+                "A new leader proposes the command of the highest ballot that it finds",
                 leaders::changes::<D>,
             )
             .points(20)
@@ -281,7 +281,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 25,
                 "random_three_servers",
-                "Three servers with two clients are correct on random paths",
+                "Three servers with two clients are correct on random walks",
                 searches::random_three::<D>,
             )
             .points(10)
@@ -292,7 +292,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 26,
                 "random_five_servers",
-                "Five servers with two clients are correct on random paths",
+                "Five servers with two clients are correct on random walks",
                 searches::random_five::<D>,
             )
             .points(10)
@@ -303,7 +303,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 27,
                 "group_of_one",
-                "A server that is alone in its group is a majority",
+                "A single-server group has a majority",
                 searches::group_of_one::<D>,
             )
             .points(10)
@@ -334,7 +334,7 @@ fn crashes<D: Design + Default>(part: Part) -> Part {
         .test(Test::unreliable(
             30,
             "repeated_crashes",
-            "Clients get correct results while servers crash and restart again and again",
+            "Clients get correct results while servers repeatedly crash and restart",
             crashes::repeated::<D>,
         ))
 }

@@ -28,7 +28,7 @@ fn part() -> Part {
             Test::unreliable(
                 3,
                 "dropped_messages",
-                "A client whose messages are lost repeats its ping until it gets the pong",
+                "A client whose messages are lost retries its ping until it gets the pong",
                 t03,
             )
             .points(2),
@@ -37,7 +37,7 @@ fn part() -> Part {
             Test::search(
                 4,
                 "single_client_repeatedly_pings",
-                "Whatever the network does, a client gets exactly the pongs to its pings",
+                "Despite loss, duplication and reordering, a client gets exactly the pongs to its pings",
                 t04,
             )
             .points(4)

@@ -19,18 +19,18 @@ pub(crate) fn part<M: Master>() -> Part {
     Part::new("shardmaster", "shardedstore", "Lab 4, step 1: the shard master")
         .hint("\"The rules\" in labs/shardedstore/docs/shardmaster.md")
         .section("Configurations")
-        .test(unit(1, "commands", "Each command that is accepted begins the next configuration", t01::<M>, 5))
-        .test(unit(2, "nothing_yet", "There is no configuration before the first group joins", t02::<M>, 5))
-        .test(unit(3, "refused", "Commands that make no sense are refused and change nothing", t03::<M>, 5))
-        .test(unit(4, "first_group", "The first group is responsible for all shards", t04::<M>, 5))
-        .section("Shards move")
         .test(unit(
-            5,
-            "join_and_leave",
-            "Groups have equally many shards, and no shard moves without need",
-            t05::<M>,
+            1,
+            "commands",
+            "Each command that is accepted creates the next configuration",
+            t01::<M>,
             5,
         ))
+        .test(unit(2, "nothing_yet", "There is no configuration before the first group joins", t02::<M>, 5))
+        .test(unit(3, "refused", "Invalid commands are refused and change nothing", t03::<M>, 5))
+        .test(unit(4, "first_group", "The first group is responsible for all shards", t04::<M>, 5))
+        .section("Shards move")
+        .test(unit(5, "join_and_leave", "Shards are balanced, and none moves needlessly", t05::<M>, 5))
         .test(unit(6, "history", "Earlier configurations can still be read, and never change", t06::<M>, 5))
         .test(unit(
             7,
@@ -42,7 +42,7 @@ pub(crate) fn part<M: Master>() -> Part {
         .test(unit(
             8,
             "deterministic",
-            "Two replicas make the same configurations from the same commands",
+            "Two replicas produce the same configurations from the same commands",
             t08::<M>,
             10,
         ))

@@ -63,12 +63,12 @@ fn runs<D: Design + Default>(part: Part) -> Part {
 }
 
 fn searches<D: Design + Default>(part: Part) -> Part {
-    part.section("In all orders of events")
+    part.section("Searches")
         .test(
             Test::search(
                 5,
                 "agreement",
-                "Two proposers never decide different values, in any order of their first events",
+                "Two proposers never decide different values in a bounded search",
                 all_near_the_start::<D>,
             )
             .points(10)
@@ -88,7 +88,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 7,
                 "latest_proposal_wins",
-                "A proposer that finds two values proposes that of the greater number",
+                "A proposer that finds two values proposes the one with the higher number",
                 two_values::<D>,
             )
             .points(9)
@@ -108,7 +108,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 9,
                 "half_is_no_majority",
-                "Half of the acceptors choose nothing, in any order of events",
+                "Half of the acceptors choose nothing in a bounded search",
                 half::<D>,
             )
             .points(4)

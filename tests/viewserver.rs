@@ -21,9 +21,9 @@ pub(crate) fn part<D: Design>() -> Part {
     Part::new("viewserver", "primarybackup", "Lab 2, step 1: the view server")
         .hint("\"The rules\" in labs/primarybackup/docs/viewserver.md")
         .section("The first views")
-        .test(unit(1, "startup", "Until the first ping the view has no primary; asking is not pinging", t01::<D>, 2))
-        .test(unit(2, "first_primary", "The first server that pings is primary, and stays it", t02::<D>, 3))
-        .test(unit(3, "first_backup", "The second server that pings becomes backup, and stays it", t03::<D>, 5))
+        .test(unit(1, "startup", "Until the first ping the view has no primary; GetView does not count as a ping", t01::<D>, 2))
+        .test(unit(2, "first_primary", "The first server that pings becomes and remains primary", t02::<D>, 3))
+        .test(unit(3, "first_backup", "The second server that pings becomes and remains backup", t03::<D>, 5))
         .test(unit(
             4,
             "backup_pings_first",

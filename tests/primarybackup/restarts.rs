@@ -27,7 +27,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::unreliable(
                 23,
                 "servers_restart",
-                "The appends of three clients are executed in some order while servers crash again and again",
+                "The appends of three clients are linearizable while servers repeatedly crash",
                 t23::<D>,
             )
             .points(15),

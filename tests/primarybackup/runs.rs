@@ -33,7 +33,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::run(
                 2,
                 "single_server",
-                "One server gives a client the right response to each command",
+                "One server gives a client the correct response to each command",
                 t02::<D>,
             )
             .points(5),
@@ -103,14 +103,14 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::unreliable(
                 12,
                 "concurrent_puts",
-                "The same puts, although messages are lost and duplicated",
+                "Both execute the puts in one order, although messages are lost and duplicated",
                 t12::<D>,
             )
             .points(20),
             Test::unreliable(
                 13,
                 "concurrent_appends",
-                "The same appends, although messages are lost and duplicated",
+                "Both execute the appends in one order, although messages are lost and duplicated",
                 t13::<D>,
             )
             .points(20),

@@ -17,33 +17,33 @@ use super::{add, check_undecided, view};
 
 pub(crate) fn tests<D: Design>(part: Part) -> Part {
     add(
-        part.section("In all orders of events"),
+        part.section("Searches"),
         [
             Test::search(16, "single_server", "One server gives a client correct results in every state", t16::<D>)
                 .points(10),
             Test::search(
                 17,
                 "single_client",
-                "A client has correct results while servers are taken for dead, and can always finish while none is",
+                "A client has correct results while servers are presumed dead, and can finish while none is",
                 t17::<D>,
             )
             .points(20),
             Test::search(
                 18,
                 "reversed_messages",
-                "Both servers execute two commands in one order, although messages between them overtake each other",
+                "Both servers execute two commands in one order, although messages between them are reordered",
                 t18::<D>,
             )
             .points(20),
             Test::search(
                 19,
                 "failures_follow_each_other",
-                "What the primary executed alone is there when the next backup takes over",
+                "Commands that the primary executed alone survive when the next backup takes over",
                 t19::<D>,
             )
             .points(20)
             .credit("client2 is done, and server2 has the append of client1", 8),
-            Test::search(20, "random", "The appends of two clients to one key are executed in some order on random paths", t20::<D>)
+            Test::search(20, "random", "The appends of two clients to one key are linearizable on random walks", t20::<D>)
                 .points(10),
             Test::search(
                 21,

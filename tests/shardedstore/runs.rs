@@ -21,7 +21,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::run(
                 1,
                 "single_group",
-                "One group gives a client the right response to each command",
+                "One group gives a client the correct response to each command",
                 t01::<D>,
             )
             .points(10),

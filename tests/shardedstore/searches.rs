@@ -17,12 +17,12 @@ const STATES: u64 = 300_000;
 
 pub(crate) fn tests<D: Design>(part: Part) -> Part {
     add(
-        part.section("In all orders of events"),
+        part.section("Searches"),
         [
             Test::search(
                 10,
                 "single_group",
-                "A client has correct results in every order of events, and can always finish",
+                "A client has correct results and can still finish in every state searched",
                 t10::<D>,
             )
             .points(20),
@@ -43,7 +43,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::search(
                 13,
                 "random",
-                "Commands are executed once and in some order on random paths while groups join and leave",
+                "Results are linearizable on random walks while groups join and leave",
                 t13::<D>,
             )
             .points(10),

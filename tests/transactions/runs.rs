@@ -16,14 +16,9 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
     let part = add(
         part.section("Transactions"),
         [
-            Test::run(
-                1,
-                "single_group",
-                "Transactions on keys of one group have the right results",
-                t01::<D>,
-            )
-            .points(5),
-            Test::run(2, "two_groups", "Transactions on keys of two groups have the right results", t02::<D>)
+            Test::run(1, "single_group", "Transactions on keys of one group have correct results", t01::<D>)
+                .points(5),
+            Test::run(2, "two_groups", "Transactions on keys of two groups have correct results", t02::<D>)
                 .points(5),
             Test::run(
                 3,
@@ -32,7 +27,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 t03::<D>,
             )
             .points(10),
-            Test::run(4, "isolation", "No client sees a part of a transaction", t04::<D>).points(10),
+            Test::run(4, "isolation", "No client sees a partial transaction", t04::<D>).points(10),
         ],
     );
     add(

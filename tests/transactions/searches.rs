@@ -16,12 +16,12 @@ const STATES: u64 = 300_000;
 
 pub(crate) fn tests<D: Design>(part: Part) -> Part {
     add(
-        part.section("In all orders of events"),
+        part.section("Searches"),
         [
             Test::search(
                 8,
                 "single_group",
-                "A client has correct results in every order of events, and can always finish",
+                "A client has correct results and can still finish in every state searched",
                 t08::<D>,
             )
             .points(20),
@@ -39,7 +39,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 t10::<D>,
             )
             .points(20),
-            Test::search(11, "random", "No client sees a part of a transaction on random paths", t11::<D>).points(10),
+            Test::search(11, "random", "No client sees a partial transaction on random walks", t11::<D>).points(10),
             Test::search(
                 12,
                 "random_with_three_servers",

@@ -9,7 +9,7 @@ pub const WITHOUT_SCENARIO: &str = "Without a scenario";
 
 /// The claim of a suite's first guided test.
 pub const GUIDED_CLAIM: &str =
-    "Drawn systems are safe under drawn faults, and make progress after healing without new commands";
+    "Random systems are safe under random faults, and make progress after healing without new commands";
 
 /// Draws `length` commands on one key for each of `clients` clients. Every append has a value of its own, so a lost or repeated one
 /// shows in later results. `reads` is the chance in percent that a read follows a write, where a stale result would show.
