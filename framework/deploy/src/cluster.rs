@@ -23,6 +23,7 @@ use xxhash_rust::xxh3::Xxh3;
 use crate::clients::{self, ClientError, Clients};
 use crate::credentials::Secret;
 use crate::disk::{self, DiskError};
+use crate::exit;
 use crate::gateway::Gateway;
 use crate::log::{LogError, LogReader, logs};
 use crate::plan::{Plan, PlanError, nodes, random};
@@ -113,7 +114,7 @@ pub enum ClusterError {
         run: PathBuf,
     },
     /// Nodes run that were started with another program.
-    #[error("{node} runs older code than this; end the cluster with the command `down`, and start it again")]
+    #[error("{node} runs another build or port; stop the cluster with `down`, and start it again")]
     OlderCode {
         /// One of the nodes.
         node: Address,
@@ -446,14 +447,20 @@ impl Cluster {
         }
     }
 
-    /// The reason why a node does not run: its last words, or how its process ended.
+    /// The reason why a node does not run: the one that it recorded, its last output, or its exit status.
     fn ending(&mut self, node: Address) -> String {
-        let status = self.children.get_mut(&node).and_then(|child| child.try_wait().ok().flatten());
-        let last_words = || last_line(&disk::folder(&self.run, node).join(OUTPUT));
-        match status.map(|status| (status, status.signal())) {
-            Some((_, Some(signal))) => format!("it was ended by signal {signal}"),
-            Some((status, None)) if !status.success() => last_words().unwrap_or_else(|| status.to_string()),
-            _ => "it does not run".to_owned(),
+        let folder = disk::folder(&self.run, node);
+        let child =
+            self.children.get_mut(&node).and_then(|child| Some((child.id(), child.try_wait().ok()??)));
+        let recorded = exit::recorded(&folder);
+        let Some((process, status)) = child.filter(|(_, status)| !status.success()) else {
+            let reason = recorded.map(|(_, reason)| format!(": {reason}"));
+            return format!("it does not run{}", reason.unwrap_or_default());
+        };
+        match (status.signal(), recorded) {
+            (Some(signal), _) => format!("it was killed by signal {signal}"),
+            (None, Some((writer, reason))) if writer == process && reason != exit::KILLED => reason,
+            _ => last_line(&folder.join(OUTPUT)).unwrap_or_else(|| status.to_string()),
         }
     }
 

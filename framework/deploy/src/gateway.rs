@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -53,6 +53,40 @@ pub trait Gateway: Sync {
     /// When it is damaged, or the gateway restores none.
     fn check_backup(&self, _backup: &[u8]) -> Result<(), String> {
         Err("this lab has no backups".to_owned())
+    }
+
+    /// Makes a backup of a [salvaged](crate::salvage) node.
+    ///
+    /// # Errors
+    ///
+    /// When the node has no data, or the gateway makes no backups.
+    fn back_up(&self, _node: &dyn AnyNode) -> Result<Backup, String> {
+        Err("this lab has no backups".to_owned())
+    }
+
+    /// Returns the names of the lab's options that only the gateway reads. Like settings, they may change between two starts.
+    fn own_options(&self) -> &'static [&'static str] {
+        &[]
+    }
+}
+
+/// A backup that was made from the disk of one node.
+#[derive(Clone, Debug)]
+pub struct Backup {
+    /// The file.
+    pub bytes: Vec<u8>,
+    /// Lines that say what it contains, and which writes it may lack.
+    pub report: Vec<String>,
+}
+
+impl Backup {
+    /// Writes the file atomically, readable only by its owner.
+    ///
+    /// # Errors
+    ///
+    /// When it cannot be written.
+    pub fn save(&self, path: &Path) -> io::Result<()> {
+        crate::private::replace(path, &[&self.bytes])
     }
 }
 

@@ -46,6 +46,7 @@
 //! run/
 //!   server1/000001.log     the first log file of server1
 //!   server1/000002.log     the next one: it started again, or the first one was long enough
+//!   server1/synced         how much of the newest log file was fsynced
 //!   server2/000001.log     the first log file of server2
 //!   server2/000001.part    a large part of its durable state, which a log file names
 //!   server2/000001.state   a checkpoint, from which a replay starts when older logs are deleted
@@ -97,13 +98,16 @@ mod cluster;
 mod credentials;
 mod desk;
 mod disk;
+mod exit;
 mod gateway;
 mod log;
+mod logging;
 mod plan;
 mod private;
 mod record;
 pub mod replay;
 mod retention;
+mod salvage;
 mod server;
 mod status;
 mod threads;
@@ -115,9 +119,11 @@ pub use clients::{ClientError, Clients};
 pub use cluster::{Cluster, ClusterError, enter, enter_with};
 pub use credentials::{PeerCertificates, Tls, install_tls};
 pub use disk::DiskError;
-pub use gateway::{Callers, Entrance, Gateway, Observer};
+pub use exit::abort;
+pub use gateway::{Backup, Callers, Entrance, Gateway, Observer};
 pub use log::{LogError, LogReader, LogWriter, logs};
 pub use plan::{NewNodes, Plan, PlanError, nodes};
 pub use record::{Batch, Event, Header};
+pub use salvage::{SalvageError, Salvaged, salvage};
 pub use server::{ServerError, serve};
 pub use status::Status;

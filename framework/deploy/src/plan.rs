@@ -182,6 +182,16 @@ impl Plan {
         }
     }
 
+    /// Checks that the options still give every node. With fewer, the rest could form a smaller quorum and lose acknowledged writes.
+    pub(crate) fn check_nodes(&self, made: &NewNodes) -> Result<(), PlanError> {
+        match self.active().into_iter().find(|node| made.iter().all(|(other, _)| other != node)) {
+            Some(node) => Err(PlanError::NoNodes(format!(
+                "`{FILE}` lists {node}, but the lab builds no such node from the options in it: the file or the code has changed"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     /// Returns the nodes that are not retired.
     pub fn active(&self) -> Vec<Address> {
         self.nodes.keys().filter(|node| !self.retired.contains(node)).copied().collect()

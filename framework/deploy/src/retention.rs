@@ -1,7 +1,6 @@
 //! Keeps the recording of a node within its limit: decides when a checkpoint is due, and writes it in the background.
 
 use std::fs;
-use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::thread::JoinHandle;
 
@@ -66,7 +65,7 @@ impl Retention {
             let written = checkpoint::write(&path, position, local).map_err(LogError::io("write", &path));
             // No data depends on a checkpoint, so the node continues.
             if let Err(error) = written.and(checkpoint::trim(&folder, size)) {
-                let _unread = writeln!(io::stderr(), "warning: the recording may exceed its limit: {error}");
+                tracing::warn!("the recording may exceed its limit: {error}");
             }
         }));
         Ok(())

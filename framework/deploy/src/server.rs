@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::fs::File;
 use std::io::{self, Read};
 use std::net::TcpListener;
 use std::path::Path;
@@ -22,6 +23,7 @@ use crate::record::Event;
 use crate::status::Status;
 use crate::threads::spawn;
 use crate::transport::{Caller, Faults, Inbox, Letter, Mail, Order, Receiver, Responder, Router, listen};
+use crate::{exit, logging};
 
 /// The reason why a node does not run.
 #[derive(Debug, thiserror::Error)]
@@ -69,6 +71,7 @@ pub enum ServerError {
 
 /// Runs a node of the cluster in a folder until [`Cluster::stop`](crate::Cluster::stop) or an error ends it. If `tied`, it also
 /// ends with its standard input. The network begins with these faults. With a gateway, others can use the node, too.
+/// Unless the program has its own `tracing` subscriber, events go to standard error.
 ///
 /// # Errors
 ///
@@ -81,11 +84,34 @@ pub fn serve(
     network: &[Action],
     gateway: Option<&dyn Gateway>,
 ) -> Result<(), ServerError> {
+    logging::install();
+    // The lock outlives the node, so that whoever finds the folder free also finds the reason.
+    let (folder, mut lock) = (disk::folder(run, node), None);
+    let ended = run_node(lab, run, node, tied, network, gateway, &mut lock);
+    if lock.is_some() || disk::holder(&folder).is_none() {
+        exit::record(
+            &folder,
+            &ended.as_ref().map_or_else(ToString::to_string, |()| exit::STOPPED.to_owned()),
+        );
+    }
+    ended.inspect(|()| tracing::info!("{node} has stopped"))
+}
+
+fn run_node(
+    lab: &dyn Lab,
+    run: &Path,
+    node: Address,
+    tied: bool,
+    network: &[Action],
+    gateway: Option<&dyn Gateway>,
+    lock: &mut Option<File>,
+) -> Result<(), ServerError> {
     let plan = Plan::load(run)?;
     let (nodes, links) = deployed(lab, &plan.options)?;
     if links != plan.links {
         return Err(PlanError::OtherLinks { created: plan.links, now: links }.into());
     }
+    plan.check_nodes(&nodes)?;
     let earlier = nodes.iter().take_while(|(address, _)| *address != node);
     let earlier: Vec<Local> = earlier.map(|(_, other)| Local::new(other.boxed())).collect();
     let made = nodes.into_iter().find(|(address, _)| *address == node);
@@ -98,10 +124,14 @@ pub fn serve(
         host: host.clone(),
         source,
     })?;
+    let folder = disk::folder(run, node);
+    *lock = Some(disk::lock(node, &folder)?);
+    exit::record(&folder, exit::KILLED);
     let (disk, before) = Disk::open(run, &plan, node).map_err(|error| match error {
         DiskError::RolledBack(why) => ServerError::Forgot(why),
         other => other.into(),
     })?;
+    tracing::info!(start = disk.start(), process = std::process::id(), "{node} listens for peers on {host}");
     let (desk, faults) = (Arc::new(Desk::new()), Arc::<Faults>::default());
     let inbox: Arc<dyn Inbox> = Arc::<Desk>::clone(&desk);
     let receiver = Receiver { inbox, node: Arc::from(made.boxed()), faults: Arc::clone(&faults) };
@@ -115,12 +145,11 @@ pub fn serve(
     let observer = gateway.map(|gateway| {
         let (plan, start, clients) = (plan.clone(), disk.start(), router.clients().clone());
         let (desk, kind, faults) = (Arc::clone(&desk), Arc::clone(&receiver.node), Arc::clone(&faults));
-        let disk = disk::folder(run, node);
         gateway.open(Entrance {
             plan,
             node,
             start,
-            disk,
+            disk: folder,
             desk,
             kind,
             clients,

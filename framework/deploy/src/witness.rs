@@ -8,6 +8,7 @@ use std::{fs, io};
 use framework::Address;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::log::LogError;
 use crate::plan::random;
@@ -59,18 +60,32 @@ pub(crate) struct Witness {
     known: Mutex<Known>,
 }
 
+/// The start of the last field of a file, which is a checksum of the text before it. Earlier releases wrote none, and ignore it.
+const CHECKSUM: &str = ",\"checksum\":";
+
+fn sealed(fields: &str) -> String {
+    format!("{fields}{CHECKSUM}\"{:016x}\"}}", xxh3_64(fields.as_bytes()))
+}
+
+/// Reads a file, if it exists. A wrong count in it would condemn a healthy peer, so damage is an error.
 fn load<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, LogError> {
-    match fs::read(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        bytes => {
-            bytes.and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)).map_err(LogError::io("read", path))
-        }
+    let bytes = match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        bytes => bytes.map_err(LogError::io("read", path))?,
+    };
+    let damaged = |offset: usize| LogError::Damaged { path: path.to_owned(), offset: offset as u64 };
+    let text = str::from_utf8(&bytes).map_err(|error| damaged(error.valid_up_to()))?;
+    let value = serde_json::from_str(text).map_err(|error| damaged(error.column().saturating_sub(1)))?;
+    match text.rsplit_once(CHECKSUM) {
+        Some((fields, _)) if sealed(fields) != text.trim_end() => Err(damaged(0)),
+        _ => Ok(Some(value)),
     }
 }
 
 fn store(path: &Path, value: &impl Serialize) -> Result<(), LogError> {
-    let bytes = serde_json::to_vec(value).expect("it has plain fields");
-    private::replace(path, &[&bytes]).map_err(LogError::io("write", path))
+    let text = serde_json::to_string(value).expect("it has plain fields");
+    let text = sealed(text.strip_suffix('}').expect("it is an object"));
+    private::replace(path, &[text.as_bytes()]).map_err(LogError::io("write", path))
 }
 
 impl Witness {

@@ -5,9 +5,6 @@ use xxhash_rust::xxh3::xxh3_64;
 /// The bytes before a record: its length, a checksum of the length, a checksum of the record.
 pub(super) const HEAD: usize = 16;
 
-/// The unit in which disks write; parts of a write that were lost in a power cut are zeros.
-const SECTOR: usize = 512;
-
 /// The bytes before a record, decoded.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Head {
@@ -45,11 +42,4 @@ impl Head {
     pub(super) fn matches(self, body: &[u8]) -> bool {
         self.sum == xxh3_64(body)
     }
-}
-
-/// Whether a write at this place of a file was cut off by a loss of power: a sector of it is missing.
-pub(super) fn lost_power(at: u64, bytes: &[u8]) -> bool {
-    let in_sector = usize::try_from(at % SECTOR as u64).expect("less than a sector");
-    let (first, rest) = bytes.split_at((SECTOR - in_sector).min(bytes.len()));
-    std::iter::once(first).chain(rest.chunks(SECTOR)).any(|sector| sector.iter().all(|byte| *byte == 0))
 }

@@ -1,8 +1,10 @@
 //! Log files: written in pieces that are complete or torn, and read back.
 
 mod frame;
+mod mark;
 mod parts;
 mod reader;
+mod tail;
 #[cfg(test)]
 mod tests;
 mod writer;
@@ -14,6 +16,7 @@ use std::path::{Path, PathBuf};
 
 use framework::Address;
 
+pub(crate) use mark::{Mark, newest};
 pub(crate) use parts::{ENDING as PART, Parts};
 pub use reader::LogReader;
 pub use writer::LogWriter;
@@ -38,10 +41,10 @@ pub enum LogError {
         /// The system's reason.
         source: io::Error,
     },
-    /// Something was changed in the middle of the file.
+    /// The file was changed or cut after it had been written.
     #[error(
-        "`{}` is damaged at byte {offset}: it is not the torn end of a last write, and what follows cannot be trusted; \
-         restore the file from a copy",
+        "`{}` is damaged at byte {offset}: this is not a torn last write, and what follows cannot be trusted; \
+         see \"A damaged disk\" in docs/clusters.md",
         path.display()
     )]
     Damaged {
@@ -50,8 +53,14 @@ pub enum LogError {
         /// The place of the first record that is not as it was written.
         offset: u64,
     },
+    /// The newest log file of a node is gone.
+    #[error("`{}` is missing, with all writes from byte 0 on; see \"A damaged disk\" in docs/clusters.md", path.display())]
+    Missing {
+        /// The file.
+        path: PathBuf,
+    },
     /// Another file, or one of another version.
-    #[error("`{}` is not a log file of this version", path.display())]
+    #[error("`{}` is not a log file of this version, or is damaged at byte 0", path.display())]
     NotALog {
         /// The file.
         path: PathBuf,

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use framework::testing::decode;
 use serde::de::DeserializeOwned;
 
-use super::frame::{HEAD, Head, lost_power};
-use super::{LogError, MAGIC, parts};
+use super::frame::{HEAD, Head};
+use super::{LogError, MAGIC, parts, tail};
 use crate::change::{Change, Slices};
 use crate::record::{Batch, Header};
 
@@ -31,6 +31,8 @@ struct Records {
     at: u64,
     end: u64,
     torn: u64,
+    /// The length that is known to have been fsynced, if the node keeps a mark.
+    synced: Option<u64>,
 }
 
 impl LogReader {
@@ -42,7 +44,8 @@ impl LogReader {
     pub fn open(path: &Path) -> Result<Self, LogError> {
         let file = File::open(path).map_err(LogError::io("read", path))?;
         let end = file.metadata().map_err(LogError::io("read", path))?.len();
-        let mut records = Records { path: path.to_owned(), file: BufReader::new(file), at: 0, end, torn: 0 };
+        let mut records =
+            Records { path: path.to_owned(), file: BufReader::new(file), at: 0, end, torn: 0, synced: None };
         if end < MAGIC.len() as u64 || records.take(MAGIC.len())? != MAGIC {
             return Err(LogError::NotALog { path: path.to_owned() });
         }
@@ -55,6 +58,17 @@ impl LogReader {
             log.header.durable = log.durable().map(<[u8]>::to_vec);
         }
         Ok(log)
+    }
+
+    /// Makes it an error if the file is not intact up to this length.
+    pub(super) fn synced_to(mut self, len: u64) -> Self {
+        self.records.synced = Some(len);
+        self
+    }
+
+    /// The file, and the end of the records that were read so far.
+    pub(crate) fn position(&self) -> (&Path, u64) {
+        (&self.records.path, self.records.at - self.records.torn)
     }
 
     /// The first record.
@@ -84,7 +98,7 @@ impl LogReader {
     fn make(&mut self, at: u64, change: &Change) -> Result<(), LogError> {
         let (mut problem, folder) = (None, self.records.path.parent().unwrap_or(Path::new("")));
         let mut read = |file, len| parts::read(folder, file, len).map_err(|error| problem = Some(error)).ok();
-        let new = change.make(&self.durable.take().unwrap_or_default(), &mut read);
+        let new = change.make(self.durable.as_ref().unwrap_or(&Slices::default()), &mut read);
         self.durable = Some(new.ok_or_else(|| problem.unwrap_or_else(|| self.records.damaged(at)))?);
         self.joined = OnceCell::new();
         Ok(())
@@ -109,7 +123,7 @@ impl Iterator for LogReader {
         let batch = self.advance().transpose();
         if matches!(batch, Some(Err(_))) {
             // Nothing after damage can be read.
-            self.records.at = self.records.end;
+            (self.records.at, self.records.synced) = (self.records.end, None);
         }
         batch
     }
@@ -131,14 +145,14 @@ impl Records {
     fn next<T: DeserializeOwned>(&mut self) -> Result<Option<T>, LogError> {
         let (begin, left) = (self.at, self.end - self.at);
         if left < HEAD as u64 {
-            return Ok(self.tear(begin));
+            return self.tear(begin);
         }
         let head = self.take(HEAD)?;
         let Some(known) = Head::read(head[..].try_into().expect("it has this length")) else {
             return self.torn_or_damaged(begin, head);
         };
         if u64::from(known.len) > left - HEAD as u64 {
-            return Ok(self.tear(begin));
+            return self.tear(begin);
         }
         let body = self.take(known.len as usize)?;
         if !known.matches(&body) {
@@ -147,16 +161,26 @@ impl Records {
         decode(&body).map(Some).map_err(|_| LogError::NotALog { path: self.path.clone() })
     }
 
-    /// Decides about a record that is not as it was written: a loss of power leaves zeros, and nothing after the last write.
+    /// Decides about a record that fails a checksum.
     fn torn_or_damaged<T>(&mut self, begin: u64, mut record: Vec<u8>) -> Result<Option<T>, LogError> {
-        let rest = self.take(usize::try_from(self.end - self.at).unwrap_or(usize::MAX))?;
-        let is_last = record.len() == HEAD || rest.iter().all(|byte| *byte == 0);
-        record.extend_from_slice(&rest);
-        if is_last && lost_power(begin, &record) { Ok(self.tear(begin)) } else { Err(self.damaged(begin)) }
+        if self.was_synced(begin) {
+            return Err(self.damaged(begin));
+        }
+        record.extend(self.take(usize::try_from(self.end - self.at).unwrap_or(usize::MAX))?);
+        let is_torn = tail::is_torn(begin, &record, self.synced.is_some());
+        if is_torn { self.tear(begin) } else { Err(self.damaged(begin)) }
     }
 
-    fn tear<T>(&mut self, begin: u64) -> Option<T> {
-        (self.torn, self.at) = (self.end - begin, self.end);
-        None
+    fn was_synced(&self, at: u64) -> bool {
+        self.synced.is_some_and(|synced| at < synced)
+    }
+
+    /// Ends the file before an incomplete record, unless more had been fsynced.
+    fn tear<T>(&mut self, begin: u64) -> Result<Option<T>, LogError> {
+        if self.was_synced(begin) {
+            return Err(self.damaged(begin));
+        }
+        (self.torn, self.at) = (self.torn + self.end - begin, self.end);
+        Ok(None)
     }
 }

@@ -43,7 +43,7 @@ pub(super) fn write(out: &mut impl Write, letter: Letter) -> io::Result<()> {
         Err(panic) => format!("encoding it panicked: {}", panic.text),
     };
     let problem = format!("a message to {} cannot be sent: {problem}", letter.to);
-    let _unread = writeln!(io::stderr(), "warning: {problem}");
+    tracing::warn!("{problem}");
     Err(io::Error::other(problem))
 }
 

@@ -30,23 +30,25 @@ pub(super) fn call(mut stream: &TcpStream, host: &str, hello: &Hello) -> io::Res
     }
 }
 
-/// Answers a greeting. Returns the caller if it is admitted.
+/// Answers a greeting. Returns the caller, or why it is refused.
 pub(super) fn answer(
     mut stream: &TcpStream,
     plan: &Plan,
     own: Address,
     witness: &Witness,
-) -> io::Result<Option<Caller>> {
+) -> io::Result<Caller> {
     let hello: Hello = read_short(&mut stream)?;
     if let Some(why) = hello.refusal(plan, own) {
-        return write(&mut stream, &Err::<u128, _>(Refusal::Unfit(why))).map(|()| None);
+        write(&mut stream, &Err::<u128, _>(Refusal::Unfit(why.clone())))?;
+        return Err(io::Error::other(why));
     }
     let challenge = nonce()?;
     write(&mut stream, &Ok::<_, Refusal>(challenge))?;
     let (other, given): (u128, u64) = read_short(&mut stream)?;
     let [expected, proof] = proofs(plan.secret, &plan.nodes[&own], [challenge, other]);
     if given != expected {
-        return write(&mut stream, &None::<(u64, Welcome)>).map(|()| None);
+        write(&mut stream, &None::<(u64, Welcome)>)?;
+        return Err(io::Error::other("authentication failed: it has another file `secret`"));
     }
     let loss = match hello.from {
         Caller::Node { address, life } => witness.greet(address, life).map_err(io::Error::other)?,
@@ -54,5 +56,5 @@ pub(super) fn answer(
     };
     let welcome: Welcome = loss.map(Refusal::Forgetful).map_or(Ok(()), Err);
     write(&mut stream, &Some((proof, &welcome)))?;
-    Ok(welcome.is_ok().then_some(hello.from))
+    welcome.map(|()| hello.from).map_err(io::Error::other)
 }

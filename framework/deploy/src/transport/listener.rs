@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, BufReader};
 use std::net::{Shutdown, TcpListener, TcpStream};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
@@ -14,6 +13,7 @@ use framework::Address;
 
 use super::handshake;
 use super::outlet::Outlet;
+use super::strangers::{Stranger, Strangers};
 use super::wire::{Caller, Frame, Letter};
 use super::{Mail, Receiver};
 use crate::credentials::secure;
@@ -87,8 +87,6 @@ struct Door {
     receiver: Receiver,
     witness: Arc<Witness>,
     responder: Responder,
-    /// The number of connections so far.
-    connections: Arc<AtomicU64>,
 }
 
 /// The function of a gateway that answers other gateways.
@@ -105,34 +103,44 @@ pub(crate) fn listen(
     responder: Responder,
 ) {
     let plan = Arc::new(plan);
-    let door = Door { own, plan, clients, receiver, witness, responder, connections: Arc::default() };
+    let door = Door { own, plan, clients, receiver, witness, responder };
+    let strangers = Arc::<Strangers>::default();
     thread::spawn(move || {
-        for stream in listener.incoming() {
-            match stream {
-                Ok(stream) => {
+        for (number, stream) in (0..).zip(listener.incoming()) {
+            match stream.and_then(|stream| Ok((strangers.admit(number, &stream)?, stream))) {
+                Ok((stranger, stream)) => {
                     let door = door.clone();
-                    spawn(move || {
-                        let Ok(stream) = secure(door.plan.peer_certificates.as_ref(), stream, None) else {
-                            return;
-                        };
-                        // The other side sees that the connection ends, and needs no more than that.
-                        let _ended = door.serve(&stream);
-                        let _closed_already = stream.shutdown(Shutdown::Both);
-                    });
+                    spawn(move || door.answer(stream, number, stranger));
                 }
                 // Too many open files: some will be closed.
-                Err(_) => thread::sleep(Duration::from_millis(100)),
+                Err(error) => {
+                    tracing::warn!("cannot accept a peer: {error}");
+                    thread::sleep(Duration::from_millis(100));
+                }
             }
         }
     });
 }
 
 impl Door {
-    fn serve(&self, stream: &TcpStream) -> io::Result<()> {
-        stream.set_read_timeout(Some(PATIENCE))?;
-        let Some(caller) = handshake::answer(stream, &self.plan, self.own, &self.witness)? else {
-            return Ok(());
-        };
+    fn answer(&self, stream: TcpStream, number: u64, stranger: Stranger) {
+        let from = stream.peer_addr().map_or_else(|_| "unknown".to_owned(), |from| from.to_string());
+        let greeted = secure(self.plan.peer_certificates.as_ref(), stream, None).and_then(|stream| {
+            stream.set_read_timeout(Some(PATIENCE))?;
+            Ok((handshake::answer(&stream, &self.plan, self.own, &self.witness)?, stream))
+        });
+        drop(stranger);
+        match greeted {
+            Ok((caller, stream)) => {
+                // The other side sees that the connection ends, and needs no more than that.
+                let _ended = self.serve(&stream, &caller, number);
+                let _closed_already = stream.shutdown(Shutdown::Both);
+            }
+            Err(error) => tracing::warn!(%from, "refused a peer: {error}"),
+        }
+    }
+
+    fn serve(&self, stream: &TcpStream, caller: &Caller, number: u64) -> io::Result<()> {
         let mut input = BufReader::with_capacity(1 << 16, stream);
         stream.set_read_timeout(None)?;
         let (out, writer) = (Arc::<Outlet>::default(), stream.try_clone()?);
@@ -142,11 +150,10 @@ impl Door {
             let _ended = serving.serve(&writer);
             let _closed_already = writer.shutdown(Shutdown::Both);
         });
-        let addresses = match &caller {
+        let addresses = match caller {
             Caller::Clients(addresses) => addresses.as_slice(),
             Caller::Node { .. } => &[],
         };
-        let number = self.connections.fetch_add(1, Ordering::Relaxed);
         self.clients.connect(addresses, &Way::Connection(number, Arc::clone(&out)));
         let ended = self.read(&mut input, &out);
         self.clients.disconnect(addresses, number);

@@ -7,6 +7,7 @@ mod link;
 mod listener;
 mod order;
 mod outlet;
+mod strangers;
 mod wire;
 
 use std::collections::BTreeMap;

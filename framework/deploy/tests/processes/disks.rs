@@ -65,6 +65,11 @@ pub(crate) fn forgotten_entries_end_a_server() {
         File::options().write(true).open(&log).unwrap().set_len(len / 2).unwrap();
         cluster.start(follower, true).unwrap();
         let why = last_words(cluster, follower);
+        assert!(why.starts_with(&format!("`{}` is damaged at byte ", log.display())), "{why}");
+        // Without its sync mark, only the peers know.
+        fs::remove_file(log.with_file_name("synced")).unwrap();
+        cluster.start(follower, true).unwrap();
+        let why = last_words(cluster, follower);
         assert!(why.starts_with(&format!("{follower} has lost some of what it had saved: ")), "{why}");
     });
 }
@@ -117,6 +122,8 @@ fn a_bad_disk_loses_nothing(command: &str, problem: &str, reason: &str) {
             why.starts_with(&format!("{problem}{}", cluster.run().display())) && why.contains(reason),
             "{why}"
         );
+        let seen_by_others = deploy::Cluster::open(cluster.run()).unwrap().status(ended).unwrap_err();
+        assert_eq!(seen_by_others, format!("it does not run: {why}"));
         fs::write(&repaired, "").unwrap();
         // The disks of the others become bad, too, until they start again.
         for _ in 0..100 {

@@ -13,7 +13,7 @@ use framework::{Address, Durable};
 
 use crate::change::Change;
 use crate::checkpoint::Position;
-use crate::log::{self, LogError, LogReader, LogWriter, Parts, numbered};
+use crate::log::{self, LogError, LogReader, LogWriter, Mark, Parts, numbered};
 use crate::plan::Plan;
 use crate::private;
 use crate::record::{Batch, Event, Header};
@@ -65,6 +65,7 @@ pub(crate) struct Disk {
     /// The header of the next log file, but for the durable state.
     header: Header,
     log: LogWriter,
+    mark: Mark,
     parts: Arc<Parts>,
     /// The files of parts that the log needs, with their lengths.
     needed: BTreeMap<u32, usize>,
@@ -80,8 +81,6 @@ pub(crate) struct Disk {
     /// The oldest part that a checkpoint may not delete. The newest always stays, so that no number is used twice.
     oldest_part: u32,
     pub(crate) witness: Arc<Witness>,
-    /// Locked as long as the process lives.
-    _lock: File,
 }
 
 /// The folder of a node.
@@ -91,7 +90,12 @@ pub(crate) fn folder(run: &Path, node: Address) -> PathBuf {
 
 /// The number of the process that runs a node, if one does.
 pub(crate) fn process(run: &Path, node: Address) -> Option<i32> {
-    let mut file = File::open(folder(run, node).join(LOCK)).ok()?;
+    holder(&folder(run, node))
+}
+
+/// The id of the process that has locked the folder of a node.
+pub(crate) fn holder(folder: &Path) -> Option<i32> {
+    let mut file = File::open(folder.join(LOCK)).ok()?;
     match file.try_lock_shared() {
         Err(TryLockError::WouldBlock) => {
             let mut text = String::new();
@@ -102,7 +106,12 @@ pub(crate) fn process(run: &Path, node: Address) -> Option<i32> {
     }
 }
 
-fn lock(node: Address, folder: &Path) -> Result<File, DiskError> {
+/// Locks the folder of a node, until the file is dropped.
+pub(crate) fn lock(node: Address, folder: &Path) -> Result<File, DiskError> {
+    if !folder.is_dir() {
+        return Err(DiskError::Lost { node, folder: folder.to_owned() });
+    }
+    private::restrict(folder).map_err(LogError::io("restrict access to", folder))?;
     let path = folder.join(LOCK);
     let error = |action, source| LogError::Io { action, path: path.clone(), source };
     let open = File::options().read(true).write(true).create(true).truncate(false).open(&path);
@@ -124,22 +133,18 @@ fn lock(node: Address, folder: &Path) -> Result<File, DiskError> {
 }
 
 impl Disk {
-    /// Opens the disk of a node for the next start. Also returns the state that it persisted before, if it has run before.
+    /// Opens the [locked](lock) disk of a node for the next start. Also returns the state that it persisted before, if it has run before.
     pub(crate) fn open(run: &Path, plan: &Plan, node: Address) -> Result<(Self, Before), DiskError> {
         let folder = folder(run, node);
-        if !folder.is_dir() {
-            return Err(DiskError::Lost { node, folder });
-        }
-        private::restrict(&folder).map_err(LogError::io("restrict access to", &folder))?;
-        let lock = lock(node, &folder)?;
         let witness = Arc::new(Witness::open(&folder, node)?);
-        let last = numbered(&folder, log::ENDING)?.into_values().next_back();
-        let last = last.map(|path| read(&path, plan, &witness)).transpose()?;
+        let last = log::newest(&folder)?.map(|log| read(log, plan, &witness)).transpose()?;
+        let end = last.as_ref().map(LogReader::position);
+        let end = end.map(|(path, len)| format!(" (`{}` ends at byte {len})", path.display()));
         let (start, saved, durable) = last.map_or((1, 0, None), |log| {
             (log.header().start + 1, log.saved(), log.durable().map(<[u8]>::to_vec))
         });
         if let Some(loss) = witness.begin(start, saved)? {
-            return Err(DiskError::RolledBack(loss));
+            return Err(DiskError::RolledBack(loss + &end.unwrap_or_default()));
         }
         witness.save()?;
         let before = if start == 1 { Before::Never } else { Before::Persisted(durable.clone()) };
@@ -153,6 +158,7 @@ impl Disk {
             durable,
         };
         let log = LogWriter::create(&folder, &header)?;
+        let mark = Mark::create(&folder, &log)?;
         witness.publish(saved)?;
         let bytes = header.durable.clone();
         let parts = Arc::new(Parts::open(&folder)?);
@@ -164,6 +170,7 @@ impl Disk {
             witness,
             folder,
             log,
+            mark,
             parts,
             needed: BTreeMap::new(),
             last: bytes.clone().map(Payload::raw),
@@ -172,7 +179,6 @@ impl Disk {
             bytes: Some(bytes.unwrap_or_default()),
             header: Header { durable: None, ..header },
             record: plan.record,
-            _lock: lock,
         };
         disk.forget_old(old)?;
         Ok((disk, before))
@@ -248,11 +254,16 @@ impl Disk {
 
     /// Enters an epoch with a checkpoint of the node, all of whose events are saved.
     pub(crate) fn checkpoint(&mut self, epoch: u32, local: Local, sent: u64) -> Result<(), LogError> {
-        self.log.sync()?;
+        self.sync()?;
         self.oldest_part = self.needed.keys().next().copied().unwrap_or(self.oldest_part);
         let (log, batches) = (self.log.number, self.log.batches);
         let position = Position { previous: self.epoch(), log, batches, sent, part: self.oldest_part };
         self.retention.checkpoint(epoch, position, local)
+    }
+
+    fn sync(&mut self) -> Result<(), LogError> {
+        self.log.sync()?;
+        self.mark.advance(&self.log)
     }
 
     /// Completes all writes before the process exits.
@@ -279,7 +290,7 @@ impl Disk {
         self.needed.extend(change.iter().flat_map(Change::files));
         self.log.append(&Batch { time, events, change })?;
         if is_changed {
-            self.log.sync()?;
+            self.sync()?;
             self.header.saved += 1;
         }
         let len = self.log_len();
@@ -292,6 +303,7 @@ impl Disk {
             });
             self.witness.save()?;
             self.log = LogWriter::begin(&self.folder, &self.header, state.as_ref())?;
+            self.mark.advance(&self.log)?;
             self.retention.written += self.log.len();
             let needed = state.iter().flat_map(Change::files).collect();
             let old = std::mem::replace(&mut self.needed, needed).into_keys();
@@ -325,8 +337,7 @@ pub(crate) enum Before {
 }
 
 /// Reads a log to its end, and tells the witness what it says about other nodes.
-fn read(path: &Path, plan: &Plan, witness: &Witness) -> Result<LogReader, LogError> {
-    let mut log = LogReader::open(path)?;
+fn read(mut log: LogReader, plan: &Plan, witness: &Witness) -> Result<LogReader, LogError> {
     let is_upgrade = log.header().program != plan.program;
     for batch in &mut log {
         for event in batch?.events {
@@ -338,5 +349,12 @@ fn read(path: &Path, plan: &Plan, witness: &Witness) -> Result<LogReader, LogErr
             }
         }
     }
+    if log.torn() > 0 {
+        let (path, end) = log.position();
+        tracing::warn!("dropped a torn write of {} bytes at byte {end} of `{}`", log.torn(), path.display());
+    }
     Ok(log)
 }
+
+#[cfg(test)]
+mod tests;
