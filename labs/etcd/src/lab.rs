@@ -40,13 +40,13 @@ impl Lab for Etcd {
         vec![
             option(
                 "client-port",
-                "The port for clients of the first server; the next one has the next port",
+                "The client port of the first server; the others get the following ports",
                 "2379",
             ),
             option("cert-file", "The certificate of the servers, for clients that use TLS", ""),
             option("key-file", "The key of the certificate", ""),
-            option("trusted-ca-file", "The authority that has to sign the certificates of clients", ""),
-            option("spare", "The number of servers that wait to be added", "0"),
+            option("trusted-ca-file", "The CA that must have signed the certificates of clients", ""),
+            option("spare", "The number of spare servers, which can be added later", "0"),
             option(
                 "admin",
                 "The commands of an administrator, such as \"LEARN:4;CHANGE:1,2,4\"; also RETAIN:1,2, FORGET:4, \
@@ -60,11 +60,11 @@ impl Lab for Etcd {
             ),
             option(
                 "election-timeout",
-                "The milliseconds that a server waits for its leader, whose heartbeats come three times as often",
+                "The election timeout in milliseconds; the heartbeat interval is a third of its minimum",
                 "150-300",
             ),
             option("read-index", "Answer reads without log entries", "true"),
-            option("pre-vote", "Ask for votes before a new term begins", "true"),
+            option("pre-vote", "Run a pre-vote before each election", "true"),
             option("check-quorum", "A leader that hears from no majority steps down", "true"),
             option("pipelining", "Send entries before earlier ones are acknowledged", "true"),
         ]

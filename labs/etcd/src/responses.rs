@@ -42,6 +42,6 @@ impl Specification for Responses {
     }
 
     fn only_reads(&self, command: &KvCommand) -> bool {
-        matches!(command, KvCommand::Get { .. })
+        matches!(command, KvCommand::Get { .. }) || *command == KvCommand::NO_OP
     }
 }

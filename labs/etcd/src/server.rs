@@ -4,12 +4,12 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use etcd_raft::{
-    Configuration, ELECTION_TIMEOUT, EntryView, HEARTBEAT_INTERVAL, Inspect, Message, RaftServer, Role,
-    SnapshotView,
+    Configuration, ELECTION_TIMEOUT, EntryKind, EntryView, HEARTBEAT_INTERVAL, Inspect, Message, RaftServer,
+    Role, SnapshotView,
 };
-use etcd_store::{AmoCommand, Caller, KvCommand, KvStore, Update};
+use etcd_store::{AmoApplication, AmoCommand, Caller, KvCommand, KvStore, Update};
 use framework::testing::{ContextOf, Embedding};
-use framework::{Address, Durable, Node, TimerLength};
+use framework::{Address, Application, Durable, Node, TimerLength};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::timer::Timer;
@@ -50,6 +50,11 @@ pub trait Optional: Node {
 
     /// See [`Replica::shrink`].
     fn snapshot_on_demand(&mut self, _ctx: &mut ContextOf<Self>) {}
+
+    /// Returns whether its store has executed a command; see [`EtcdServer::store_with_log`].
+    fn has_executed(&self, _command: &AmoCommand<KvCommand>) -> bool {
+        false
+    }
 }
 
 impl Optional for RaftServer {}
@@ -162,6 +167,23 @@ impl<R: Replica> EtcdServer<R> {
         let request = R::request(AmoCommand { client: ctx.address(), sequence, command });
         ctx.set_timer(Timer::Lease { id, renewal, term }, RETRY);
         self.embed(ctx, |raft, ctx| raft.on_message(ctx.address(), request, ctx));
+    }
+}
+
+impl EtcdServer {
+    /// Returns the store as it would be if the whole log were committed.
+    ///
+    /// A log may have a command twice. A copy of one that a snapshot contains is recognized only by [`Optional::has_executed`].
+    pub fn store_with_log(&self) -> KvStore {
+        let mut store = AmoApplication::new(self.store().clone());
+        for index in self.last_applied() + 1..=self.last_index() {
+            if let Some(EntryView { kind: EntryKind::Command(command), .. }) = self.entry(index)
+                && !self.raft.has_executed(command)
+            {
+                store.execute(command);
+            }
+        }
+        store.application().clone()
     }
 }
 

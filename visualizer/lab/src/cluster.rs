@@ -12,17 +12,18 @@ use crate::{help, launch};
 const PROGRAM: &str = "program";
 
 /// The commands that begin with the name of a lab.
-const OF_LAB: [(&str, &str); 2] = [
-    ("up", "Run the nodes of a lab on this machine, each in a process with a disk of its own"),
+const OF_LAB: [(&str, &str); 3] = [
+    ("up", "Run the nodes of a lab on this machine, each as a process with its own disk"),
     ("serve", "Run one node of a cluster of several machines"),
+    ("backup", "Make a backup from the folder of one stopped server"),
 ];
 
 /// The commands for a cluster that was started.
 const OF_CLUSTER: [(&str, &str); 4] = [
     ("ask", "Send commands to a cluster, and print the responses"),
-    ("member", "Show the members of a group, or replace all of them in one change"),
+    ("member", "List or change the members of a group"),
     ("status", "Show the state of each node of a cluster"),
-    ("down", "End the nodes of a cluster"),
+    ("down", "Stop the nodes of a cluster"),
 ];
 
 /// The command for a run that was recorded: with `--run`, `replay` takes the folder of a cluster, not a trace.

@@ -29,8 +29,7 @@ const OF_VIEWER: [(&str, &str); 8] = [
 ];
 
 /// The command of the benchmark, and what it does.
-const BENCH: (&str, &str) =
-    ("bench", "Measure how fast servers answer that speak etcd's API: those of the lab, or others");
+const BENCH: (&str, &str) = ("bench", "Benchmark an etcd endpoint: a cluster of the lab, or a real etcd");
 
 /// Returns what a command of the viewer does, in one line.
 ///

@@ -31,7 +31,9 @@ pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>)
         },
     };
     match driver {
-        Some(driver) if verb == "up" || verb == "serve" => launch::become_program(&driver, args, console),
+        Some(driver) if matches!(&*verb, "up" | "serve" | "backup") => {
+            launch::become_program(&driver, args, console)
+        }
         Some(driver) => supervise::run(&driver, args, console),
         None => from_manual(&verb, Some(lab), console),
     }

@@ -5,9 +5,9 @@ use std::io;
 use std::net::TcpStream;
 use std::os::unix::net::UnixStream;
 use std::path::Path;
-use std::sync::Arc;
-use std::thread;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
+use std::{fs, thread};
 
 use deploy::PeerCertificates;
 use framework::testing::LabOptions;
@@ -86,9 +86,72 @@ pub(crate) fn is_on(options: &LabOptions) -> bool {
     file(options, "cert-file").is_some()
 }
 
-/// Reads the certificates of the client port; `None` if the options name none.
-pub(crate) fn for_clients(options: &LabOptions) -> io::Result<Option<TlsAcceptor>> {
-    match ["cert-file", "key-file", "trusted-ca-file"].map(|name| file(options, name)) {
+/// The options that name the files of the client port.
+const FILES: [&str; 3] = ["cert-file", "key-file", "trusted-ca-file"];
+
+/// TLS on the client port. The files are read for each connection, so they can be renewed while the server runs.
+pub(crate) struct Clients {
+    options: LabOptions,
+    /// The contents of the files when they were last read, and the last configuration that was usable.
+    loaded: Mutex<(Contents, TlsAcceptor)>,
+}
+
+type Contents = [Option<Vec<u8>>; 3];
+
+fn contents(options: &LabOptions) -> Contents {
+    FILES.map(|name| fs::read(file(options, name)?).ok())
+}
+
+impl Clients {
+    /// Reads the certificates; `None` if the options name none.
+    pub(crate) fn new(options: &LabOptions) -> io::Result<Option<Self>> {
+        let read = contents(options);
+        Ok(for_clients(options)?
+            .map(|tls| Self { options: options.clone(), loaded: Mutex::new((read, tls)) }))
+    }
+
+    /// Returns the configuration for a new connection. While the files do not fit together, the last usable one stays.
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let read = contents(&self.options);
+        if read != loaded.0 {
+            loaded.0 = read;
+            match for_clients(&self.options).transpose() {
+                Some(Ok(renewed)) => {
+                    loaded.1 = renewed;
+                    tracing::info!("reloaded the certificates of the client port");
+                }
+                Some(Err(error)) => {
+                    tracing::warn!("kept the previous certificates of the client port: {error}")
+                }
+                None => {}
+            }
+        }
+        loaded.1.clone()
+    }
+}
+
+/// Explains a failed handshake, with the remedy if the certificate is one that etcd accepts.
+pub(crate) fn rejection(error: &io::Error) -> String {
+    let text = error.to_string();
+    let remedies = [
+        (
+            "UnsupportedCertVersion",
+            "; only X.509 v3 is supported: sign it with an extension, such as `extendedKeyUsage=clientAuth`",
+        ),
+        ("CaUsedAsEndEntity", "; a CA's own certificate cannot identify a client: issue one with `CA:FALSE`"),
+        ("UnsupportedSignatureAlgorithm", "; the supported key types are RSA, P-256, P-384 and Ed25519"),
+        (
+            "no certificates",
+            "; a client also sends none if its key type is not one of RSA, P-256, P-384 and Ed25519",
+        ),
+    ];
+    let remedy = remedies.into_iter().find(|(cause, _)| text.contains(cause));
+    text + remedy.map_or("", |(_, remedy)| remedy)
+}
+
+fn for_clients(options: &LabOptions) -> io::Result<Option<TlsAcceptor>> {
+    match FILES.map(|name| file(options, name)) {
         [None, None, None] => Ok(None),
         [Some(certificate), Some(key), authority] => {
             let mut config = server(certificate, key, authority)?;

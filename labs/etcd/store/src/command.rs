@@ -30,6 +30,10 @@ pub enum KvCommand {
 }
 
 impl KvCommand {
+    /// An update without effect: no lease has the id 0. It replaces the response that servers keep for its client.
+    pub const NO_OP: Self =
+        Self::Update { update: Update::Expire { id: 0, renewal: 0 }, caller: Caller::Server };
+
     /// Reads without a user, as all do who use a store without users.
     pub fn get(query: Query) -> Self {
         Self::Get { query, caller: Caller::Anyone }

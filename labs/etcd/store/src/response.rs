@@ -15,6 +15,22 @@ pub struct KvResponse {
     pub answer: Answer,
 }
 
+impl KvResponse {
+    /// Estimates the bytes of its keys and values.
+    pub fn size(&self) -> usize {
+        match &self.answer {
+            Answer::Range { kvs, .. } | Answer::Deleted { prev_kvs: kvs, .. } => {
+                kvs.iter().map(KeyValue::size).sum()
+            }
+            Answer::Put { prev_kv } => prev_kv.as_ref().map_or(0, KeyValue::size),
+            Answer::Txn { responses, .. } => responses.iter().map(Self::size).sum(),
+            Answer::Lease { keys, .. } => keys.iter().map(|key| key.len()).sum(),
+            Answer::Leases(ids) => size_of_val(&ids[..]),
+            _ => 0,
+        }
+    }
+}
+
 /// The content of a response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {

@@ -1,7 +1,7 @@
 // SOLUTION FILE
-//! Limits in bytes, for a host that knows the size of commands. No handler of this lab uses them; see `Replica` in `labs/etcd`.
+//! Limits in bytes, and other functions for a host of the server. No handler of this lab uses them; see `Replica` in `labs/etcd`.
 
-use clientserver::KvCommand;
+use clientserver::{AmoCommand, KvCommand};
 
 use crate::Context;
 use crate::message::Message;
@@ -17,6 +17,11 @@ impl RaftServer {
             Payload::Noop | Payload::Membership(_) => true,
         });
         request.entries.truncate(kept.count());
+    }
+
+    /// Returns whether its store has executed a command, for a host that applies the rest of the log to a copy.
+    pub fn has_executed(&self, command: &AmoCommand<KvCommand>) -> bool {
+        self.application.already_executed(command)
     }
 
     /// Replaces the applied entries by a snapshot, however few they are.

@@ -21,23 +21,33 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     let others = request.commands.is_empty().then_some((Some(0), None));
     for (clients, workload) in workloads.chain(others) {
         let options = LabOptions { clients, workload, ..system.clone() };
-        let code = send(lab, &cluster_of_folder, &options, &request.folder, request.timeout, console)?;
-        if code != ExitCode::Success {
-            return Ok(code);
+        let responses = send(lab, &cluster_of_folder, &options, &request.folder, request.timeout)?;
+        let written = console.print(&responses.texts);
+        if let Some(problem) = responses.missing {
+            return Err(cluster(problem));
+        }
+        if written.is_err() {
+            return Ok(console.written(written, ExitCode::NotRunning));
         }
     }
     Ok(ExitCode::Success)
 }
 
-/// Connects the clients of a system to a cluster, and prints the responses when all are there.
+/// The responses that clients got in time.
+pub(super) struct Responses {
+    pub(super) texts: Vec<String>,
+    /// The error message, if some did not arrive.
+    pub(super) missing: Option<String>,
+}
+
+/// Connects the clients of a system to a cluster, and waits for their responses.
 pub(super) fn send(
     lab: &dyn Lab,
     cluster_of_folder: &Cluster,
     options: &LabOptions,
     folder: &Folder,
     timeout: Duration,
-    console: &mut Console<'_>,
-) -> Result<ExitCode, Problem> {
+) -> Result<Responses, Problem> {
     if Plan::backup(&folder.path).exists() {
         return Err(cluster("the cluster is still restoring its backup"));
     }
@@ -53,14 +63,8 @@ pub(super) fn send(
     let mut clients = cluster_of_folder.clients(workers).map_err(cluster)?;
     let begun = Instant::now();
     clients.run_until(|clients| clients.are_done() || begun.elapsed() > timeout).map_err(cluster)?;
-    let responses: Vec<String> = clients.names().flat_map(|name| clients.results(name)).collect();
-    let written = console.print(&responses);
-    if written.is_err() || !clients.are_done() {
-        let code = console.written(written, ExitCode::NotRunning);
-        console.error(no_response(&clients, folder, timeout));
-        return Ok(code);
-    }
-    Ok(ExitCode::Success)
+    let texts = clients.names().flat_map(|name| clients.results(name)).collect();
+    Ok(Responses { texts, missing: (!clients.are_done()).then(|| no_response(&clients, folder, timeout)) })
 }
 
 fn no_response(clients: &Clients, folder: &Folder, timeout: Duration) -> String {

@@ -1,13 +1,14 @@
-//! `cargo lab member`: an administrator that replaces the voters of a running group in one change, or shows its members.
+//! `cargo lab member`: an administrator that changes the voters or learners of a running group, and lists its members.
 
 use std::ffi::OsString;
 
 use deploy::Cluster;
+use framework::Address;
 use framework::testing::{Lab, LabOptions};
 use shell::{Console, ExitCode};
 
 use super::options::{self, Member};
-use super::{Problem, ask, cluster};
+use super::{Problem, ask, cluster, table};
 
 /// The option of labs with an administrator: its commands.
 pub(super) const ADMINISTRATOR: &str = "admin";
@@ -32,5 +33,42 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
     let mut system = cluster_of_folder.plan().options.clone();
     system.own.insert(ADMINISTRATOR.to_owned(), commands);
     let options = LabOptions { clients: Some(0), workload: None, ..system };
-    ask::send(lab, &cluster_of_folder, &options, &folder, timeout, console)
+    let responses = ask::send(lab, &cluster_of_folder, &options, &folder, timeout)?;
+    if let Some(problem) = responses.missing {
+        return Err(cluster(problem));
+    }
+    let last = responses.texts.last().map_or("", String::as_str);
+    let lines = members(last)
+        .map_or_else(|| responses.texts.clone(), |members| list(&mut cluster_of_folder, &members));
+    let written = console.print(&lines);
+    if responses.texts.iter().any(|response| response == "Refused") {
+        return Err(cluster("the leader refused the change; note that only `member change` removes a voter"));
+    }
+    Ok(console.written(written, ExitCode::Success))
+}
+
+/// Reads the members with their roles from the text of a configuration: this crate knows no lab's types.
+fn members(response: &str) -> Option<Vec<(Address, &'static str)>> {
+    let mut members = Vec::new();
+    for (field, role) in [(" voters: {", "voter"), (" learners: {", "learner")] {
+        let (names, _) = response.split_once(field)?.1.split_once('}')?;
+        for name in names.split(", ").filter(|name| !name.is_empty()) {
+            members.push((name.parse().ok()?, role));
+        }
+    }
+    members.sort();
+    Some(members)
+}
+
+fn list(cluster: &mut Cluster, members: &[(Address, &str)]) -> Vec<String> {
+    let mut rows = vec![["member", "role", "peer address", "state"].map(str::to_owned).to_vec()];
+    for (member, role) in members {
+        let state = cluster.status(*member).map(|status| {
+            let role = status.fields.into_iter().find(|(name, _)| name == "role");
+            role.map_or_else(|| "running".to_owned(), |(_, role)| role)
+        });
+        let host = cluster.plan().nodes.get(member).cloned().unwrap_or_default();
+        rows.push(vec![member.to_string(), (*role).to_owned(), host, state.unwrap_or_else(|reason| reason)]);
+    }
+    table::aligned(&rows)
 }

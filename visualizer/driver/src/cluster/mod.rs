@@ -1,6 +1,7 @@
-//! The commands that run a lab's nodes as processes: `up`, `serve`, `ask`, `member`, `status` and `down`; and `replay`, which checks what they did.
+//! The commands that run a lab's nodes as processes: `up`, `serve`, `ask`, `member`, `status`, `down` and `backup`; and `replay`, which checks what they did.
 
 mod ask;
+mod backup;
 mod member;
 mod operation;
 mod options;
@@ -21,7 +22,7 @@ pub(crate) use self::options::definitions;
 
 /// Whether a word is one of these commands.
 pub(crate) fn is_command(word: &OsString) -> bool {
-    ["up", "serve", "ask", "member", "status", "down", "replay"].iter().any(|known| word == known)
+    ["up", "serve", "ask", "member", "status", "down", "backup", "replay"].iter().any(|known| word == known)
 }
 
 /// Runs the command in the arguments.
@@ -35,6 +36,7 @@ pub(crate) fn run(
     let done = match word.to_str() {
         Some("up") => up::run(lab, gateway, rest, console),
         Some("serve") => serve::run(lab, gateway, rest, console),
+        Some("backup") => backup::run(lab, gateway, rest, console),
         Some("ask") => ask::run(lab, rest, console),
         Some("member") => member::run(lab, rest, console),
         Some("replay") => replay::run(lab, rest, console),
@@ -89,13 +91,13 @@ fn down(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<E
     let folder = options::down(lab, args)?;
     let mut cluster_of_folder = Cluster::open(&folder.path).map_err(cluster)?;
     cluster_of_folder.stop();
-    let mut lines = vec![format!("The nodes have ended; {} continues.", up_again(lab, &folder))];
+    let mut lines = vec![format!("The nodes have stopped; {} restarts them.", up_again(lab, &folder))];
     // The next start reports a damaged log.
     let forgetful = cluster_of_folder.without_durable_state().unwrap_or_default();
     lines.extend(
         forgetful
             .iter()
-            .map(|node| format!("{node} has saved nothing: it will begin again as if it had never run.")),
+            .map(|node| format!("{node} has persisted nothing: it will restart with its initial state.")),
     );
     let written = console.print(&lines);
     Ok(console.written(written, ExitCode::Success))

@@ -9,7 +9,7 @@ use clap::{ArgMatches, Command};
 use deploy::{Gateway, PeerCertificates, Plan};
 
 use crate::amount;
-use crate::options::valued;
+use crate::options::{flag, valued};
 
 const HEADING: &str = "Operation (kept for later starts)";
 
@@ -19,13 +19,15 @@ const RECORD_MIN: u64 = 64 << 10;
 const CERTIFICATES: [(&str, &str); 3] = [
     ("peer-cert-file", "The certificate of this machine, for mutual TLS between nodes"),
     ("peer-key-file", "The key of that certificate"),
-    ("peer-trusted-ca-file", "The authority that signs the certificates of nodes"),
+    ("peer-trusted-ca-file", "The CA that signs the certificates of nodes"),
 ];
+
+const NO_CERTIFICATES: &str = "no-peer-tls";
 
 /// The options that were given.
 pub(super) struct Operation {
     record_limit: Option<Option<u64>>,
-    certificates: Option<PeerCertificates>,
+    certificates: Option<Option<PeerCertificates>>,
     settings: BTreeMap<String, String>,
 }
 
@@ -54,7 +56,10 @@ impl Operation {
         let settings = gateway.settings().into_iter();
         let settings = settings
             .map(|setting| valued(setting.name, "VALUE").default_value(setting.default).help(setting.help));
-        command.args(files.into_iter().chain(settings).map(|arg| arg.help_heading(HEADING)))
+        let plain = flag(NO_CERTIFICATES)
+            .conflicts_with_all(CERTIFICATES.map(|(name, _)| name))
+            .help("Turn mutual TLS between nodes off again");
+        command.args(files.into_iter().chain([plain]).chain(settings).map(|arg| arg.help_heading(HEADING)))
     }
 
     pub(super) fn of(matches: &ArgMatches, gateway: Option<&dyn Gateway>) -> Result<Self, clap::Error> {
@@ -65,8 +70,11 @@ impl Operation {
         if let [Some(certificate), Some(key), Some(authority)] =
             CERTIFICATES.map(|(name, _)| matches.get_one::<PathBuf>(name).cloned())
         {
-            let files = given.certificates.insert(PeerCertificates { certificate, key, authority });
+            let files = PeerCertificates { certificate, key, authority };
             files.check().map_err(|error| invalid(error.to_string()))?;
+            given.certificates = Some(Some(files));
+        } else if matches.get_flag(NO_CERTIFICATES) {
+            given.certificates = Some(None);
         }
         let names = gateway.settings().into_iter().map(|setting| setting.name);
         let names = names.filter(|name| matches.value_source(name) == Some(ValueSource::CommandLine));
@@ -83,7 +91,7 @@ impl Operation {
 
     pub(super) fn apply(&self, plan: &mut Plan) {
         plan.record_limit = self.record_limit.unwrap_or(plan.record_limit);
-        plan.peer_certificates = self.certificates.clone().or(plan.peer_certificates.take());
+        plan.peer_certificates = self.certificates.clone().unwrap_or(plan.peer_certificates.take());
         plan.settings.extend(self.settings.clone());
     }
 }

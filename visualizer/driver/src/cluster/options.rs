@@ -36,6 +36,7 @@ pub(super) struct Up {
     pub(super) given: Vec<&'static str>,
     pub(super) operation: Operation,
     pub(super) retire: Vec<Address>,
+    pub(super) reinstate: Vec<Address>,
     pub(super) restore: Option<PathBuf>,
     pub(super) port: Option<u16>,
     pub(super) detach: bool,
@@ -48,6 +49,14 @@ pub(super) struct Serve {
     pub(super) node: Address,
     pub(super) operation: Operation,
     pub(super) hosts: Vec<(Address, String)>,
+}
+
+/// The request of `backup`.
+pub(super) struct BackUp {
+    /// The folder of one node.
+    pub(super) folder: Folder,
+    pub(super) out: PathBuf,
+    pub(super) allows_damage: bool,
 }
 
 /// The request of `ask`.
@@ -71,7 +80,7 @@ pub(super) struct Member {
 
 fn command(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
     let dir = valued("dir", "DIR").required(true).value_parser(value_parser!(PathBuf));
-    let name = if matches!(verb, "up" | "serve") {
+    let name = if matches!(verb, "up" | "serve" | "backup") {
         shell::command(verb, lab.name())
     } else {
         format!("{} {verb}", shell::program())
@@ -81,7 +90,7 @@ fn command(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
         .no_binary_name(true)
         .about(about)
         .max_term_width(100)
-        .arg(dir.help("The folder of the cluster: its plan, the disk of each node, and what they print"))
+        .arg(dir.help("The folder of the cluster: its configuration, and each node's disk and output"))
 }
 
 /// A command of the lab.
@@ -132,17 +141,21 @@ pub(crate) fn definitions(lab: &dyn Lab) -> [Command; 5] {
 
 fn up_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
     let own = deployed_options(lab);
-    let about = "Run the nodes of the lab on this machine, each in a process with a disk of its own";
+    let about = "Run the nodes of the lab on this machine, each as a process with its own disk";
     let command = with_own_options(with_servers(command(lab, "up", about)), &own);
     let port = valued("port", "N").value_parser(value_parser!(u16).range(1..));
-    let retire = valued("retire", "NODE,…").value_delimiter(',').value_parser(value_parser!(Address));
-    let restore = valued("restore", "FILE").value_parser(value_parser!(PathBuf)).hide(gateway.is_none());
+    let nodes = |name| valued(name, "NODE,…").value_delimiter(',').value_parser(value_parser!(Address));
+    let restore = valued("restore", "PATH").value_parser(value_parser!(PathBuf)).hide(gateway.is_none());
     Operation::define(command, gateway)
-        .arg(retire.help("Never start these nodes again: they have lost their disks, or left the group"))
-        .arg(restore.help("Begin a new cluster with the data of a backup"))
+        .arg(
+            nodes("retire")
+                .help("No longer start these nodes: they have lost their disks, or left the group"),
+        )
+        .arg(nodes("reinstate").help("Undo `--retire` for these nodes"))
+        .arg(restore.help("Create the cluster from a backup file, or from the folder of one stopped server"))
         .arg(port.help("The port of the first node, followed by those of the others; free ones unless given"))
         .arg(flag("detach").help(format!(
-            "Return as soon as the cluster can answer; it runs until `{} down`",
+            "Return as soon as the cluster is ready; it runs until `{} down`",
             shell::program()
         )))
 }
@@ -155,6 +168,7 @@ pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]
         given: given(lab, &matches),
         operation: Operation::of(&matches, gateway)?,
         retire: matches.get_many("retire").unwrap_or_default().copied().collect(),
+        reinstate: matches.get_many("reinstate").unwrap_or_default().copied().collect(),
         restore: matches.get_one("restore").cloned(),
         port: matches.get_one("port").copied(),
         detach: matches.get_flag("detach"),
@@ -202,41 +216,51 @@ fn host(text: &str) -> Result<(Address, String), String> {
 
 pub(super) fn member(lab: &dyn Lab, args: &[OsString]) -> Result<Member, clap::Error> {
     let timeout = valued("timeout", "TIME").value_parser(amount::duration).default_value("30s").global(true);
-    let voters = Arg::new("voters").value_name("SERVERS").required(true).value_delimiter(',');
-    let change = Command::new("change")
-        .about("Make these servers the voters, in one change, once all of them have the log")
-        .arg(
-            voters
-                .value_parser(value_parser!(u16).range(1..))
-                .help("The numbers of all new voters, such as `4,5,6`"),
-        )
-        .arg(flag("retain").help("Keep the others as learners, instead of letting them leave"));
-    let matches = command(lab, "member", "Show the members of a group, or replace them")
-        .mut_arg("dir", |dir| dir.required(false).global(true))
-        .arg(timeout.help("The time to wait for the end of the change"))
-        .subcommand_required(true)
-        .subcommand(change)
-        .subcommand(Command::new("list").about("Show the members"))
-        .try_get_matches_from(args)?;
-    let commands = match matches.subcommand() {
-        Some(("change", change)) => {
-            let voters = change.get_many::<u16>("voters").unwrap_or_default().map(u16::to_string);
-            let voters: Vec<String> = voters.collect();
-            let learn = voters.iter().map(|voter| format!("LEARN:{voter}"));
-            let verb = if change.get_flag("retain") { "RETAIN" } else { "CHANGE" };
-            learn.chain([format!("{verb}:{}", voters.join(","))]).collect::<Vec<_>>().join(";")
-        }
-        _ => "CONFIG".to_owned(),
+    let with_servers = |name: &'static str, about: &'static str, help: &'static str| {
+        let servers = Arg::new("servers").value_name("SERVERS").required(true).value_delimiter(',');
+        Command::new(name).about(about).arg(servers.value_parser(value_parser!(u16).range(1..)).help(help))
     };
+    let change = with_servers(
+        "change",
+        "Make these servers the voters by joint consensus, once they have caught up",
+        "The numbers of all new voters, such as `4,5,6`",
+    );
+    let learners = "The numbers of the servers, such as `4,5`";
+    let matches = command(lab, "member", "List or change the members of a group")
+        .mut_arg("dir", |dir| dir.required(false).global(true))
+        .arg(timeout.help("The time to wait for the change to commit"))
+        .subcommand_required(true)
+        .subcommand(
+            change.arg(flag("retain").help("Keep the old voters as learners, instead of removing them")),
+        )
+        .subcommand(with_servers(
+            "add-learner",
+            "Add spares as learners: they get the log, and do not vote",
+            learners,
+        ))
+        .subcommand(with_servers("remove-learner", "Remove learners", learners))
+        .subcommand(Command::new("list").about("List the members"))
+        .try_get_matches_from(args)?;
+    let (verb, given) = matches.subcommand().expect("it is required");
+    let servers: Vec<u16> =
+        given.try_get_many("servers").ok().flatten().unwrap_or_default().copied().collect();
+    let each = if verb == "remove-learner" { "FORGET" } else { "LEARN" };
+    let mut commands: Vec<String> = servers.iter().map(|server| format!("{each}:{server}")).collect();
+    let mut voters = BTreeSet::new();
+    if verb == "change" {
+        let change = if given.get_flag("retain") { "RETAIN" } else { "CHANGE" };
+        commands
+            .push(format!("{change}:{}", servers.iter().map(u16::to_string).collect::<Vec<_>>().join(",")));
+        voters.extend(servers.into_iter().map(Address::server));
+    }
+    commands.push("CONFIG".to_owned());
     let timeout = *matches.get_one("timeout").expect("it has a default");
-    let voters = matches.subcommand_matches("change").and_then(|change| change.get_many::<u16>("voters"));
-    let voters = voters.unwrap_or_default().copied().map(Address::server).collect();
-    Ok(Member { folder: folder(&matches), commands, voters, timeout })
+    Ok(Member { folder: folder(&matches), commands: commands.join(";"), voters, timeout })
 }
 
 fn ask_command(lab: &dyn Lab) -> Command {
     let own = lab.options();
-    let about = "Send commands to a cluster, one after the other, and print the responses";
+    let about = "Send commands to a cluster, in order, and print the responses";
     let timeout = valued("timeout", "TIME").value_parser(amount::duration).default_value("10s");
     let example = example(lab);
     with_own_options(command(lab, "ask", about), &own)
@@ -279,8 +303,21 @@ pub(super) fn status(lab: &dyn Lab, args: &[OsString]) -> Result<(Folder, bool),
     Ok((folder(&matches), matches.get_flag("json")))
 }
 
+pub(super) fn backup(lab: &dyn Lab, args: &[OsString]) -> Result<BackUp, clap::Error> {
+    let out = valued("out", "FILE").required(true).value_parser(value_parser!(PathBuf));
+    let matches = command(lab, "backup", "Make a backup from the folder of one stopped server")
+        .mut_arg("dir", |dir| {
+            dir.help("The folder of the server, such as `target/etcd/server1`; it is only read")
+        })
+        .arg(out.help("The backup file to create, for `up --restore`"))
+        .arg(flag("allow-damage").help("Accept a damaged log, and lose the writes after the damage"))
+        .try_get_matches_from(args)?;
+    let out = matches.get_one("out").cloned().expect("it is required");
+    Ok(BackUp { folder: folder(&matches), out, allows_damage: matches.get_flag("allow-damage") })
+}
+
 fn down_command(lab: &dyn Lab) -> Command {
-    command(lab, "down", "End the nodes of a cluster")
+    command(lab, "down", "Stop the nodes of a cluster")
 }
 
 pub(super) fn down(lab: &dyn Lab, args: &[OsString]) -> Result<Folder, clap::Error> {

@@ -23,7 +23,7 @@ pub(super) fn run(
     joined.configure(|plan| request.operation.apply(plan)).map_err(cluster)?;
     let warning = "warning: anyone who reaches the peer port controls this node; see \"Credentials\" in docs/clusters.md";
     let warning = (!joined.plan().is_protected()).then(|| warning.to_owned());
-    let line = format!("{} runs; it ends with Ctrl-C, and continues with the same command", request.node);
+    let line = format!("{} is running; Ctrl-C stops it, and the same command restarts it", request.node);
     // The reader may be gone.
     let _not_read = console.print(&[line].into_iter().chain(warning).collect::<Vec<_>>());
     deploy::serve(lab, run, request.node, false, &[], gateway).map_err(cluster)?;

@@ -38,13 +38,7 @@ pub(super) fn lines(states: &States) -> Vec<String> {
         }
         rows.push(row);
     }
-    let width = |column: usize| rows.iter().filter_map(|row| Some(row.get(column)?.chars().count())).max();
-    let widths: Vec<usize> = (0..names.len() + 2).map(|column| width(column).unwrap_or(0)).collect();
-    let line = |row: &Vec<String>| {
-        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
-        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
-    };
-    let mut lines: Vec<String> = rows.iter().map(line).collect();
+    let mut lines = aligned(&rows);
     for ((_, state), line) in states.iter().zip(&mut lines[1..]) {
         match state {
             Err(reason) => line.push_str(&format!("  {reason}")),
@@ -56,6 +50,17 @@ pub(super) fn lines(states: &States) -> Vec<String> {
         }
     }
     lines
+}
+
+/// Pads the cells of each column to one width.
+pub(super) fn aligned(rows: &[Vec<String>]) -> Vec<String> {
+    let width = |column: usize| rows.iter().filter_map(|row| Some(row.get(column)?.chars().count())).max();
+    let widths: Vec<usize> = (0..).map_while(width).collect();
+    let line = |row: &Vec<String>| {
+        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}"));
+        cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
+    };
+    rows.iter().map(line).collect()
 }
 
 /// The states as one JSON list.

@@ -2,25 +2,21 @@
 
 use std::ffi::OsString;
 use std::path::Path;
+use std::thread;
 use std::time::Duration;
-use std::{fs, thread};
 
-use deploy::{Cluster, Gateway, Plan, PlanError};
-
+use deploy::{Cluster, ClusterError, Gateway, Plan, PlanError};
 use framework::testing::{Lab, LabOptions};
 use shell::{Console, ExitCode};
 
 use super::options::{self, Folder, Up};
-use super::{Problem, cluster, table, up_again};
+use super::{Problem, backup, cluster, table, up_again};
 
 /// The time within which a cluster can answer that has just started.
 const READY: Duration = Duration::from_secs(10);
 
 /// The option of labs whose groups can grow: the number of servers that wait to be added.
 const SPARE: &str = "spare";
-
-/// The largest backup: nodes keep their data in memory.
-const BACKUP_MAX: u64 = 2 << 30;
 
 /// The time between two looks at the nodes.
 const ROUND: Duration = Duration::from_millis(200);
@@ -32,7 +28,7 @@ pub(super) fn run(
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
     let request = options::up(lab, gateway, args)?;
-    let mut cluster_of_folder = open(lab, gateway, &request)?;
+    let mut cluster_of_folder = open(lab, gateway, &request, console)?;
     let nodes = cluster_of_folder.plan().active();
     // One lost disk does not keep the others from starting.
     let started: Vec<_> = nodes.iter().map(|node| cluster_of_folder.start(*node, !request.detach)).collect();
@@ -44,8 +40,8 @@ pub(super) fn run(
     }
     let how = how_to_ask(lab, gateway, &cluster_of_folder, &request.folder);
     if request.detach {
-        ready.map_err(cluster)?;
-        let end = format!("end:  {} down --dir {}", shell::program(), request.folder.quoted());
+        ready.map_err(|error| not_ready(&error, cluster_of_folder.plan()))?;
+        let end = format!("stop: {} down --dir {}", shell::program(), request.folder.quoted());
         let lines =
             [table::lines(&table::states(&mut cluster_of_folder)), vec![String::new()], how, vec![end]]
                 .concat();
@@ -58,9 +54,19 @@ pub(super) fn run(
     {
         return Err(cluster(problem));
     }
-    let end =
-        format!("end:  Ctrl-C; {} continues with what the nodes have saved", up_again(lab, &request.folder));
+    let end = format!("stop: Ctrl-C; {} restarts the nodes from their disks", up_again(lab, &request.folder));
     watch(&mut cluster_of_folder, &[vec![String::new()], how, vec![end]].concat(), console)
+}
+
+/// Explains why a cluster does not answer. Retired nodes may be the reason.
+fn not_ready(error: &ClusterError, plan: &Plan) -> Problem {
+    if !matches!(error, ClusterError::NotReady(_)) || plan.retired.is_empty() {
+        return cluster(error);
+    }
+    let retired = plan.retired.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    cluster(format!(
+        "{error}; if the quorum needs a retired node, run `down`, then `up` with `--reinstate {retired}`"
+    ))
 }
 
 fn how_to_ask(
@@ -78,12 +84,17 @@ fn how_to_ask(
 }
 
 /// Opens the cluster in the folder, or makes one.
-fn open(lab: &dyn Lab, gateway: Option<&dyn Gateway>, request: &Up) -> Result<Cluster, Problem> {
+fn open(
+    lab: &dyn Lab,
+    gateway: Option<&dyn Gateway>,
+    request: &Up,
+    console: &mut Console<'_>,
+) -> Result<Cluster, Problem> {
     let run = &request.folder.path;
     let program = std::env::current_exe().map_err(cluster)?;
     let plan = match Plan::load(run) {
-        Err(PlanError::Missing { .. }) if request.retire.is_empty() => {
-            return create(lab, gateway, request, &program);
+        Err(PlanError::Missing { .. }) if request.retire.is_empty() && request.reinstate.is_empty() => {
+            return create(lab, gateway, request, &program, console);
         }
         plan => plan.map_err(cluster)?,
     };
@@ -97,17 +108,23 @@ fn open(lab: &dyn Lab, gateway: Option<&dyn Gateway>, request: &Up) -> Result<Cl
     if request.restore.is_some() {
         return Err(cluster(format!("{folder} already has a cluster; restore into a new folder")));
     }
-    let Some(options) = continued(&plan.options, request) else {
+    let Some(options) = continued(&plan.options, request, gateway.map_or(&[], Gateway::own_options)) else {
         return Err(cluster(format!(
             "the cluster in {folder} was made with other options; leave them out, or give another folder"
         )));
     };
-    if let Some(node) = request.retire.iter().find(|node| !plan.nodes.contains_key(node)) {
+    if let Some(node) =
+        request.retire.iter().chain(&request.reinstate).find(|node| !plan.nodes.contains_key(node))
+    {
         return Err(cluster(format!("the cluster in {folder} has no node `{node}`")));
     }
     let mut cluster_of_folder = Cluster::open(run).map_err(cluster)?;
     let mut changed = plan.clone();
     request.operation.apply(&mut changed);
+    changed.retired.retain(|node| !request.reinstate.contains(node));
+    if changed.active().iter().all(|node| request.retire.contains(node)) {
+        return Err(cluster("`--retire` would leave no node, so nothing was changed"));
+    }
     let needs_restart = changed != plan || options != plan.options;
     let mut affected = plan.nodes.keys().filter(|node| needs_restart || request.retire.contains(node));
     if let Some(node) = affected.find(|node| cluster_of_folder.process(**node).is_some()) {
@@ -122,15 +139,20 @@ fn open(lab: &dyn Lab, gateway: Option<&dyn Gateway>, request: &Up) -> Result<Cl
     }
     let configured = cluster_of_folder.configure(|plan| {
         request.operation.apply(plan);
+        plan.retired = changed.retired;
         plan.retired.extend(&request.retire);
     });
     configured.map_err(cluster)?;
     Ok(cluster_of_folder)
 }
 
-/// Returns the options with which a cluster continues; `None` if the request changes anything but to add spares.
-fn continued(stored: &LabOptions, request: &Up) -> Option<LabOptions> {
+/// Returns the options with which a cluster continues; `None` if the request changes anything but to add spares, or one of
+/// the `free` options.
+fn continued(stored: &LabOptions, request: &Up, free: &[&str]) -> Option<LabOptions> {
     let mut options = stored.clone();
+    for name in request.given.iter().filter(|name| free.contains(name)) {
+        options.own.insert((*name).to_owned(), request.lab.own.get(*name)?.clone());
+    }
     if let (Ok(old), Ok(new)) = (stored.own::<u16>(SPARE), request.lab.own::<u16>(SPARE))
         && new > old
     {
@@ -146,29 +168,21 @@ fn create(
     gateway: Option<&dyn Gateway>,
     request: &Up,
     program: &Path,
+    console: &mut Console<'_>,
 ) -> Result<Cluster, Problem> {
     let backup = request.restore.as_deref().map(|path| {
-        backup(gateway, path)
+        backup::read(lab, gateway, path)
             .map_err(|why| Problem::BadFile(format!("cannot restore `{}`: {why}", path.display())))
     });
     let backup = backup.transpose()?;
     let mut new = Cluster::create(&request.folder.path, lab, request.lab.clone(), program, request.port)
         .map_err(cluster)?;
     if let Some(backup) = backup {
-        new.restore(&backup).map_err(cluster)?;
+        new.restore(&backup.bytes).map_err(cluster)?;
+        let _reader_is_gone = console.print(&backup.report);
     }
     new.configure(|plan| request.operation.apply(plan)).map_err(cluster)?;
     Ok(new)
-}
-
-fn backup(gateway: Option<&dyn Gateway>, path: &Path) -> Result<Vec<u8>, String> {
-    let gateway = gateway.ok_or("this lab has no backups")?;
-    let file = fs::metadata(path).map_err(|error| error.to_string())?;
-    if !file.is_file() || file.len() > BACKUP_MAX {
-        return Err("expected a file of at most 2 GiB".to_owned());
-    }
-    let bytes = fs::read(path).map_err(|error| error.to_string())?;
-    gateway.check_backup(&bytes).map(|()| bytes)
 }
 
 /// Shows the nodes until somebody ends this process, and with it those that it started.

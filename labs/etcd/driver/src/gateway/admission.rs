@@ -14,11 +14,12 @@ use tonic::Status;
 
 use super::convert::refused;
 use super::group::PATIENCE;
-use super::server::Server;
+use super::reads::may_be_large;
+use super::server::{Server, blocking};
 use super::view::Standing;
 
 /// The largest number of operations in a transaction, as etcd has it.
-const OPERATIONS: usize = 128;
+pub(crate) const OPERATIONS: usize = 128;
 
 /// The time without a leader after which open calls end that require one. An election takes less.
 const NO_LEADER: Duration = Duration::from_secs(3);
@@ -231,7 +232,9 @@ impl Call {
         self.check_server(Source::Local)?;
         KvCommand::get(query.clone()).check(OPERATIONS).map_err(refused)?;
         let store = self.server.caught_up().await.store;
-        accepted(store.query(&query, &self.caller_in(store.auth())?))
+        let (caller, is_large) = (self.caller_in(store.auth())?, may_be_large(&query));
+        let read = move || store.query(&query, &caller);
+        accepted(if is_large { Box::pin(blocking(read)).await? } else { read() })
     }
 
     /// Reads what all members agree on.

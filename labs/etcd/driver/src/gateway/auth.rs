@@ -31,7 +31,8 @@ pub(crate) async fn authenticate(
         .and_then(|user| user.password.clone())
         .ok_or(ApiError::AUTH_FAILED)?;
     let verified = blocking(move || bcrypt::verify(request.password, &hash).unwrap_or(false).then_some(hash));
-    let token = call.server.tokens.issue(&request.name, &verified.await?.ok_or(ApiError::AUTH_FAILED)?);
+    let hash = verified.await?.ok_or(ApiError::AUTH_FAILED)?;
+    let token = call.server.tokens.issue(&request.name, &hash, store.auth().revision());
     Ok(api::AuthenticateResponse { header: call.server.header(store.revision()), token })
 }
 

@@ -2,6 +2,8 @@
 //!
 //! A server executes each command of a client once, and expects one at a time from each. So there are many clients, and each request
 //! has one of them for itself. Their numbers grow across restarts of the server.
+//!
+//! The group keeps the last response to each client, in memory and in snapshots. A large one is evicted by a command without effect.
 
 use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,6 +21,7 @@ use tokio::task::{JoinSet, yield_now};
 use tokio::time::timeout;
 use tonic::Status;
 
+use super::reads::{may_answer_much, may_answer_values};
 use super::view::View;
 
 /// The number of requests of one gateway at a time. More of them wait.
@@ -29,6 +32,13 @@ const RETRY: Duration = Duration::from_millis(100);
 
 /// The longest time until a request is sent again.
 const RETRY_MAX: Duration = Duration::from_millis(200);
+
+/// The time until a request whose response may be large goes to the same server again in the same term, at first. The server would
+/// answer each copy.
+const RETRY_LARGE: Duration = Duration::from_secs(2);
+
+/// The largest response that stays cached for an idle client.
+const CACHED_MAX: usize = 1 << 10;
 
 /// The time after which a request fails if no server has answered, as etcd has it.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(7);
@@ -50,6 +60,8 @@ pub(crate) struct Group {
     /// The number of the server that answered last, which is the leader unless there is a new one; 0 at first.
     leader: Arc<AtomicU16>,
     failed: AtomicU64,
+    /// Whether reads go through the log, so that their responses are cached too.
+    logs_reads: bool,
     admin: Address,
     /// Held during a request: one at a time.
     admin_sequence: tokio::sync::Mutex<u64>,
@@ -94,6 +106,23 @@ struct Client {
     name: Address,
     /// The number of its last command.
     sequence: u64,
+    cached: Cached,
+}
+
+/// The response that the group keeps for a client.
+#[derive(Clone, Copy, PartialEq)]
+enum Cached {
+    Small,
+    /// It is large, or may be.
+    Large,
+    /// It went to an earlier process of this server, if there is one.
+    Inherited,
+}
+
+impl Client {
+    fn is_stale(&self, inherited: bool) -> bool {
+        self.cached == Cached::Large || inherited && self.cached == Cached::Inherited
+    }
 }
 
 /// The end of a request without a response, with the number of its command.
@@ -125,7 +154,10 @@ impl Group {
             (1..=CLIENTS).map(|client| Address::numbered("gateway", first.saturating_add(client))).collect();
         let admin = Address::numbered("gateway-admin", number);
         let sequence = entrance.start << 40;
-        let clients = names.iter().enumerate().map(|(place, name)| Client { place, name: *name, sequence });
+        let cached = if entrance.start > 1 { Cached::Inherited } else { Cached::Small };
+        let clients =
+            names.iter().enumerate().map(|(place, name)| Client { place, name: *name, sequence, cached });
+        let logs_reads = entrance.plan.options.own("read-index") == Ok(false);
         let free = clients.rev().collect();
         let servers = entrance.plan.active();
         let waiting = Arc::new(Waiting {
@@ -161,6 +193,7 @@ impl Group {
             views,
             leader,
             failed: AtomicU64::new(0),
+            logs_reads,
             admin,
             admin_sequence: tokio::sync::Mutex::new(sequence),
         }
@@ -172,11 +205,39 @@ impl Group {
     ///
     /// When it is too large, or no server answers in time. Then it may still be executed.
     pub(crate) async fn execute(&self, command: KvCommand) -> Result<KvResponse, Status> {
-        let mut client = self.client().await?;
+        let client = self.client(Vec::pop).await.ok_or(ApiError::REQUEST_TOO_MANY_REQUESTS)?;
+        self.execute_as(client, command).await
+    }
+
+    /// Returns the number of idle clients for which [`evict`](Self::evict) has something to do.
+    pub(crate) fn stale(&self, inherited: bool) -> usize {
+        self.free().iter().filter(|client| client.is_stale(inherited)).count()
+    }
+
+    /// Evicts the large response of one idle client, or with `inherited` also an unknown one. Returns whether it did.
+    pub(crate) async fn evict(&self, inherited: bool) -> bool {
+        let stale = |free: &mut Vec<Client>| {
+            free.iter().rposition(|client| client.is_stale(inherited)).map(|place| free.remove(place))
+        };
+        let Some(client) = self.client(stale).await else { return false };
+        self.execute_as(client, KvCommand::NO_OP).await.is_ok()
+    }
+
+    async fn execute_as(&self, mut client: Busy<'_>, command: KvCommand) -> Result<KvResponse, Status> {
+        let is_cached = self.logs_reads || matches!(command, KvCommand::Update { .. });
+        // Until the response is here: the caller may leave before.
+        if is_cached && may_answer_values(&command) {
+            client.cached = Cached::Large;
+        }
         client.sequence += 1;
         let (name, sequence) = (client.name, client.sequence);
         let message = Message::Request(AmoCommand { client: name, sequence, command });
-        self.ask(name, message, &self.waiting.commands[client.place], sequence, PATIENCE).await
+        let response =
+            self.ask(name, message, &self.waiting.commands[client.place], sequence, PATIENCE).await?;
+        if is_cached {
+            client.cached = if response.size() > CACHED_MAX { Cached::Large } else { Cached::Small };
+        }
+        Ok(response)
     }
 
     /// Has the leader execute a command of an administrator.
@@ -201,6 +262,7 @@ impl Group {
     ) -> Result<R, Status> {
         // A piece of a backup may be larger than any request of a client.
         let is_own = matches!(&message, Message::Request(request) if matches!(request.command, KvCommand::Update { caller: Caller::Server, .. }));
+        let is_large = matches!(&message, Message::Request(request) if may_answer_much(&request.command));
         let message = Payload::new(message);
         let message = message.map_err(|error| Status::internal(error.to_string()))?;
         if message.bytes().len() > REQUEST_MAX && !is_own {
@@ -210,9 +272,13 @@ impl Group {
         *waiting.lock().unwrap_or_else(PoisonError::into_inner) = Some((sequence, end));
         let (begun, mut wait) = (Instant::now(), RETRY);
         let mut leader = self.likely_leader();
+        let mut copies = is_large.then(Copies::default);
         while begun.elapsed() < patience {
             let asked = leader.take();
-            self.outbox.send(client, asked.as_ref().map_or(&self.servers, slice::from_ref), &message);
+            let servers = asked.as_ref().map_or(&self.servers[..], slice::from_ref);
+            let due =
+                copies.as_mut().map(|copies| copies.due(servers, self.views.borrow().term, begun.elapsed()));
+            self.outbox.send(client, due.as_deref().unwrap_or(servers), &message);
             match timeout(wait, &mut response).await {
                 Ok(response) => return response.map_err(|_| ApiError::STOPPED.into()),
                 Err(_) => wait = RETRY_MAX.min(2 * wait),
@@ -239,11 +305,15 @@ impl Group {
         leads.then_some(self.own).or_else(|| (answered != 0).then(|| Address::server(answered)))
     }
 
-    async fn client(&self) -> Result<Busy<'_>, Status> {
-        let permit = self.is_free.acquire().await.map_err(|_| ApiError::STOPPED)?;
-        let client = self.free.lock().unwrap_or_else(PoisonError::into_inner).pop();
-        let client = client.ok_or(ApiError::REQUEST_TOO_MANY_REQUESTS)?;
-        Ok(Busy { client: Some(client), group: self, _permit: permit })
+    fn free(&self) -> MutexGuard<'_, Vec<Client>> {
+        self.free.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits until a client is free, and lets `take` choose one.
+    async fn client(&self, take: impl FnOnce(&mut Vec<Client>) -> Option<Client>) -> Option<Busy<'_>> {
+        let permit = self.is_free.acquire().await.ok()?;
+        let client = take(&mut self.free())?;
+        Some(Busy { client: Some(client), group: self, _permit: permit })
     }
 
     /// Sends this gateway's own server a signal, which is known by its sender.
@@ -261,6 +331,28 @@ impl Group {
             answers.spawn_blocking(move || outbox.callers.question(server, question).ok());
         }
         answers
+    }
+}
+
+/// The servers that have got a request whose response may be large.
+#[derive(Default)]
+struct Copies {
+    asked: Vec<Address>,
+    /// The term and the age of the request when the first of them was asked.
+    term: u64,
+    since: Duration,
+}
+
+impl Copies {
+    /// Returns the servers that get the request now: each once, and again in a new term or after a wait that doubles.
+    fn due(&mut self, servers: &[Address], term: u64, age: Duration) -> Vec<Address> {
+        if term != self.term || age > RETRY_LARGE + 2 * self.since {
+            *self = Self { asked: Vec::new(), term, since: age };
+        }
+        let due: Vec<Address> =
+            servers.iter().copied().filter(|server| !self.asked.contains(server)).collect();
+        self.asked.extend(&due);
+        due
     }
 }
 
@@ -287,6 +379,6 @@ impl std::ops::DerefMut for Busy<'_> {
 
 impl Drop for Busy<'_> {
     fn drop(&mut self) {
-        self.group.free.lock().unwrap_or_else(PoisonError::into_inner).extend(self.client.take());
+        self.group.free().extend(self.client.take());
     }
 }

@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use etcd_api::Gathered;
@@ -14,9 +15,8 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto;
 use serde_json::json;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::time::{sleep, timeout};
-use tokio_rustls::TlsAcceptor;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
 use tonic::Status;
 use tonic::body::Body;
 
@@ -25,7 +25,7 @@ use super::authority::Tolerant;
 use super::routes::Routes;
 use super::settings::VERSION;
 use super::{grpc, health, json, metrics};
-use crate::tls::common_name;
+use crate::tls::{self, common_name};
 
 /// The longest TLS handshake.
 const HANDSHAKE: Duration = Duration::from_secs(10);
@@ -34,36 +34,54 @@ trait Connection: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Connection for T {}
 
-pub(crate) async fn serve(
-    listener: std::net::TcpListener,
-    tls: Option<TlsAcceptor>,
+/// The bytes of a stream that the server buffers. A client that sends more than its handler reads has to wait.
+const STREAM_WINDOW: u32 = 256 << 10;
+
+/// The same for a connection: so large that stalled streams do not block the others, as in etcd. `h2` also closes a connection whose
+/// unread small frames, at up to 256 bytes each, exceed half of this. A full stream of the smallest ones takes a tenth of that.
+const CONNECTION_WINDOW: u32 = 256 << 20;
+
+/// The calls of a connection that may be canceled before the server has seen them, as all are that time out while it is paused.
+const CANCELED_MAX: usize = 1 << 16;
+
+/// The largest list of headers.
+const HEADERS_MAX: u32 = 16 << 10;
+
+/// Serves a connection. `used` is set at its first request.
+pub(crate) async fn converse(
+    stream: TcpStream,
+    used: Arc<AtomicBool>,
+    tls: Option<Arc<tls::Clients>>,
     routes: Arc<Routes>,
 ) -> io::Result<()> {
-    let listener = TcpListener::from_std(listener)?;
-    loop {
-        match listener.accept().await {
-            Ok((stream, _)) => drop(tokio::spawn(converse(stream, tls.clone(), Arc::clone(&routes)))),
-            // Too many open files: some will be closed.
-            Err(_) => sleep(Duration::from_millis(100)).await,
-        }
-    }
-}
-
-async fn converse(stream: TcpStream, tls: Option<TlsAcceptor>, routes: Arc<Routes>) -> io::Result<()> {
-    stream.set_nodelay(true)?;
+    let from = stream.peer_addr()?;
     let stream = Gathered::new(stream);
     let (stream, name): (Box<dyn Connection>, Option<Arc<str>>) = match tls {
         None => (Box::new(stream), None),
         Some(tls) => {
-            let stream = timeout(HANDSHAKE, tls.accept(stream)).await??;
+            let stream = timeout(HANDSHAKE, tls.acceptor().accept(stream)).await?.inspect_err(|error| {
+                // Probes of the port close it without a word.
+                if error.kind() != io::ErrorKind::UnexpectedEof {
+                    tracing::warn!(%from, "rejected a TLS handshake: {}", tls::rejection(error));
+                }
+            })?;
             let name = stream.get_ref().1.peer_certificates().and_then(|chain| common_name(chain.first()?));
             (Box::new(stream), name.map(Arc::from))
         }
     };
-    let service = service_fn(move |request| Box::pin(answer(Arc::clone(&routes), name.clone(), request)));
+    let service = service_fn(move |request| {
+        used.store(true, Ordering::Relaxed);
+        Box::pin(answer(Arc::clone(&routes), name.clone(), request))
+    });
     let mut http = auto::Builder::new(TokioExecutor::new());
-    // Kubernetes keeps hundreds of watches open.
-    http.http2().max_concurrent_streams(None);
+    // etcd limits neither the streams of a connection nor their errors over its lifetime. Kubernetes keeps hundreds of watches open.
+    http.http2()
+        .max_concurrent_streams(None)
+        .max_local_error_reset_streams(None)
+        .max_pending_accept_reset_streams(CANCELED_MAX)
+        .initial_stream_window_size(STREAM_WINDOW)
+        .initial_connection_window_size(CONNECTION_WINDOW)
+        .max_header_list_size(HEADERS_MAX);
     http.serve_connection(TokioIo::new(Tolerant::new(stream)), service).await.map_err(io::Error::other)
 }
 
@@ -111,7 +129,12 @@ async fn page(
                 ),
             }
         }
-        (Some(_), _) | (_, "/version" | "/metrics" | "/health") => {
+        _ if reads && let Some(checks) = health::checks(path) => {
+            let (passed, report) =
+                health::probe(&routes.server, checks, head.uri.query().unwrap_or_default()).await;
+            text(if passed { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE }, report)
+        }
+        (Some(_), _) | (_, "/version" | "/metrics" | "/health" | "/livez" | "/readyz") => {
             text(StatusCode::METHOD_NOT_ALLOWED, "Method Not Allowed\n".to_owned())
         }
         _ => text(StatusCode::NOT_FOUND, "Not Found\n".to_owned()),

@@ -6,6 +6,7 @@ use tonic::Status;
 
 use super::admission::Call;
 use super::convert::{self, unexpected};
+use super::reads;
 
 impl Call {
     fn response(&self, response: KvResponse) -> Result<OpResponse, Status> {
@@ -17,7 +18,7 @@ impl Call {
 pub(crate) async fn range(call: Call, request: api::RangeRequest) -> Result<api::RangeResponse, Status> {
     let is_serializable = request.serializable;
     let query = Query::Range(convert::range(request)?);
-    let response = if is_serializable { call.read_here(query).await? } else { call.read(query).await? };
+    let response = reads::read(&call, query, is_serializable).await?;
     match call.response(response)? {
         OpResponse::Range(response) => Ok(response),
         _ => Err(unexpected()),
@@ -46,10 +47,10 @@ pub(crate) async fn delete_range(
 pub(crate) async fn txn(call: Call, request: api::TxnRequest) -> Result<api::TxnResponse, Status> {
     let is_serializable = is_serializable(&request);
     let txn = convert::txn(request)?;
-    let response = match (txn.only_reads(), is_serializable) {
-        (true, true) => call.read_here(Query::Txn(txn)).await?,
-        (true, false) => call.read(Query::Txn(txn)).await?,
-        (false, _) => call.update(Update::Txn(txn)).await?,
+    let response = if txn.only_reads() {
+        reads::read(&call, Query::Txn(txn), is_serializable).await?
+    } else {
+        call.update(Update::Txn(txn)).await?
     };
     match call.response(response)? {
         OpResponse::Txn(response) => Ok(response),

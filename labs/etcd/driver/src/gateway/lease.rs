@@ -1,12 +1,19 @@
 //! The service `Lease`. When a lease is over, the leader decides; see `etcd::EtcdServer`.
 
+use std::collections::BTreeMap;
+use std::future;
+
 use etcd_api as api;
-use etcd_store::{Answer, Query, Update};
+use etcd_store::{Answer, KvResponse, Query, Update};
+use tokio::task::JoinSet;
 use tonic::Status;
 
 use super::admission::Call;
 use super::convert::unexpected;
 use super::streams::{Requests, Responses};
+
+/// The renewals of one stream that are in flight together.
+const BATCH: usize = 256;
 
 pub(crate) async fn grant(
     call: Call,
@@ -42,11 +49,31 @@ pub(crate) async fn keep_alive(
     mut requests: Requests<api::LeaseKeepAliveRequest>,
     out: Responses<api::LeaseKeepAliveResponse>,
 ) -> Result<(), Status> {
-    while let Some(request) = requests.next().await? {
-        let response = call.update(Update::KeepAlive { id: request.id }).await?;
-        let Answer::Granted { id, ttl } = response.answer else { return Err(unexpected()) };
-        out.send(api::LeaseKeepAliveResponse { header: call.server.header(response.revision), id, ttl })
-            .await?;
+    let mut is_open = true;
+    while is_open && let Some(first) = requests.next().await? {
+        // Renewals that have arrived go to the group together, and share a round trip and an fsync.
+        let mut ids = vec![first.id];
+        while is_open && ids.len() < BATCH {
+            tokio::select! {
+                biased;
+                request = requests.next() => match request? {
+                    Some(request) => ids.push(request.id),
+                    None => is_open = false,
+                },
+                () = future::ready(()) => break,
+            }
+        }
+        let mut renewals = JoinSet::new();
+        for (place, id) in ids.into_iter().enumerate() {
+            let call = call.clone();
+            renewals.spawn(async move { (place, call.update(Update::KeepAlive { id }).await) });
+        }
+        for response in BTreeMap::from_iter(renewals.join_all().await).into_values() {
+            let KvResponse { revision, answer: Answer::Granted { id, ttl } } = response? else {
+                return Err(unexpected());
+            };
+            out.send(api::LeaseKeepAliveResponse { header: call.server.header(revision), id, ttl }).await?;
+        }
     }
     Ok(())
 }

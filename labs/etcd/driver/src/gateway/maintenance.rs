@@ -2,7 +2,9 @@
 
 use etcd_api::{self as api, AlarmAction, AlarmType, ApiError};
 use etcd_raft::{AdminCommand, AdminResponse};
-use etcd_store::{Alarm, AlarmKind, Answer, Caller, KeyRange, KeyValue, KvStore, Query, Range, Update};
+use etcd_store::{
+    Alarm, AlarmKind, Answer, Caller, KeyRange, KeyValue, KvCommand, KvStore, Query, Range, Update,
+};
 use tonic::Status;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -64,7 +66,8 @@ pub(crate) async fn alarm(call: Call, request: api::AlarmRequest) -> Result<api:
             let alarm = Alarm { member: request.member_id, kind };
             call.update(Update::Alarm { alarm, active: action == AlarmAction::Activate }).await?
         }
-        _ => call.read(Query::Alarms).await?,
+        // Anyone may list them, as `/health` does.
+        _ => call.server.execute(KvCommand::Get { query: Query::Alarms, caller: Caller::Server }).await?,
     };
     let Answer::Alarms(alarms) = response.answer else { return Err(unexpected()) };
     let asked = alarms.into_iter().filter(|alarm| kind.is_none_or(|kind| kind == alarm.kind));
@@ -77,7 +80,7 @@ pub(crate) async fn defragment(
     call: Call,
     _: api::DefragmentRequest,
 ) -> Result<api::DefragmentResponse, Status> {
-    call.server.presence.group.signal(etcd::TAKE_SNAPSHOT);
+    call.server.take_snapshot().await;
     Ok(api::DefragmentResponse { header: None })
 }
 

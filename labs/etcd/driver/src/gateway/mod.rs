@@ -2,18 +2,20 @@
 //!
 //! A request goes from `http` through `grpc` or `json` to `routes`, passes `admission`, and reaches the file of its service.
 //! It becomes a command of the replicated store, so the student's Raft executes it. Only what may be old,
-//! such as serializable reads and watches, comes from the [`View`](view::View) that the server publishes after each batch of events.
+//! such as serializable reads and watches, and what may be large (`reads`) comes from the [`View`](view::View) that the server publishes after each batch of events.
 
 mod admission;
 mod auth;
 mod authority;
 mod bolt;
 mod bolt_reader;
+mod connections;
 mod convert;
 mod group;
 mod grpc;
 mod health;
 mod http;
+mod journal;
 mod json;
 mod kv;
 mod lease;
@@ -21,7 +23,9 @@ mod locks;
 mod maintenance;
 mod members;
 mod metrics;
+mod offline;
 mod presence;
+mod reads;
 mod restore;
 mod routes;
 mod server;
@@ -39,8 +43,8 @@ use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::sync::Arc;
 use std::thread;
 
-use deploy::{Entrance, Gateway, Observer, Plan};
-use framework::testing::LabOption;
+use deploy::{Backup, Entrance, Gateway, Observer, Plan};
+use framework::testing::{AnyNode, LabOption};
 use tokio::runtime::Builder;
 
 use crate::tls;
@@ -60,27 +64,28 @@ impl Gateway for EtcdGateway {
                 "{own} cannot listen for clients on {host}: {error}; give another port with `--client-port`"
             )
         })?;
-        let tls = tls::for_clients(&entrance.plan.options).map_err(|error| error.to_string())?;
+        let tls = tls::Clients::new(&entrance.plan.options).map_err(|error| error.to_string())?;
         // With one thread, all clients would wait while a response with a million keys is made.
         let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.map_err(|error| format!("{own} cannot start its gateway: {error}"))?;
+        let (disk, limit) = (entrance.disk.clone(), connections::limit(&entrance.plan));
+        tracing::info!(connections = limit, "{own} listens for clients on {host}");
         let (server, publisher) = Server::connect(entrance)?;
         let routes = Arc::new(Routes::new(Arc::clone(&server)));
+        let tls = tls.map(Arc::new);
+        let serve = move |stream, used| http::converse(stream, used, tls.clone(), Arc::clone(&routes));
         thread::spawn(move || {
             let ended = runtime.block_on(async {
                 tokio::select! {
-                    ended = http::serve(listener, tls, routes) => ended,
+                    ended = connections::accept(listener, limit, serve) => ended,
                     ended = upkeep::run(&server) => ended,
                     () = server.presence.monitor() => Ok(()),
+                    () = upkeep::evict_responses(&server) => Ok(()),
                 }
             });
             // Without its gateway the server would look alive to others, and be useless to clients.
             if let Err(error) = ended {
-                let _nobody_reads = std::io::Write::write_fmt(
-                    &mut std::io::stderr(),
-                    format_args!("error: the gateway of {own} ended: {error}\n"),
-                );
-                std::process::exit(1);
+                deploy::abort(&disk, &format!("the gateway of {own} failed: {error}"));
             }
         });
         Ok(Box::new(publisher))
@@ -96,6 +101,14 @@ impl Gateway for EtcdGateway {
 
     fn check_backup(&self, backup: &[u8]) -> Result<(), String> {
         restore::read(backup).map(drop)
+    }
+
+    fn back_up(&self, node: &dyn AnyNode) -> Result<Backup, String> {
+        offline::back_up(node)
+    }
+
+    fn own_options(&self) -> &'static [&'static str] {
+        &["client-port", "cert-file", "key-file", "trusted-ca-file"]
     }
 
     fn usage(&self, plan: &Plan) -> (&'static str, String) {

@@ -12,7 +12,7 @@ use etcd_store::{Caller, KvCommand, Query};
 use framework::Address;
 use framework::testing::{decode, encode};
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 use tonic::Status;
 
@@ -24,6 +24,9 @@ const PROBE: Duration = Duration::from_millis(500);
 
 /// The lag behind a reachable leader at which a store no longer counts as current.
 const LAG: Duration = Duration::from_secs(5);
+
+/// The number of questions about leases at a time. Each takes a connection to the leader's peer port.
+const LEASE_QUESTIONS: usize = 2;
 
 /// A gateway's answer to another.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -77,6 +80,7 @@ pub(crate) struct Presence {
     known: watch::Sender<Known>,
     /// The start of the last probe. Callers that waited for it share its result.
     probed: tokio::sync::Mutex<Instant>,
+    lease_questions: Semaphore,
 }
 
 impl Presence {
@@ -93,7 +97,14 @@ impl Presence {
         let (is_restored, now) = (entrance.plan.restored, Instant::now());
         let known =
             watch::Sender::new(Known { leader: None, seen: now, term: 0, changes: 0, is_current: false });
-        Self { group: Group::connect(entrance, views), here, is_restored, known, probed: now.into() }
+        Self {
+            group: Group::connect(entrance, views),
+            here,
+            is_restored,
+            known,
+            probed: now.into(),
+            lease_questions: Semaphore::new(LEASE_QUESTIONS),
+        }
     }
 
     /// Returns whether the store has had all committed entries at some time since the start, and is not known to lag.
@@ -141,6 +152,12 @@ impl Presence {
             let leader = self.ask_leader(None).await;
             *probed = begun;
             self.known.send_modify(|known| {
+                let name = |leader: Option<Report>| leader.map(|leader| (leader.server, leader.term));
+                match name(leader) {
+                    same if same == name(known.leader) => {}
+                    Some((server, term)) => tracing::info!("{server} is the leader of term {term}"),
+                    None => tracing::warn!("no leader answers"),
+                }
                 known.leader = leader;
                 if let Some(leader) = leader {
                     known.changes += u64::from(leader.term != known.term);
@@ -176,6 +193,7 @@ impl Presence {
 
     /// Returns the time that the leader, which alone counts it, still gives a lease.
     pub(crate) async fn lease_left(&self, id: i64, ttl: i64) -> Result<Duration, Status> {
+        let _turn = self.lease_questions.acquire().await;
         Ok(self
             .ask_leader(Some((id, ttl)))
             .await

@@ -40,7 +40,7 @@ fn table() -> Vec<Route> {
         unary(rpc::LEASE_TIME_TO_LIVE, "lease/timetolive", Group, User, lease::time_to_live),
         unary(rpc::LEASE_LEASES, "lease/leases", Group, User, lease::leases),
         unary(rpc::STATUS, "maintenance/status", Process, Public, maintenance::status),
-        unary(rpc::ALARM, "maintenance/alarm", Group, User, maintenance::alarm),
+        unary(rpc::ALARM, "maintenance/alarm", Group, Public, maintenance::alarm),
         unary(rpc::DEFRAGMENT, "maintenance/defragment", Local, Root, maintenance::defragment),
         unary(rpc::HASH, "maintenance/hash", Local, Root, maintenance::hash),
         unary(rpc::HASH_KV, "maintenance/hashkv", Local, Root, maintenance::hash_kv),
@@ -162,6 +162,12 @@ struct Counted(Arc<Route>, Code);
 impl Counted {
     fn end<T>(mut self, result: Result<T, Status>) -> Result<T, Status> {
         self.1 = result.as_ref().map_or_else(Status::code, |_| Code::Ok);
+        // The other codes are ordinary answers, such as a lease that has expired.
+        if let Err(status) = &result
+            && !matches!(self.1, Code::Cancelled | Code::NotFound | Code::OutOfRange)
+        {
+            tracing::warn!(call = self.0.path, code = ?self.1, "refused a request: {}", status.message());
+        }
         result
     }
 }

@@ -10,6 +10,7 @@ use etcd_api::{ApiError, ResponseHeader};
 use etcd_store::{Alarm, AlarmKind, Caller, KvCommand, KvResponse, Update};
 use framework::Address;
 use tokio::sync::{Mutex, watch};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::Status;
 
@@ -21,6 +22,9 @@ use super::view::{Publisher, View};
 
 /// The longest time that a serializable read waits for what its client may have seen.
 const CATCH_UP: Duration = Duration::from_secs(1);
+
+/// The number of cached responses that are evicted at a time.
+const EVICTIONS: usize = 64;
 
 /// A server with its gateway.
 pub(crate) struct Server {
@@ -45,11 +49,12 @@ impl Server {
     pub(crate) fn connect(entrance: Entrance) -> Result<(Arc<Self>, Publisher), String> {
         let (plan, own) = (entrance.plan.clone(), entrance.node);
         let settings = Settings::of(&plan.settings)?;
-        let (publisher, views, clock) = Publisher::new(&plan, own);
+        let tokens = Tokens::new(&plan.key("tokens"), settings.token_ttl);
+        let (publisher, views, clock) = Publisher::new(&plan, own, tokens.revoker());
         let server = Self {
             backup: Plan::backup(&entrance.disk.with_file_name("")),
             presence: Presence::connect(entrance, views.clone(), clock),
-            tokens: Tokens::new(&plan.key("tokens"), settings.token_ttl),
+            tokens,
             usage: Usage::default(),
             changing: Mutex::default(),
             watches: Arc::default(),
@@ -110,10 +115,42 @@ impl Server {
         blocking(move || server.usage.measure(settled, || server.view().store)).await
     }
 
+    /// Replaces the large responses that the group keeps for this gateway's idle clients. Returns whether there were any.
+    ///
+    /// With `inherited`, it includes the clients that an earlier process of this server may have used.
+    pub(crate) async fn evict_responses(self: &Arc<Self>, inherited: bool) -> bool {
+        let stale = self.presence.group.stale(inherited);
+        if stale == 0 || self.presence.leader().await.is_none() {
+            return false;
+        }
+        let mut tasks = JoinSet::new();
+        for _ in 0..stale.min(EVICTIONS) {
+            let server = Arc::clone(self);
+            tasks.spawn(async move {
+                for _ in 0..stale.div_ceil(EVICTIONS) {
+                    if !server.presence.group.evict(inherited).await {
+                        break;
+                    }
+                }
+            });
+        }
+        tasks.join_all().await;
+        true
+    }
+
+    /// Has the server replace its log by a snapshot, without the responses that nobody needs.
+    pub(crate) async fn take_snapshot(self: &Arc<Self>) {
+        if self.evict_responses(true).await {
+            let _is_only_larger = self.presence.sync().await;
+        }
+        self.presence.group.signal(etcd::TAKE_SNAPSHOT);
+    }
+
     /// Raises the alarm `NOSPACE`, unless it is raised.
     pub(crate) async fn run_out_of_space(&self) -> Result<(), Status> {
         let kind = AlarmKind::NoSpace;
         if !self.peek(|view| view.store.alarms().any(|alarm| alarm.kind == kind)) {
+            tracing::warn!(quota = self.settings.quota, "the store is full: raising the alarm NOSPACE");
             self.update(Update::Alarm { alarm: Alarm { member: member(self.own), kind }, active: true })
                 .await?;
         }

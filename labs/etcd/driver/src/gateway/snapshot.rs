@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use etcd_api::{self as api, UserAddOptions};
-use etcd_store::{Backup, KeyValue};
+use etcd_store::{Backup, KeyValue, KvStore};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use tonic::Status;
@@ -60,12 +60,7 @@ pub(crate) async fn snapshot(
     requests.only().await?;
     let view = call.server.caught_up().await;
     let header = call.server.header(view.store.revision());
-    let (file, hash) = blocking(move || {
-        let file = bolt::file(&buckets(&view.store.backup(), view.last_applied));
-        let hash = Sha256::digest(&file).to_vec();
-        (file, hash)
-    })
-    .await?;
+    let (file, hash) = blocking(move || file(&view.store, view.last_applied)).await?;
     let mut left = file.len();
     for part in file.chunks(PART).chain([&hash[..]]) {
         left = left.saturating_sub(part.len());
@@ -73,6 +68,13 @@ pub(crate) async fn snapshot(
         out.send(api::SnapshotResponse { header, remaining_bytes, blob, version: String::new() }).await?;
     }
     Ok(())
+}
+
+/// Returns the database file of a store that has applied the log up to `index`, and the hash that follows it in a backup.
+pub(crate) fn file(store: &KvStore, index: u64) -> (Vec<u8>, Vec<u8>) {
+    let file = bolt::file(&buckets(&store.backup(), index));
+    let hash = Sha256::digest(&file).to_vec();
+    (file, hash)
 }
 
 /// Returns what etcd would have on its disk. Members are left out: a restored group has others.

@@ -1,4 +1,4 @@
-//! The periodic work of a server: automatic compaction, the quota, snapshots of a log that is large in bytes, and expired tokens.
+//! The periodic work of a server: automatic compaction, the quota, snapshots of a log that is large in bytes, cached responses and expired tokens.
 
 use std::collections::VecDeque;
 use std::io;
@@ -17,6 +17,9 @@ const TICK: Duration = Duration::from_millis(200);
 
 /// The bytes by which log and snapshot may exceed three times the store before a new snapshot replaces them.
 const SLACK: u64 = 8 << 20;
+
+/// The ticks after which a snapshot is repeated that has left the durable state too large.
+const RETRY_TICKS: u64 = 25;
 
 /// The longest time between two compactions by revision.
 const COMPACTION: Duration = Duration::from_secs(5);
@@ -37,7 +40,7 @@ pub(crate) async fn run(server: &Arc<Server>) -> io::Result<()> {
         let view = server.view();
         let size = server.size().await.map_err(io::Error::other)?;
         if snapshot.is_due(&view, size) {
-            server.presence.group.signal(etcd::TAKE_SNAPSHOT);
+            server.take_snapshot().await;
         }
         if let Some(revision) = compactor.due(server.settings.retention, &view).filter(|_| view.leads) {
             let _may_fail = server.update(Update::Compact { revision }).await;
@@ -50,22 +53,39 @@ pub(crate) async fn run(server: &Arc<Server>) -> io::Result<()> {
     }
 }
 
+/// Evicts large cached responses as long as the process lives. It is a loop of its own, since spares forward requests too.
+pub(crate) async fn evict_responses(server: &Arc<Server>) {
+    loop {
+        sleep(TICK).await;
+        server.evict_responses(false).await;
+    }
+}
+
 /// The sizes around the last snapshot that was asked for.
 #[derive(Default)]
 struct Snapshots {
     /// The size of the store then, and the least size of the durable state since.
     size: u64,
     floor: u64,
+    /// The ticks for which the durable state has been too large since, and the number of snapshots that have not changed that.
+    ticks: u64,
+    futile: u32,
 }
 
 impl Snapshots {
-    /// A snapshot takes time, and also holds the last responses to clients. So the next one needs a longer log or a smaller store.
+    /// A snapshot takes time, and also holds the last responses to clients. So the next one needs a longer log, a smaller store, or a
+    /// wait that doubles each time: other gateways may have evicted their responses meanwhile.
     fn is_due(&mut self, view: &View, size: u64) -> bool {
         self.floor = self.floor.min(view.persisted);
         let is_news = view.persisted > self.floor + SLACK.max(size) || 2 * size < self.size;
-        let is_due = is_news && view.persisted > SLACK + 3 * size;
+        if view.persisted <= SLACK + 3 * size {
+            (self.ticks, self.futile) = (0, 0);
+            return false;
+        }
+        self.ticks += 1;
+        let is_due = is_news || self.ticks > (RETRY_TICKS + size / SLACK) << self.futile.min(20);
         if is_due {
-            *self = Self { size, floor: view.persisted };
+            *self = Self { size, floor: view.persisted, ticks: 0, futile: self.futile + u32::from(!is_news) };
         }
         is_due
     }

@@ -12,6 +12,9 @@ use framework::Address;
 use framework::testing::AnyNode;
 use tokio::sync::watch;
 
+use super::journal::Journal;
+use super::tokens::Revoker;
+
 /// A server as it was after its last events. A copy costs nothing: the store is made of maps that are shared.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct View {
@@ -45,10 +48,16 @@ pub(crate) struct Publisher {
     persisted: u64,
     views: watch::Sender<View>,
     clock: Arc<Mutex<LeaseClock>>,
+    revoker: Revoker,
+    journal: Journal,
 }
 
 impl Publisher {
-    pub(crate) fn new(plan: &Plan, own: Address) -> (Self, watch::Receiver<View>, Arc<Mutex<LeaseClock>>) {
+    pub(crate) fn new(
+        plan: &Plan,
+        own: Address,
+        revoker: Revoker,
+    ) -> (Self, watch::Receiver<View>, Arc<Mutex<LeaseClock>>) {
         let (views, receiver) = watch::channel(View::default());
         let clock = Arc::new(Mutex::new(LeaseClock::new()));
         let members = plan.nodes.len().saturating_sub(plan.options.own("spare").unwrap_or(0));
@@ -61,6 +70,8 @@ impl Publisher {
                 persisted: 0,
                 views,
                 clock: Arc::clone(&clock),
+                revoker,
+                journal: Journal::default(),
             },
             receiver,
             clock,
@@ -77,8 +88,11 @@ impl Observer for Publisher {
         let Some(server) = node.as_any().downcast_ref::<EtcdServer>() else { return };
         let members = server.configuration().unwrap_or(&self.first);
         if *members != *self.configuration {
+            tracing::info!("membership is now {members}");
             self.configuration = Arc::new(members.clone());
         }
+        self.journal.observe(self.own, server);
+        self.revoker.observe(server);
         let standing = if members.voters.contains(&self.own) || members.outgoing.contains(&self.own) {
             Standing::Voter
         } else if members.learners.contains(&self.own) {

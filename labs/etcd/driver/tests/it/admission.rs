@@ -8,7 +8,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 use tonic_prost::ProstCodec;
 
-use crate::{Group, LONG, Open, http, secure, until};
+use crate::{Group, LONG, Open, http, login, post, secure, until};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Condition {
@@ -40,7 +40,7 @@ enum Verdict {
 /// The procedures whose first field is a key or a name. They get one that the user has no permission for.
 const OF_KEYS: &str = "Range Put DeleteRange Lock Unlock Campaign Leader Observe";
 const OF_USERS: &str =
-    "Txn Compact Alarm Proclaim Resign LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases";
+    "Txn Compact Proclaim Resign LeaseGrant LeaseRevoke LeaseKeepAlive LeaseTimeToLive LeaseLeases";
 /// The procedures that need no other server; the last three only because their requests are empty here.
 const WITHOUT_QUORUM: &str =
     "Watch Defragment Hash HashKV Snapshot MoveLeader MemberList AuthStatus Txn Proclaim Resign";
@@ -54,7 +54,7 @@ fn expected(path: &str, condition: Condition, caller: Caller) -> Verdict {
     use Condition::*;
     let is = |names| is_among(path, names);
     let refusal = match caller {
-        _ if is("MemberList Authenticate") => None,
+        _ if is("MemberList Authenticate Alarm") => None,
         Caller::Anonymous => Some(ApiError::USER_EMPTY),
         Caller::Forged => Some(ApiError::INVALID_AUTH_TOKEN),
         Caller::User if !is(OF_USERS) => Some(ApiError::PERMISSION_DENIED),
@@ -179,4 +179,28 @@ async fn every_call_is_admitted_by_the_table() {
         [health(1, ""), health(1, "?serializable=true"), health(2, "?serializable=true")],
         [503, 200, 503]
     );
+    let probe = |page| http(&group.host(1), &format!("GET {page}"), "", "").0;
+    assert_eq!(["/livez", "/readyz", "/readyz?exclude=linearizable_read"].map(probe), [200, 503, 200]);
+}
+
+#[tokio::test]
+async fn tokens_end_when_authentication_is_disabled() {
+    let group = Group::up("");
+    let [leader, follower, absent] = group.roles().await;
+    let (host, [old, _]) = (group.host(leader), secure(&group.host(leader)));
+    let code = |server, token: &str| {
+        let header = format!("Authorization: {token}\r\n");
+        http(&group.host(server), "POST /v3/kv/range", &header, r#"{"key":"YQ==","range_end":"Yg=="}"#).0
+    };
+    post(&host, &old, "auth/role/add", r#"{"name":"unrelated"}"#);
+    assert_eq!([leader, follower, absent].map(|server| code(server, &old)), [200; 3]);
+    group.kill(absent);
+    post(&host, &old, "auth/disable", "");
+    post(&host, "", "auth/enable", "");
+    let new = login(&host, "root");
+    post(&host, &new, "maintenance/defragment", "");
+    group.start(absent).await;
+    for server in [leader, follower, absent] {
+        assert_eq!([code(server, &new), code(server, &old)], [200, 401], "server{server}");
+    }
 }

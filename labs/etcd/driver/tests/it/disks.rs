@@ -67,8 +67,12 @@ fn an_administrator_needs_the_secret() {
 
 /// Unpacks a folder that commit cf03cfa wrote: users, a lease, a snapshot, and a follower that caught up by 3 MB in one message.
 fn released() -> Group {
+    unpacked("cf03cfa")
+}
+
+fn unpacked(commit: &str) -> Group {
     let group = Group::empty(etcd_bench::free_ports(6).start);
-    let archive = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/cf03cfa.tar.gz");
+    let archive = &format!("{}/tests/it/{commit}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     assert!(
         Command::new("tar").args(["-xzf", archive]).current_dir(&group.folder).status().unwrap().success()
     );
@@ -101,4 +105,30 @@ async fn a_disk_wiped_before_an_upgrade_is_refused() {
     let group = released();
     wipe(&group);
     group.fails(&["up", "--detach"], LOST);
+}
+
+/// The folder of commit bea1229 has one server that was killed after 20 puts, of which the last and one other have 1,100 zeros.
+#[tokio::test]
+async fn a_released_log_with_a_flipped_bit_is_refused() {
+    let group = unpacked("bea1229");
+    let (path, folder) = (group.path("server1/000001.log"), group.path("server1"));
+    let whole = fs::read(&path).unwrap();
+    let mut records = vec![8];
+    while let Some(len) = whole[*records.last().unwrap()..].first_chunk() {
+        records.push(records.last().unwrap() + 16 + u32::from_le_bytes(*len) as usize);
+    }
+    for record in records.windows(2).skip(1) {
+        for at in [record[0], record[0] + 5, record[0] + 9, record[0].midpoint(record[1]), record[1] - 1] {
+            let mut bytes = whole.clone();
+            bytes[at] ^= 4;
+            fs::write(&path, bytes).unwrap();
+            let damage = deploy::salvage(&etcd::Etcd, &folder).unwrap().damage.unwrap().to_string();
+            assert!(damage.contains(&format!("000001.log` is damaged at byte {}:", record[0])), "{damage}");
+        }
+    }
+    group.fails(&["up", "--detach"], "000001.log` is damaged at byte");
+    fs::write(&path, whole).unwrap();
+    group.run(&["up", "--detach"]);
+    assert_eq!(get(&group.client(1), "k", 0).await.unwrap().len(), 20);
+    group.replay();
 }

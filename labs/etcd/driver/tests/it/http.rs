@@ -68,6 +68,10 @@ fn pages_say_how_the_server_is_and_bad_requests_why() {
     post(&host, "", "kv/put", "\u{feff}{\r\n\"key\": \"aw\"\r\n}\r\n");
     for (request, headers, body, status, text) in [
         ("GET /version", "", "", 200, r#""etcdserver":"3.4.31""#),
+        ("GET /livez", "", "", 200, "ok\n"),
+        ("GET /readyz?verbose", "", "", 200, "[+]linearizable_read ok\nok\n"),
+        ("GET /readyz/data_corruption", "", "", 200, "ok\n"),
+        ("GET /livez/data_corruption", "", "", 404, "Not Found"),
         ("GET /metrics", "", "", 200, "\netcd_debugging_mvcc_keys_total 1\n"),
         ("GET /v3/kv/range", "", "", 405, "Method"),
         ("GET /v2/keys", "", "", 404, "Not Found"),

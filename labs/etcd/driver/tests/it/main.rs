@@ -8,9 +8,11 @@
 mod admission;
 mod backups;
 mod calls;
+mod connections;
 mod disks;
 mod http;
 mod members;
+mod recovery;
 mod resources;
 mod tls;
 
@@ -86,6 +88,10 @@ impl Group {
 
     fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
+    }
+
+    fn log(&self, server: u16) -> String {
+        std::fs::read_to_string(self.path(&format!("server{server}/output"))).unwrap()
     }
 
     fn cluster(&self) -> Cluster {

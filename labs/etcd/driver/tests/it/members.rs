@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use etcd_api::{ApiError, Client, MemberAddRequest, MemberRemoveRequest, PutRequest, RangeRequest, rpc};
 
-use crate::{Group, put, until};
+use crate::{Group, post, put, until};
 
 #[tokio::test]
 async fn no_acknowledged_write_is_lost_when_all_members_are_replaced() {
@@ -33,7 +33,7 @@ async fn no_acknowledged_write_is_lost_when_all_members_are_replaced() {
         (group, members)
     });
     let (_group, members) = members.await.unwrap();
-    assert!(members.contains("voters: {server4, server5, server6}"), "{members}");
+    assert_eq!(roles(&members), ["server4 voter", "server5 voter", "server6 voter"]);
     tokio::time::sleep(Duration::from_millis(300)).await;
     stop.send(true).unwrap();
     let (written, longest) = writer.await.unwrap();
@@ -59,5 +59,28 @@ async fn a_change_that_would_lose_the_quorum_is_refused() {
         .call(rpc::MEMBER_ADD, MemberAddRequest { peer_urls: vec![spare], is_learner: false })
         .await
         .unwrap();
-    until("the spare votes", async || group.run(&["member", "list"]).contains("server4}, outgoing")).await;
+    until("the spare votes", async || group.run(&["member", "list"]).contains("server4  voter")).await;
+}
+
+/// The first two columns of the table of members.
+fn roles(table: &str) -> Vec<String> {
+    table.lines().skip(1).map(|line| line.split_whitespace().take(2).collect::<Vec<_>>().join(" ")).collect()
+}
+
+#[tokio::test]
+async fn learners_come_and_go_and_the_server_logs_it() {
+    let group = Group::up("--servers 1 --spare 1");
+    assert_eq!(roles(&group.run(&["member", "add-learner", "2"])), ["server1 voter", "server2 learner"]);
+    group.fails(&["member", "remove-learner", "1"], "refused");
+    assert_eq!(roles(&group.run(&["member", "remove-learner", "2"])), ["server1 voter"]);
+    post(&group.host(1), "", "maintenance/defragment", "");
+    put(&group.client(1), "", "v").await.unwrap_err();
+    for event in ["won the election", "with learners {server2}", "a snapshot at index", "key is not provided"]
+    {
+        until(event, async || group.log(1).contains(event)).await;
+    }
+    group.kill(2);
+    group.fails(&["status"], "it does not run: it was killed");
+    group.run(&["down"]);
+    group.fails(&["status"], "it does not run: it was stopped");
 }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 use std::{env, fs};
 
 use etcd_api::{self as api, ApiError, rpc};
+use etcd_store::{KvCommand, Query};
 use tokio::task::JoinSet;
 
 use crate::{Group, Open, get, http, post, put, until, watch_of};
@@ -103,6 +104,70 @@ async fn a_follower_installs_a_snapshot_of_many_chunks() {
     assert_eq!(hash(follower), hash(leader));
     assert_eq!(group.status(leader).await.raft_term, term);
     group.replay();
+}
+
+/// The bytes of a server's durable state, as its newest log has it.
+fn durable(group: &Group, server: u16) -> usize {
+    let logs = deploy::logs(group.folder.path()).unwrap();
+    let mut log = deploy::LogReader::open(logs[&framework::Address::server(server)].last().unwrap()).unwrap();
+    log.by_ref().for_each(drop);
+    log.durable().unwrap().len()
+}
+
+#[tokio::test]
+async fn large_responses_do_not_stay_in_snapshots() {
+    let group = Group::up("--servers 1");
+    let (client, mut calls) = (group.client(1), JoinSet::new());
+    put(&client, "k", vec![7; 100_000]).await.unwrap();
+    for i in 0..40 {
+        let put = api::OpRequest::Put(api::PutRequest { key: vec![b'k', i], ..Default::default() });
+        let all = api::RangeRequest { key: "k".into(), range_end: "l".into(), ..Default::default() };
+        let success = [put, api::OpRequest::Range(all)].map(|op| api::RequestOp { request: Some(op) }).into();
+        let client = client.clone();
+        calls.spawn(async move {
+            client.call(rpc::TXN, api::TxnRequest { success, ..Default::default() }).await.unwrap()
+        });
+    }
+    calls.join_all().await;
+    // The next process does not know which responses this one has left.
+    group.kill(1);
+    group.run(&["up", "--detach"]);
+    post(&group.host(1), "", "kv/deleterange", r#"{"key":"aw==","range_end":"bA==","prev_kv":true}"#);
+    let revision = put(&group.client(1), "last", "").await.unwrap();
+    post(&group.host(1), "", "kv/compaction", &format!(r#"{{"revision":{revision}}}"#));
+    post(&group.host(1), "", "maintenance/defragment", "");
+    until("the snapshot is small", async || durable(&group, 1) < 50_000).await;
+    group.replay();
+}
+
+#[tokio::test]
+async fn a_follower_answers_a_range_from_its_own_store() {
+    let group = Group::up("--election-timeout 1000-2000");
+    let [leader, follower, _] = group.roles().await;
+    let (writer, reader) = (group.client(leader), group.client(follower));
+    for i in 1..=5 {
+        let revision = put(&writer, &format!("k{i}"), vec![7; 1 << 20]).await.unwrap();
+        assert_eq!(get(&reader, "k", 0).await.unwrap().len(), i, "it has every acknowledged write");
+        post(&group.host(leader), "", "kv/compaction", &format!(r#"{{"revision":{revision}}}"#));
+        assert_eq!(ApiError::COMPACTED, get(&reader, "k", revision - 1).await.unwrap_err());
+        assert_eq!(ApiError::FUTURE_REV, get(&reader, "k", revision + 1).await.unwrap_err());
+    }
+    group.run(&["down"]);
+    // The group has seen the range only where it refused it.
+    let mut ranges = 0;
+    for log in deploy::logs(group.folder.path()).unwrap().into_values().flatten() {
+        for event in deploy::LogReader::open(&log).unwrap().flat_map(|batch| batch.unwrap().events) {
+            if let deploy::Event::Request { message, .. } = event
+                && let Ok(etcd_raft::Message::Request(request)) = framework::testing::decode(&message)
+                && let KvCommand::Get { query: Query::Range(range), .. } = request.command
+                && range.revision == 0
+            {
+                assert!(range.count_only && range.range.end.is_empty(), "{range:?}");
+                ranges += 1;
+            }
+        }
+    }
+    assert!(ranges >= 5);
 }
 
 /// Overwrites 1,000 keys. Returns the largest disk and peak memory of a server in bytes, and the milliseconds of a restart.

@@ -74,6 +74,16 @@ fn etcdctl_uses_encrypted_connections() {
                 assert!(output.status.success(), "{command}: {output:?}");
             }
             assert!(String::from_utf8_lossy(&run("server", "get a").stderr).contains("permission denied"));
+            assert!(!run("authority", "get a --command-timeout=2s").status.success());
+            assert!(
+                (1..=3).any(|server| group.log(server).contains("a CA's own certificate")),
+                "{}",
+                group.log(1)
+            );
+            // The servers and the client get certificates of a new authority.
+            certificates(folder.path());
+            let renewed = run("client", "get a");
+            assert!(renewed.status.success(), "{renewed:?}");
         }
         let plain = shell(
             folder.path(),
@@ -103,8 +113,13 @@ async fn peers_and_administrators_need_a_certificate() {
             "--peer-key-file=server.key",
             "--peer-trusted-ca-file=authority.pem",
         ]);
-        let process =
-            serve.arg("--dir").arg(machine.folder.path()).current_dir(&trusted).stdout(Stdio::null()).spawn();
+        let process = serve
+            .arg("--dir")
+            .arg(machine.folder.path())
+            .current_dir(&trusted)
+            .env("LAB_LOG", "off")
+            .stdout(Stdio::null())
+            .spawn();
         (machine, process.unwrap())
     });
     let first = &machines[0].0;
