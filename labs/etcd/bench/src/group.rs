@@ -154,12 +154,26 @@ impl Group {
     ///
     /// When the program does not start them.
     pub fn of_lab(program: &Path, parent: &Path, servers: u16, options: &[&str]) -> Result<Self, GroupError> {
+        Self::with_spares(program, parent, servers, 0, options)
+    }
+
+    /// As [`of_lab`](Self::of_lab), with spares. They are not among the [`endpoints`](Self::endpoints).
+    pub(crate) fn with_spares(
+        program: &Path,
+        parent: &Path,
+        servers: u16,
+        spares: u16,
+        options: &[&str],
+    ) -> Result<Self, GroupError> {
         let folder = TempDir::new_in(parent).map_err(failed(parent))?;
-        let ports: Vec<u16> = free_ports(servers).collect();
+        let ports: Vec<u16> = free_ports(servers + spares).take(servers.into()).collect();
         let keeper = Keeper::new("\"$2\" down --dir \"$1\"", program, folder.path())?;
         let mut command = Command::new(program);
         command.arg("up").arg("--dir").arg(folder.path()).arg("--detach").args(options);
         command.args(["--servers", &servers.to_string(), "--client-port", &ports[0].to_string()]);
+        if spares > 0 {
+            command.args(["--spare", &spares.to_string()]);
+        }
         let output = command.stdin(Stdio::null()).output().map_err(failed(program))?;
         if !output.status.success() {
             let mut cluster = Cluster::open(folder.path())?;

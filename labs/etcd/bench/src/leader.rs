@@ -1,10 +1,10 @@
-//! The leader of a group: its servers are asked again and again whether they lead.
+//! Polls a group for its leader and its members.
 
 use std::time::Duration;
 
-use etcd_api::{Client, MemberListRequest, StatusRequest, rpc};
+use etcd_api::{Client, Member, MemberListRequest, StatusRequest, rpc};
 use tokio::sync::watch;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tonic::Status;
 
@@ -20,26 +20,76 @@ pub(crate) fn client(endpoints: &[String], patience: Duration) -> Result<Client,
     Ok(client.with_timeout(patience))
 }
 
-/// Returns the index of the server that leads, and keeps it up to date until the task is aborted.
+/// The servers that are known. Endpoints are only added, so an index stays valid.
+#[derive(Clone, Debug)]
+pub(crate) struct Servers {
+    pub(crate) endpoints: Vec<String>,
+    /// The index of the last leader that was seen.
+    pub(crate) leader: Option<usize>,
+}
+
+/// Finds the leader, and keeps it and the members up to date until the tasks are dropped.
 ///
 /// # Errors
 ///
 /// When no server answers.
-pub(crate) async fn follow(
-    endpoints: &[String],
-) -> Result<(watch::Receiver<Option<usize>>, JoinHandle<()>), Status> {
+pub(crate) async fn follow(endpoints: &[String]) -> Result<(watch::Receiver<Servers>, JoinSet<()>), Status> {
     let client = client(endpoints, PATIENCE)?;
-    let (sender, receiver) = watch::channel(look(&client).await?);
-    let task = tokio::spawn(async move {
-        loop {
-            sleep(ROUND).await;
-            // While no server answers, the last leader is as good a guess as any.
-            if let Ok(Some(leader)) = look(&client).await {
-                sender.send_if_modified(|last| last.replace(leader) != Some(leader));
-            }
+    let (sender, receiver) =
+        watch::channel(Servers { endpoints: endpoints.to_vec(), leader: look(&client).await? });
+    let mut tasks = JoinSet::new();
+    // Apart, because a leader does not list its members during a change.
+    tasks.spawn(follow_members(client.clone(), sender.clone()));
+    tasks.spawn(follow_leader(client, sender));
+    Ok((receiver, tasks))
+}
+
+/// Replaces a client that does not know all servers.
+pub(crate) fn update(client: &mut Client, servers: &Servers, patience: Duration) {
+    if client.endpoints().count() < servers.endpoints.len() {
+        *client = self::client(&servers.endpoints, patience).expect("only valid endpoints are added");
+    }
+}
+
+async fn follow_leader(mut client: Client, servers: watch::Sender<Servers>) {
+    loop {
+        sleep(ROUND).await;
+        update(&mut client, &servers.borrow(), PATIENCE);
+        // While no server answers, the last leader is as good a guess as any.
+        if let Ok(Some(leader)) = look(&client).await {
+            servers.send_if_modified(|servers| servers.leader.replace(leader) != Some(leader));
         }
-    });
-    Ok((receiver, task))
+    }
+}
+
+/// Asks the last leader for the members, or else the others in turn. It has to be frequent: the old members may be stopped right after a
+/// change.
+async fn follow_members(mut client: Client, servers: watch::Sender<Servers>) {
+    let mut failures = 0;
+    loop {
+        sleep(ROUND).await;
+        update(&mut client, &servers.borrow(), PATIENCE);
+        let server = (servers.borrow().leader.unwrap_or(0) + failures) % client.endpoints().count();
+        match client.call_at(server, rpc::MEMBER_LIST, MemberListRequest::default()).await {
+            Ok(list) => {
+                failures = 0;
+                servers.send_if_modified(|servers| add(&mut servers.endpoints, list.members));
+            }
+            Err(_) => failures += 1,
+        }
+    }
+}
+
+/// Adds the endpoints of members. Returns whether one was new.
+fn add(endpoints: &mut Vec<String>, members: Vec<Member>) -> bool {
+    let known = endpoints.len();
+    for url in members.into_iter().flat_map(|member| member.client_urls) {
+        let endpoint = url.trim_start_matches("http://").trim_end_matches('/').to_owned();
+        if !endpoints.contains(&endpoint) && Client::new(&[&endpoint]).is_ok() {
+            endpoints.push(endpoint);
+        }
+    }
+    endpoints.len() > known
 }
 
 /// Asks all servers at once, and believes the first that says that it leads: one that stands still is not waited for.
@@ -71,13 +121,7 @@ async fn look(client: &Client) -> Result<Option<usize>, Status> {
 pub async fn with_members(endpoints: &[String]) -> Result<Vec<String>, Status> {
     let client = client(endpoints, PATIENCE)?;
     let members = client.call(rpc::MEMBER_LIST, MemberListRequest::default()).await?.members;
-    let urls = members.into_iter().flat_map(|member| member.client_urls);
-    let others = urls.map(|url| url.trim_start_matches("http://").trim_end_matches('/').to_owned());
     let mut all = endpoints.to_vec();
-    for other in others {
-        if !all.contains(&other) {
-            all.push(other);
-        }
-    }
+    add(&mut all, members);
     Ok(all)
 }

@@ -4,10 +4,11 @@
 //! cargo lab bench                                                # the cluster at 127.0.0.1:2379: 8 clients write for 10 s
 //! cargo lab bench --endpoints 10.0.0.5:2379 --reads 90 --out run.svg
 //! cargo lab bench pairs                                          # this lab and a real etcd in turns, on this machine
+//! cargo lab bench replace --out replace.svg                      # all three members are replaced under load
 //! cargo lab bench experiment stragglers                          # measured, and predicted in virtual time
 //! ```
 //!
-//! It finds the leader, follows it when it changes, and shows the rate and the latencies of each second:
+//! It finds the leader, follows it also to members that join later, and shows the rate and the latencies of each second:
 //!
 //! ```text
 //!       second     ops/s    p50 ms    p99 ms  p99.9 ms    max ms    errors
@@ -22,12 +23,15 @@
 
 mod elections;
 mod experiments;
+mod fsync;
 mod group;
 mod leader;
 mod load;
 mod options;
 mod pairs;
 mod plot;
+mod progress;
+mod replace;
 mod report;
 mod setup;
 mod table;

@@ -14,11 +14,15 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 use tonic::Status;
 
-use crate::leader;
+use crate::leader::{self, Servers};
 use crate::report::{Latency, Report, Second};
+use crate::setup::Failure;
 
 /// The time that a request waits for its response before it is sent again.
 const PATIENCE: Duration = Duration::from_secs(2);
+
+/// The time without any response after which a run with errors has failed, even if the servers recover.
+const OUTAGE: Duration = Duration::from_secs(10);
 
 /// The keys that one transaction writes when the store is filled; etcd permits 128.
 const FILL: u64 = 100;
@@ -182,9 +186,9 @@ impl Measurement {
     }
 
     /// Sends one request after the other until the end. A request is repeated until it is answered, at the leader if there is one:
-    /// its latency has all that.
-    async fn work(&self, client: &Client, mut leader: watch::Receiver<Option<usize>>) {
-        let mut server = leader.borrow_and_update().unwrap_or(0);
+    /// its latency has all that. Returns the error of a request that was still failing after the end.
+    async fn work(&self, mut client: Client, mut servers: watch::Receiver<Servers>) -> Result<(), Status> {
+        let mut server = servers.borrow_and_update().leader.unwrap_or(0);
         while let Some((number, due)) = self.next() {
             // Any sleep lasts a millisecond at least, which is longer than many requests.
             if due > Instant::now() {
@@ -194,6 +198,9 @@ impl Measurement {
             let key = (chance >> 8) % self.load.keys;
             let is_write = chance % 100 >= u64::from(self.load.reads);
             loop {
+                if server >= client.endpoints().count() {
+                    leader::update(&mut client, &servers.borrow(), PATIENCE);
+                }
                 let request = async {
                     if is_write {
                         client.call_at(server, rpc::PUT, self.load.put(key, number)).await.map(drop)
@@ -206,8 +213,8 @@ impl Measurement {
                 };
                 let answer = tokio::select! {
                     answer = request => answer,
-                    () = changed(&mut leader, server) => {
-                        server = leader.borrow_and_update().unwrap_or(server);
+                    () = changed(&mut servers, server) => {
+                        server = servers.borrow_and_update().leader.unwrap_or(server);
                         continue;
                     }
                 };
@@ -219,22 +226,23 @@ impl Measurement {
                     Err(status) => {
                         self.failed(&status);
                         if Instant::now() > self.end + PATIENCE {
-                            return;
+                            return Err(status);
                         }
                         // Others know the next leader, or become it.
-                        server = (server + 1) % client.endpoints().count();
+                        server = (server + 1) % servers.borrow().endpoints.len();
                         sleep(Duration::from_millis(2)).await;
                     }
                 }
             }
         }
+        Ok(())
     }
 }
 
 /// Waits for another leader than the server that is asked.
-async fn changed(leader: &mut watch::Receiver<Option<usize>>, server: usize) {
-    while leader.changed().await.is_ok() {
-        if leader.borrow().is_some_and(|leader| leader != server) {
+async fn changed(servers: &mut watch::Receiver<Servers>, server: usize) {
+    while servers.changed().await.is_ok() {
+        if servers.borrow().leader.is_some_and(|leader| leader != server) {
             return;
         }
     }
@@ -254,16 +262,44 @@ fn mixed(number: u64) -> u64 {
 /// # Errors
 ///
 /// When no server answers, or none has a leader.
-pub async fn measure(
+pub async fn measure(endpoints: &[String], load: &Load, each: impl FnMut(&Second)) -> Result<Report, Status> {
+    Ok(run(endpoints, load, drop, each).await?.report)
+}
+
+/// A report, and the errors of the requests that were given up at the end.
+pub(crate) struct Measured {
+    pub(crate) report: Report,
+    abandoned: Vec<Status>,
+}
+
+impl Measured {
+    /// Fails if requests kept failing: beyond the end, or for an [`OUTAGE`].
+    pub(crate) fn check(&self) -> Result<(), Failure> {
+        let gap = self.report.longest_gap_ms / 1e3;
+        let problem = match self.abandoned.first() {
+            Some(status) => format!("{} were never answered ({})", self.abandoned.len(), status.message()),
+            None if gap > OUTAGE.as_secs_f64() && !self.report.errors.is_empty() => {
+                format!("none was answered for {gap:.0} s")
+            }
+            None => return Ok(()),
+        };
+        Err(Failure::Servers(format!("requests kept failing: {problem}")))
+    }
+}
+
+/// As [`measure`]. `begin` gets the time at which the load begins.
+pub(crate) async fn run(
     endpoints: &[String],
     load: &Load,
+    begin: impl FnOnce(Instant),
     mut each: impl FnMut(&Second),
-) -> Result<Report, Status> {
-    let (mut leader, followed) = leader::follow(endpoints).await?;
+) -> Result<Measured, Status> {
+    let (servers, _following) = leader::follow(endpoints).await?;
     if load.fill || load.reads > 0 {
         load.fill(endpoints).await?;
     }
     let begun = Instant::now();
+    begin(begun);
     let seen = Seen {
         all: [histogram(), histogram()],
         current: histogram(),
@@ -282,15 +318,15 @@ pub async fn measure(
     let mut clients = JoinSet::new();
     for _ in 0..load.clients {
         let client = leader::client(endpoints, PATIENCE)?;
-        let (measurement, leader) = (Arc::clone(&measurement), leader.clone());
-        clients.spawn(async move { measurement.work(&client, leader).await });
+        let (measurement, servers) = (Arc::clone(&measurement), servers.clone());
+        clients.spawn(async move { measurement.work(client, servers).await });
     }
     let mut seconds = Vec::new();
-    let first = *leader.borrow_and_update();
+    let first = servers.borrow().leader;
     let (mut last, mut changes) = (first, 0);
     for second in 1..=load.seconds {
         sleep_until((begun + Duration::from_secs(second.into())).into()).await;
-        let now = *leader.borrow_and_update();
+        let now = servers.borrow().leader;
         changes += u32::from(now.is_some() && now != last);
         last = now.or(last);
         let mut seen = measurement.seen();
@@ -298,19 +334,18 @@ pub async fn measure(
         seen.current.reset();
         let errors = std::mem::take(&mut seen.current_errors);
         drop(seen);
-        let leader = now.map(|server| endpoints[server].clone());
+        let leader = now.map(|server| servers.borrow().endpoints[server].clone());
         let second = Second { second, latency, errors, leader };
         each(&second);
         seconds.push(second);
     }
-    while clients.join_next().await.is_some() {}
-    followed.abort();
+    let abandoned = clients.join_all().await.into_iter().filter_map(Result::err).collect();
     let length = begun.elapsed().as_secs_f64();
     let seen = measurement.seen();
     let mut all = seen.all[0].clone();
     all.add(&seen.all[1]).expect("both have the same digits, and grow");
-    Ok(Report {
-        endpoints: endpoints.to_vec(),
+    let report = Report {
+        endpoints: servers.borrow().endpoints.clone(),
         load: load.clone(),
         seconds,
         all: Latency::of(&all, length),
@@ -321,5 +356,6 @@ pub async fn measure(
         // The time after the last response counts, too.
         longest_gap_ms: seen.gap.max(measurement.end.saturating_duration_since(seen.last)).as_secs_f64()
             * 1e3,
-    })
+    };
+    Ok(Measured { report, abandoned })
 }

@@ -2,8 +2,9 @@
 
 use shell::{Console, ExitCode};
 
+use crate::fsync::Fsync;
 use crate::group::Group;
-use crate::load::{Load, measure};
+use crate::load::{self, Load};
 use crate::setup::{self, Failure, Out, Place, runtime};
 use crate::table::{Column, Row, Table};
 
@@ -68,10 +69,13 @@ pub(crate) fn run(request: &Pairs, console: &mut Console<'_>) -> Result<ExitCode
             column("cpu µs/op", "", 0),
             column("of etcd", "", 0),
             column("ratio", "", 2),
+            column("fsync ms", "", 2),
         ],
         rows: Vec::new(),
     };
     for (name, load) in loads {
+        let fsync = Fsync::measure(disk)?;
+        console.print(&[fsync.to_string()])?;
         let mut seen: [Vec<Seen>; 2] = [Vec::new(), Vec::new()];
         for pair in 0..request.pairs {
             for turn in 0..2 {
@@ -83,7 +87,11 @@ pub(crate) fn run(request: &Pairs, console: &mut Console<'_>) -> Result<ExitCode
             let ratio = last(0) / last(1);
             console.print(&[format!("{name}: {:.0} ops/s, etcd {:.0}: {ratio:.2}", last(0), last(1))])?;
         }
-        table.rows.push(Row { name: name.to_owned(), at: 0.0, values: compare(&seen) });
+        table.rows.push(Row {
+            name: name.to_owned(),
+            at: 0.0,
+            values: [compare(&seen), vec![Some(fsync.p50)]].concat(),
+        });
     }
     console.print(&[vec![String::new()], table.lines()].concat())?;
     request.out.save(console, |path| table.save(path))
@@ -92,8 +100,10 @@ pub(crate) fn run(request: &Pairs, console: &mut Console<'_>) -> Result<ExitCode
 fn look(group: &mut Group, load: &Load) -> Result<Seen, Failure> {
     let endpoints = group.endpoints().to_vec();
     let before = group.processor_time();
-    let report = runtime()?.block_on(measure(&endpoints, load, |_| {}));
-    let report = report.map_err(|status| Failure::Servers(status.message().to_owned()))?;
+    let measured = runtime()?.block_on(load::run(&endpoints, load, drop, |_| {}));
+    let measured = measured.map_err(|status| Failure::Servers(status.message().to_owned()))?;
+    measured.check()?;
+    let report = measured.report;
     let used = group.processor_time().zip(before).map(|(after, before)| after.saturating_sub(before));
     #[expect(clippy::cast_precision_loss, reason = "less than a billion requests")]
     let processor = used.map(|used| used.as_secs_f64() * 1e6 / report.all.count.max(1) as f64);

@@ -102,7 +102,7 @@ impl Report {
                 self.leader_changes
             ));
         }
-        lines.extend(self.errors.iter().map(|(text, count)| format!("sent again {count} times: {text}")));
+        lines.extend(self.errors.iter().map(|(text, count)| format!("retried {count} times: {text}")));
         lines
     }
 
@@ -112,7 +112,12 @@ impl Report {
     ///
     /// When the name has another ending, or the file cannot be written.
     pub fn save(&self, path: &Path) -> io::Result<()> {
-        save(path, &self.csv(), self, || self.svg())
+        self.save_with(path, "")
+    }
+
+    /// As [`save`](Self::save), with a remark below the plot of the throughput.
+    pub(crate) fn save_with(&self, path: &Path, remark: &str) -> io::Result<()> {
+        save(path, &self.csv(), self, || self.svg(remark))
     }
 
     fn csv(&self) -> String {
@@ -125,7 +130,7 @@ impl Report {
         text
     }
 
-    fn svg(&self) -> String {
+    fn svg(&self, remark: &str) -> String {
         let series = |name: &'static str, value: fn(&Latency) -> f64| Series {
             name: name.to_owned(),
             points: self.seconds.iter().map(|s| (f64::from(s.second), value(&s.latency))).collect(),
@@ -135,7 +140,7 @@ impl Report {
         crate::plot::svg(&[
             Panel {
                 title: "Requests a second".to_owned(),
-                across: "second".to_owned(),
+                across: if remark.is_empty() { "second".to_owned() } else { format!("second ({remark})") },
                 series: vec![series("all", |l| l.rate)],
             },
             Panel { title: "Latency in ms".to_owned(), across: "second".to_owned(), series: latencies },

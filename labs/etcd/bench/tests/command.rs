@@ -7,8 +7,9 @@
 
 use std::env;
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
 use etcd_bench::{Group, GroupError};
@@ -58,7 +59,7 @@ fn a_killed_leader_is_followed_and_every_format_is_written() {
     for file in &files {
         command.arg("--out").arg(file);
     }
-    let running = command.stdout(std::process::Stdio::piped()).spawn().unwrap();
+    let running = command.stdout(Stdio::piped()).spawn().unwrap();
     std::thread::sleep(Duration::from_millis(1500));
     let leader = group.leader().unwrap();
     group.kill(leader);
@@ -72,6 +73,40 @@ fn a_killed_leader_is_followed_and_every_format_is_written() {
     let [p50, p99] = ["p50", "p99"].map(|quantile| json["all"][quantile].as_f64().unwrap());
     assert!(0.0 < p50 && p50 <= p99, "{json}");
     assert!(svg.contains("Latency in ms") && svg.matches("<polyline").count() == 4, "{svg}");
+}
+
+#[test]
+fn the_leader_is_followed_to_members_that_join_later() {
+    if !Path::new(PROGRAM).with_file_name("etcd-driver").is_file() {
+        etcd_bench::skip_test("it needs the program of the lab, which `cargo build -p etcd-driver` makes");
+        return;
+    }
+    let folder = TempDir::new().unwrap();
+    let [json, svg] = ["json", "svg"].map(|ending| format!("{}/run.{ending}", folder.path().display()));
+    let output = bench(&["replace", "--seconds", "9", "--rate", "100", "--out", &json, "--out", &svg]);
+    assert!(output.status.success() && text(&output.stdout).starts_with("fsync of a"), "{output:?}");
+    let json: serde_json::Value = serde_json::from_str(&fs::read_to_string(json).unwrap()).unwrap();
+    assert_eq!(json["all"]["count"], 900, "{json}");
+    assert!(json["endpoints"].as_array().unwrap()[3..].contains(&json["seconds"][8]["leader"]), "{json}");
+    assert!(fs::read_to_string(svg).unwrap().contains("old members killed at"));
+}
+
+#[test]
+fn requests_that_keep_failing_are_an_error() {
+    let mut group = match Group::of_etcd(&env::temp_dir(), 1) {
+        Err(error @ GroupError::NoEtcd) => return etcd_bench::skip_test(error),
+        group => group.unwrap(),
+    };
+    let mut command = Command::new(PROGRAM);
+    command.args(["--endpoints", &group.endpoints()[0], "--seconds", "3", "--rate", "100"]);
+    let mut running = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(running.stdout.take().unwrap()).lines();
+    // The title, an empty line, the names of the columns, and the first second.
+    lines.nth(3).unwrap().unwrap();
+    group.kill(0);
+    let output = running.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(69));
+    assert!(text(&output.stderr).contains("requests kept failing: 8 were never answered"), "{output:?}");
 }
 
 /// Whether a benchmark is ended by Ctrl-C, by the system or by an impatient user, its servers end with it.
@@ -95,7 +130,7 @@ fn killed_benchmarks_leave_nothing_behind() {
     };
     let mut running = Command::new(PROGRAM);
     running.args(["pairs", "--seconds", "60", "--disk"]).arg(disks.path());
-    let mut running = running.stdout(std::process::Stdio::null()).spawn().unwrap();
+    let mut running = running.stdout(Stdio::null()).spawn().unwrap();
     // Three servers and a keeper of each kind, and the benchmark itself.
     wait_until("both groups run", || folders() == 2 && count_processes() == 9);
     running.kill().unwrap();
