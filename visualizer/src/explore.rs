@@ -158,8 +158,8 @@ pub(crate) fn replay_definition() -> Command {
         .about(lab::about("replay"))
         .override_usage(format!("{program} replay <FILE> [OPTIONS]\n       {program} replay --run <DIR> [OPTIONS]"))
         .after_help(format!(
-            "Says at which step the trace no longer fits, and what is not as recorded.\n\nWith `--run`, all events of a cluster \
-             happen again that `{program} up` recorded; see `{program} replay --run <DIR> --help`.",
+            "Reports the first step at which the run diverges from the trace, and how.\n\nWith `--run`, replays the \
+             events that `{program} up` recorded; see `{program} replay --run <DIR> --help`.",
         ))
         .arg(
             Arg::new("file")
@@ -167,8 +167,8 @@ pub(crate) fn replay_definition() -> Command {
                 .value_parser(value_parser!(PathBuf))
                 .required(true)
                 .help("A trace that a test, a search or `explore` saved, of up to 32 MiB"))
-.arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to begin at; it may be one of an earlier stage"))
-.arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only say whether it still fails: exit code 10 if so, 0 if not, 20 if undecided"));
+.arg(Arg::new("step").long("step").value_name("NUMBER").value_parser(value_parser!(usize)).help("The step to start at; it may be in an earlier stage"))
+.arg(Arg::new("check").long("check").action(ArgAction::SetTrue).conflicts_with_all(["plain", "step"]).help("Only report whether it still fails: exit code 10 if so, 0 if not, 20 if undecided"));
     show::with_view_options(command)
 }
 

@@ -20,7 +20,7 @@ pub(crate) fn definition() -> Command {
     let command = Command::new("show")
         .about(lab::about("show"))
         .after_help(
-            "Not on a terminal, the trace is printed. `--plain -c \"go 10; why\"` runs commands in a script;\n\
+            "Without a terminal, the trace is printed. `--plain -c \"go 10; why\"` runs commands in a script;\n\
              `--plain -c help` lists them. With NO_COLOR set, or TERM=dumb, colours are off.",
         )
         .arg(
@@ -35,7 +35,7 @@ pub(crate) fn definition() -> Command {
                 .long("step")
                 .value_name("NUMBER")
                 .value_parser(value_parser!(usize))
-                .help("The step to begin at, instead of the violation"),
+                .help("The step to start at; by default the violation"),
         );
     with_view_options(command)
 }
@@ -48,7 +48,7 @@ pub(crate) fn with_view_options(command: Command) -> Command {
     };
     let themes = PossibleValuesParser::new(Theme::ALL.map(|(name, _)| name));
     command
-        .arg(flag("plain", "One fact a line, in words: for scripts and screen readers"))
+        .arg(flag("plain", "Plain text, one fact per line, for scripts and screen readers"))
         .arg(view(
             Arg::new("commands")
                 .short('c')
@@ -64,14 +64,9 @@ pub(crate) fn with_view_options(command: Command) -> Command {
                 .value_parser(themes)
                 .help("The colours [default: ansi]"),
         ))
-        .arg(view(
-            Arg::new("author")
-                .long("author")
-                .value_name("NAME")
-                .help("The name under which notes are written"),
-        ))
+        .arg(view(Arg::new("author").long("author").value_name("NAME").help("The author of new notes")))
         .arg(flag("ascii", "Draw with ASCII characters only"))
-        .arg(flag("no-mouse", "Leave the mouse to the terminal"))
+        .arg(flag("no-mouse", "Do not capture the mouse"))
         .arg(view(
             Arg::new("keys")
                 .long("keys")

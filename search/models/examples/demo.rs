@@ -4,7 +4,7 @@ fn main() -> std::process::ExitCode {
     let demo = driver::Demo {
         name: "paxos demo",
         command: "cargo lab demo",
-        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one mistake: an acceptor accepts lower \
+        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower \
                        numbers than it promised. Searched: all orders of events in which no proposer tries twice.",
         system: models::paxos::buggy_system(&["A", "B"], 3, models::paxos::Mistake::ForgetsPromise),
         // Without the prune the states have no end: a proposer may try again and again with higher numbers.

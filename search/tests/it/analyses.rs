@@ -514,7 +514,7 @@ fn a_healed_network_is_tried_where_a_budget_ended_the_search() {
     let done = predicate::clients_done();
     let result = search::can_always_finish(&pingpong(2), &Settings::default(), &done);
     assert!(matches!(result.answer, FinishAnswer::Always { goal_states: 9 }), "{:?}", result.answer);
-    // In such a run, links that are off are on again, and lost messages are sent again.
+    // In such a run, disabled links are on again, and lost messages are sent again.
     let settings = Settings::default().max_depth(4).with_delivery(|delivery| {
         delivery.link(Address::server(1), Address::client(2), false);
     });

@@ -77,7 +77,9 @@ pub(crate) fn run(
                 if let Some(now) = *reached.lock().unwrap_or_else(PoisonError::into_inner) {
                     failure.say(format!("The last search had reached {}.", live::line(None, &now)));
                 }
-                failure.say("Look for state that keeps growing, for slow handlers and `Inspect` methods, and for many prints.");
+                failure.say(
+                    "Look for unbounded state, slow handlers or `Inspect` methods, and excessive printing.",
+                );
             }
             Answer {
                 failure: Some(failure),

@@ -386,7 +386,7 @@ mod tests {
     fn the_doctor_shows_the_profile() {
         let (code, out, err) = run("doctor --clients 2");
         assert_eq!((code, err.as_str()), (0, ""));
-        let table = out.split_once("Parts that multiply the states:\n").unwrap().1;
+        let table = out.split_once("Causes of state explosion:\n").unwrap().1;
         insta::assert_snapshot!(table);
         let (code, out, _) = run("doctor --clients 2 --json --max-states 5");
         let json: serde_json::Value = serde_json::from_str(&out).unwrap();

@@ -133,17 +133,14 @@ impl<'a> Diagnosis<'a> {
         let (mut healthy, mut unknown) = (Vec::new(), Vec::new());
         if !faulty {
             let calls = counted(handler_calls, "handler call");
-            healthy.push(format!(
-                "{calls}, each made twice, the second time on a copy rebuilt from bytes: the same result each time"
-            ));
+            healthy
+                .push(format!("{calls} repeated on a deserialized copy of the node, with the same results"));
         }
         if all_covered().all(|coverage| coverage.ignored_fields.is_empty()) {
             healthy.push("no field is skipped by serde".to_owned());
         }
         if repeats == 0 && !faulty {
-            healthy.push(
-                "no message does anything when it arrives a second time, right after the first".to_owned(),
-            );
+            healthy.push("every message is idempotent when it is delivered twice in a row".to_owned());
         }
         match growth {
             Some(Growth::Unknown(why)) => unknown.push(format!("growth in longer runs: {}", one_line(why))),
@@ -153,7 +150,7 @@ impl<'a> Diagnosis<'a> {
             }
             Some(Growth::Faulty(..)) => {}
             None if faulty => {}
-            None => healthy.push("no node has grown out of proportion".to_owned()),
+            None => healthy.push("no node's state is unusually large".to_owned()),
         }
         Self {
             lab,
@@ -183,7 +180,7 @@ impl<'a> Diagnosis<'a> {
         }
         if let Some(tenths) = self.growth_tenths {
             lines.push(format!(
-                "each further event multiplies the states by about {}.{}",
+                "each level of the search multiplies the states by about {}.{}",
                 tenths / 10,
                 tenths % 10
             ));
@@ -206,7 +203,7 @@ impl<'a> Diagnosis<'a> {
         };
         lines.push(found);
         lines.push(String::new());
-        lines.push("Parts that multiply the states:".to_owned());
+        lines.push("Causes of state explosion:".to_owned());
         lines.extend(profile::table(profile));
         lines
     }
@@ -226,15 +223,11 @@ fn blind_spots(coverage: &Coverage) -> Vec<Finding> {
             format!(
                 "`{field}` is skipped by serde: nodes that differ only in it are one state to the search"
             ),
-            "remove `#[serde(skip)]`, or the field if no handler needs it; it is lost in a crash as well",
+            "remove `#[serde(skip)]`, or the field if no handler needs it; it is also lost in a crash",
         )
     };
     let lost = |message: &String| {
-        Finding::new(
-            "lost",
-            format!("{message}: no node has this address"),
-            "send to addresses of the system",
-        )
+        Finding::new("lost", format!("{message}: no node has this address"), "send only to nodes that exist")
     };
     let passed_over = |handler: &String| {
         Finding::new("passed over", handler.clone(), "no state after this input was examined")
@@ -249,8 +242,7 @@ fn blind_spots(coverage: &Coverage) -> Vec<Finding> {
 }
 
 fn growing(what: &str) -> Finding {
-    let advice = "discard data that is never needed again; otherwise the number of states has no limit. Correct only for data \
-                  that must be kept, such as a log without snapshots";
+    let advice = "discard data that is never needed again; otherwise the state space is infinite. This is fine only for data that must be kept, such as a log without snapshots";
     // The number of entries depends on the states that were visited.
     let subject = what.split(" has ").next().unwrap_or(what).to_owned();
     Finding::new("growing", what, advice).about(subject)
@@ -260,7 +252,7 @@ fn growing(what: &str) -> Finding {
 fn repeat(repeat: &Repeat) -> Finding {
     let Repeat { node_type, message, repeated, changed, example } = repeat;
     let what = format!(
-        "{message} at {node_type}: {} of {} that came twice in a row changed the node twice, such as {}",
+        "{message} at {node_type}: {} of {} delivered twice in a row changed the node twice, such as {}",
         grouped(*changed),
         grouped(*repeated),
         one_line(example)
@@ -268,8 +260,7 @@ fn repeat(repeat: &Repeat) -> Finding {
     Finding::new(
         "not idempotent",
         what,
-        "the network repeats messages: recognize a copy by its number or by the current fields; correct only if a copy counts as \
-         a new message, which adds states",
+        "the network duplicates messages: detect a duplicate by its number or from the node's state. This is fine only if a duplicate should count as a new message, which adds states",
     )
     .about(format!("{message} at {node_type}"))
 }
@@ -304,11 +295,15 @@ fn idle(coverage: &Coverage) -> Vec<Finding> {
         Finding::new(
             "idle",
             what,
-            "correct if there is nothing to do; otherwise it is not written, or its condition never holds",
+            "fine if there is nothing to do; otherwise it is unimplemented, or its condition never holds",
         )
     });
     let messages = coverage.never_delivered.iter().map(|message| {
-        Finding::new("never delivered", message.clone(), "its links are off, or the search ended too early")
+        Finding::new(
+            "never delivered",
+            message.clone(),
+            "its links are disabled, or the search ended too early",
+        )
     });
     handlers.chain(messages).collect()
 }
@@ -409,7 +404,7 @@ mod tests {
             "lost: u8 to server9: no node has this address",
             "without any effect",
             "multiplies the states: Sick.ticks by ",
-            "ok: no node has grown out of proportion",
+            "ok: no node's state is unusually large",
         ] {
             assert!(text.contains(expected), "`{expected}` is not in\n{text}");
         }
@@ -458,11 +453,11 @@ mod tests {
         };
         insta::assert_snapshot!(
             text(false).lines().find(|line| line.starts_with("not idempotent")).unwrap_or("nothing"),
-            @"not idempotent: u8 at Counter: 4 of 6 that came twice in a row changed the node twice, such as server1 receives 7 from server1: heard: 1 → 2; once more: heard: 2 → 3"
+            @"not idempotent: u8 at Counter: 4 of 6 delivered twice in a row changed the node twice, such as server1 receives 7 from server1: heard: 1 → 2; once more: heard: 2 → 3"
         );
         let careful = text(true);
         assert!(!careful.contains("not idempotent"), "{careful}");
-        assert!(careful.contains("ok: no message does anything when it arrives a second time"), "{careful}");
+        assert!(careful.contains("ok: every message is idempotent"), "{careful}");
     }
 
     #[test]
@@ -482,7 +477,7 @@ mod tests {
         };
         let later = "not idempotent, once a client has a result: u8 at Counter";
         assert!(text(&well, &ill).contains(later), "{}", text(&well, &ill));
-        assert!(!text(&well, &ill).contains("ok: no message does anything"));
+        assert!(!text(&well, &ill).contains("ok: every message is idempotent"));
         // Once is enough.
         assert_eq!(text(&ill, &ill).matches("not idempotent").count(), 1);
         assert!(!text(&well, &well).contains("not idempotent"));
@@ -494,7 +489,7 @@ mod tests {
         let first = text.lines().find(|line| line.starts_with("nondeterministic: "));
         assert!(first.is_some_and(|line| line.contains("ticks")), "{text}");
         assert!(text.contains("  the events that lead there: cargo lab search sick"), "{text}");
-        assert!(!text.contains("the same result each time"), "{text}");
+        assert!(!text.contains("with the same results"), "{text}");
     }
 
     fn sick(node: Sick, max_states: u64) -> Profile {
@@ -523,7 +518,7 @@ mod tests {
         let after = text(true);
         assert!(after.contains("nondeterministic, once a client has a result: "), "{after}");
         assert!(after.contains("more from one in which a client has its first result"), "{after}");
-        assert!(!after.contains("the same result each time"), "{after}");
+        assert!(!after.contains("with the same results"), "{after}");
         let before = text(false);
         assert!(before.contains("nondeterministic, before a client has a result: "), "{before}");
         assert!(before.contains("more on the way to one in which a client has its first result"), "{before}");
@@ -539,7 +534,7 @@ mod tests {
             ),
             "{text}"
         );
-        assert!(!text.contains("the same result each time") && !text.contains("nothing grows"), "{text}");
+        assert!(!text.contains("with the same results") && !text.contains("nothing grows"), "{text}");
         assert!(!text.contains("unknown"), "{text}");
     }
 
@@ -584,7 +579,7 @@ mod tests {
         ] {
             assert!(text.contains(expected), "`{expected}` is not in\n{text}");
         }
-        assert!(!text.contains("ok: no field is skipped") && !text.contains("out of proportion"), "{text}");
+        assert!(!text.contains("ok: no field is skipped") && !text.contains("unusually large"), "{text}");
     }
 
     #[test]

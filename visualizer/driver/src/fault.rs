@@ -43,11 +43,10 @@ impl Fault {
     pub(crate) const fn advice(self) -> &'static str {
         match self {
             Self::Nondeterministic => {
-                "the same handler with the same fields and the same event must do the same: no hash maps, clocks, random \
-                 numbers, statics, no state outside the node's fields"
+                "a handler must be a function of its node's fields and the event: use `BTreeMap` instead of `HashMap`, and no clocks, random numbers or statics"
             }
             Self::Panics => "a handler must accept every message and timer at any time",
-            Self::Hangs => "a handler must neither wait nor loop until something happens",
+            Self::Hangs => "a handler must not block or busy-wait",
             Self::Dies => "avoid unbounded recursion, unbounded allocation, and `exit`",
         }
     }

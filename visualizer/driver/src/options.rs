@@ -222,7 +222,7 @@ fn with_search_options(command: Command) -> Command {
             "Number of processes on this machine, each with a share of the states. Results do not depend on it",
         ))
         .arg(search(valued("hosts", "FILE")).value_parser(value_parser!(PathBuf)).help(
-            "Share the search with other machines, each of which runs this command: their addresses, such as `10.0.0.1:7000`, one a line",
+            "Distribute the search over the machines in this file, one `10.0.0.1:7000` per line; each runs this command",
         ))
         .arg(
             search(valued("probes", "N"))
@@ -269,19 +269,19 @@ fn with_network_options(command: Command) -> Command {
     command
         .arg(network(flag("no-network")).help("Deliver no messages between nodes"))
         .arg(
-            network(repeated("link", "FROM:TO=off")).value_parser(switches::link_switch).help(
-                "Switch the messages from one node to another off (or on), such as `server1:server2=off`",
-            ),
+            network(repeated("link", "FROM:TO=off"))
+                .value_parser(switches::link_switch)
+                .help("Disable or enable the link from one node to another, such as `server1:server2=off`"),
         )
         .arg(
             network(repeated("sender", "NODE=off"))
                 .value_parser(switches::node_switch)
-                .help("Switch the messages that a node sends off (or on)"),
+                .help("Disable or enable all links from a node"),
         )
         .arg(
             network(repeated("receiver", "NODE=off"))
                 .value_parser(switches::node_switch)
-                .help("Switch the messages to a node off (or on)"),
+                .help("Disable or enable all links to a node"),
         )
         .arg(
             network(valued("partition", "GROUPS"))
@@ -292,7 +292,7 @@ fn with_network_options(command: Command) -> Command {
         .arg(
             network(repeated("timers", "NODE=off"))
                 .value_parser(switches::node_switch)
-                .help("Switch the timers of a node off (or on)"),
+                .help("Disable or enable a node's timers"),
         )
         .arg(
             faults(valued("crashes", "N"))
@@ -381,7 +381,7 @@ fn read(path: &PathBuf) -> Result<String, String> {
         portable::read_text(path).map_err(|error| format!("cannot read `{}`: {error}", path.display()))?;
     if text.lines().map(str::trim).all(|line| line.is_empty() || line.starts_with('#')) {
         return Err(format!(
-            "`{}` names no host; write one address a line, such as `10.0.0.1:7000`",
+            "`{}` names no host; write one address per line, such as `10.0.0.1:7000`",
             path.display()
         ));
     }

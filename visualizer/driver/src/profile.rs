@@ -13,7 +13,7 @@ const ROWS_MAX: usize = 15;
 /// The table, with the largest saving first.
 pub(crate) fn table(profile: &Profile) -> Vec<String> {
     if profile.rows.is_empty() {
-        return vec!["nothing in it ever changes".to_owned()];
+        return vec!["nothing in the state ever changes".to_owned()];
     }
     let mut lines = vec![format!("{:>14}  {:>8}  {:>8}  {}", "states without", "saving", "values", "what")];
     for row in profile.rows.iter().take(ROWS_MAX) {

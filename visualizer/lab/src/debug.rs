@@ -35,14 +35,14 @@ pub(crate) fn definition() -> Command {
                 .long("step")
                 .value_name("NUMBER")
                 .value_parser(value_parser!(usize))
-                .help("The event, instead of the one that fails"),
+                .help("The event to debug; by default the failing one"),
         )
         .arg(
             Arg::new("debugger")
                 .long("debugger")
                 .value_name("NAME")
                 .value_parser(["gdb", "lldb"])
-                .help("The debugger, instead of the first that is installed"),
+                .help("The debugger; by default the first one installed"),
         )
         .arg(
             Arg::new("prepare")
@@ -73,7 +73,7 @@ fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (E
     let model = Model::new(TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?);
     let trace = model.file();
     if !trace.is_of_a_lab() {
-        return Err(usage("the trace is not of a lab's system, so it cannot be run again".to_owned()));
+        return Err(usage("the trace is not from a lab's system, so it cannot be replayed".to_owned()));
     }
     let (number, event) = event(&model, matches.get_one("step").copied()).map_err(usage)?;
     let root = Workspace::find(&console.here).map_err(|error| usage(error.to_string()))?.root;

@@ -22,7 +22,7 @@ pub(crate) fn definition() -> Command {
         .about(lab::about("export"))
         .after_help(
             "The page (`html`) is one file that works offline: `page.html#step=12` opens it at step 12.\n\
-             On it any fields can be watched, and steps found, filtered and compared; expressions are given by --watch.",
+             It can watch fields, and find, filter and compare steps. Add expressions with --watch.",
         )
         .arg(file("file").required(true).help("A trace that a test or a search saved, of up to 32 MiB"))
         .arg(
@@ -45,22 +45,22 @@ pub(crate) fn definition() -> Command {
                 .long("until")
                 .value_name("STEP")
                 .value_parser(value_parser!(usize))
-                .help("Leave out what happens after this step: an exercise in what comes next"),
+                .help("Omit the steps after this one, for example to set an exercise"),
         )
         .arg(
             Arg::new("hide-reason")
                 .long("hide-reason")
                 .action(ArgAction::SetTrue)
-                .help("Leave out reasons and blamed fields"),
+                .help("Omit reasons and blamed fields"),
         )
         .arg(
             Arg::new("anonymous")
                 .long("anonymous")
                 .action(ArgAction::SetTrue)
-                .help("Leave out the authors of notes, the command that searched, and source files"),
+                .help("Omit the authors of notes, the search command, and source files"),
         )
-        .arg(file("source").long("source").value_name("DIR").help("The workspace whose source files the page shows, also solutions"))
-.arg(Arg::new("no-source").long("no-source").action(ArgAction::SetTrue).conflicts_with("source").help("Leave the source files out of the page"))
+        .arg(file("source").long("source").value_name("DIR").help("The workspace whose source files the page shows, including solutions"))
+.arg(Arg::new("no-source").long("no-source").action(ArgAction::SetTrue).conflicts_with("source").help("Omit the source files from the page"))
 .arg(
             file("output")
                 .short('o')

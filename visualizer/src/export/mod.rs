@@ -66,14 +66,14 @@ pub enum Format {
 impl Format {
     /// All, with their names and what they are.
     pub const ALL: [(&'static str, Self, &'static str); 8] = [
-        ("html", Self::Html, "one page with everything; needs no network, no program, and no scripts"),
+        ("html", Self::Html, "a self-contained page that works offline, even without scripts"),
         ("svg", Self::Svg, "the space-time diagram alone"),
-        ("screen", Self::Screen, "a picture of the viewer with the panel Why, as SVG"),
+        ("screen", Self::Screen, "a screenshot of the viewer with the Why panel, as SVG"),
         ("itf", Self::Itf, "the states, for the tools of Apalache and Quint"),
         ("shiviz", Self::ShiViz, "a log with vector clocks, for ShiViz"),
         ("mermaid", Self::Mermaid, "a sequence diagram, for Markdown"),
         ("text", Self::Text, "the output of `show --plain`"),
-        ("json", Self::Json, "the trace file, indented; the command `schema` describes it"),
+        ("json", Self::Json, "the trace file, pretty-printed; `schema` describes it"),
     ];
 
     /// The format with a name.

@@ -58,7 +58,7 @@ impl Failing<'_> {
     fn claim_and_reading(&self) -> Vec<String> {
         let record = self.record;
         let mut lines = vec![format!("{} claims: {}.", record.test, record.claim.trim_end_matches('.'))];
-        lines.extend(record.stage.as_ref().map(|stage| format!("It fails in its stage: {stage}.")));
+        lines.extend(record.stage.as_ref().map(|stage| format!("It fails in the stage: {stage}.")));
         let Some((page, text)) = self.page() else {
             lines.extend(self.run.hint.as_ref().map(|hint| format!("Read {hint}.")));
             return lines;
@@ -129,13 +129,13 @@ impl Failing<'_> {
 
     fn the_command(&self) -> Vec<String> {
         let Some(trace) = &self.trace else {
-            return vec!["It left no trace: what it says is all there is.".to_owned()];
+            return vec!["This test saved no trace, so its message is all the evidence.".to_owned()];
         };
         let trace = shell::quoted(trace);
         vec![
             format!("cargo lab show {trace}"),
-            "begins at the event where it shows; `4` says why, and the arrows go back from there. Ask of each field that the".to_owned(),
-            "last handler read which event made it so. The same in words:".to_owned(),
+            "opens at the failing event; `4` shows why it fails, and the arrow keys step back. For each field that the".to_owned(),
+            "last handler read, ask which event set it. As plain text:".to_owned(),
             format!("cargo lab show {trace} --plain -c why"),
         ]
     }
@@ -247,7 +247,7 @@ mod tests {
         insta::assert_snapshot!(hints(&record, Some("target/traces/a b.json")), @r#"
         Hint 1 of 3 (`h` again for the next):
           t10_search_election_safety claims: Nobody votes twice.
-          It fails in its stage: elections.
+          It fails in the stage: elections.
           Read "What the tests ask" in labs/raft/docs/part2.md.
           Of the paper: sections 5.1 and 5.2.
         Hint 2 of 3 (`h` again for the next):
@@ -256,8 +256,8 @@ mod tests {
           labs/raft/README.md says, of `election safety`, `one vote a term`: look at how votes are given.
         Hint 3 of 3, the last one:
           cargo lab show 'target/traces/a b.json'
-          begins at the event where it shows; `4` says why, and the arrows go back from there. Ask of each field that the
-          last handler read which event made it so. The same in words:
+          opens at the failing event; `4` shows why it fails, and the arrow keys step back. For each field that the
+          last handler read, ask which event set it. As plain text:
           cargo lab show 'target/traces/a b.json' --plain -c why
         "#);
     }
@@ -273,7 +273,7 @@ mod tests {
           labs/raft/docs/part2.md says, under "No leader":
           Figure 2.
         Hint 3 of 3, the last one:
-          It left no trace: what it says is all there is.
+          This test saved no trace, so its message is all the evidence.
         "#);
     }
 

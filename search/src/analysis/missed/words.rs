@@ -20,7 +20,7 @@ impl Missed {
             self.goals.iter().take(GOALS_MAX).flat_map(|near| near.lines(is_only_one)).collect();
         let obstacles = self.obstacles.lines();
         if !obstacles.is_empty() {
-            lines.push("What stood in the way:".to_owned());
+            lines.push("Obstacles:".to_owned());
             lines.extend(obstacles.into_iter().map(|line| format!("  {line}")));
         }
         lines
@@ -39,8 +39,9 @@ impl NearMiss {
             0 | 1 => String::new(),
             states => format!(" (one of {})", grouped(states)),
         };
-        let at_rest = if self.at_rest { ", and nothing can change any more" } else { "" };
-        let mut lines = vec![format!("The state nearest to {goal}{others} is {place}{at_rest}. There:")];
+        let at_rest = if self.at_rest { ", and is a deadlock" } else { "" };
+        let mut lines =
+            vec![format!("The state nearest to {goal}{others} is {place}{at_rest}. In that state:")];
         let missing: Vec<&GoalPart> = self.missing().collect();
         for part in missing.iter().take(PARTS_MAX) {
             let reason = part.nearest.as_ref().map_or("", Outcome::reason);
@@ -65,15 +66,17 @@ impl Obstacles {
             ("ran, but never did anything", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
-            ("links that are off", &held(&self.held_messages)),
-            ("timers that are off", &held(&self.held_timers)),
+            ("disabled links", &held(&self.held_messages)),
+            ("disabled timers", &held(&self.held_timers)),
         ];
         let mut lines: Vec<String> =
             lists.into_iter().filter_map(|(what, names)| list(what, names)).collect();
         let prunes = self.prunes.iter().filter(|(_, states)| *states > 0);
-        lines.extend(prunes.map(|(prune, states)| {
-            format!("not continued from {} in which `{prune}` holds", counted(*states, "state"))
-        }));
+        lines.extend(
+            prunes.map(|(prune, states)| {
+                format!("pruned {} in which `{prune}` holds", counted(*states, "state"))
+            }),
+        );
         // Last: in a lab with several parts, most of these belong to other ones.
         lines.extend(
             [list("never sent", &self.never_sent), list("never set", &self.never_set)].into_iter().flatten(),
@@ -117,8 +120,8 @@ mod tests {
         };
         insta::assert_snapshot!(obstacles.lines().join("\n"), @r"
         ran, but never did anything: a, b, c, d, and 2 more
-        links that are off: server1 → client1 (3 Reply)
-        not continued from 1 state in which `all clients are done` holds
+        disabled links: server1 → client1 (3 Reply)
+        pruned 1 state in which `all clients are done` holds
         never sent: Vote
         ");
         assert!(Obstacles::default().lines().is_empty());

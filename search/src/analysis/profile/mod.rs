@@ -106,10 +106,10 @@ impl ProfileRow {
         }
         Some(match (&self.item, self.bounds.is_empty()) {
             (ProfileItem::Field { .. }, false) => {
-                "if no handler depends on it, leave it out; else keep it small, or prune states in which it is large"
+                "if no handler depends on it, remove it; otherwise keep it small, or prune states in which it is large"
             }
             (ProfileItem::Field { .. }, true) => {
-                "if no handler depends on it, or it follows from the other fields, leave it out"
+                "if no handler depends on it, or it can be derived from other fields, remove it"
             }
             (ProfileItem::Timer { .. }, _) => "set it only if none is pending, and without a number in it",
             (ProfileItem::Message { .. }, _) => {

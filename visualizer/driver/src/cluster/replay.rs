@@ -37,7 +37,7 @@ fn request(args: &[OsString]) -> Result<Request, clap::Error> {
         Command::new("replay")
             .bin_name(format!("{} replay", shell::program()))
             .no_binary_name(true)
-            .about("Let a recorded run happen again, and check that it is a path of the model")
+            .about("Replay a recorded run, and check it against the model")
             .max_term_width(100)
             .after_help(ExitCode::table())
             .arg(

@@ -91,7 +91,7 @@ fn demo() -> driver::Demo {
     driver::Demo {
         name: "paxos demo",
         command: "everyorder demo",
-        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one mistake: an acceptor accepts lower \
+        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower \
                        numbers than it promised. Searched: all orders of events in which no proposer tries twice.",
         system: paxos::buggy_system(&["A", "B"], 3, paxos::Mistake::ForgetsPromise),
         settings: search::Settings::default().invariant(paxos::agreement()).prune(paxos::second_try()),
