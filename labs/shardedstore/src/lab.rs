@@ -31,7 +31,7 @@ impl Lab for ShardedStore {
     }
 
     fn about(&self) -> &'static str {
-        "Lab 4: a key-value store whose keys are divided among groups"
+        "Lab 4: a sharded key-value store"
     }
 
     fn options(&self) -> Vec<LabOption> {

@@ -83,10 +83,8 @@ pub fn on_terminal(run: impl FnOnce(&mut Console<'_>) -> ExitCode) -> ExitCode {
     let mut console = Console { progress, terminal, ..Console::buffered(&mut out, &mut err, here) };
     let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(&mut console)));
     result.unwrap_or_else(|_| {
-        let _nobody_reads = writeln!(
-            io::stderr(),
-            "error: this is a mistake of the tool or of the lab's set-up, not of a node"
-        );
+        let _nobody_reads =
+            writeln!(io::stderr(), "error: this is a bug in the tool or in the lab's setup, not in a node");
         ExitCode::Internal
     })
 }

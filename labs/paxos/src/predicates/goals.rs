@@ -82,7 +82,7 @@ pub fn decide_next<N: Node + Inspect>(server: Address, members: &[Address]) -> P
         match node.members(executed + 1) {
             Some(decide) if *decide == members => Outcome::holds(),
             decide => Outcome::fails(format!(
-                "{server} has executed slot {executed}, and for it the next one is up to {}",
+                "{server} has executed slot {executed}, and has the members of the next one as {}",
                 known(decide)
             ))
             .blaming(server, ""),
@@ -99,10 +99,10 @@ pub fn chosen_somewhere<N: Node + Inspect>() -> Predicate {
                 |slot: &u64| node.status(*slot) == SlotStatus::Chosen && node.command(*slot).is_some();
             if let Some(slot) = slots.into_iter().find(chosen) {
                 let what = describe(node, slot);
-                let reason = format!("{server} takes {what} for chosen in slot {slot}");
+                let reason = format!("{server} treats {what} as chosen in slot {slot}");
                 return Outcome::holds().because(reason).blaming(server, "log");
             }
         }
-        Outcome::fails("no server takes a command for chosen")
+        Outcome::fails("no server treats a command as chosen")
     })
 }

@@ -52,7 +52,7 @@ pub fn one_command_a_slot<N: Node + Inspect>() -> Predicate {
         match (first..=last).find(|slot| chosen(*slot) && one.command(*slot) != other.command(*slot)) {
             None => Outcome::holds(),
             Some(slot) => Outcome::fails(format!(
-                "in slot {slot}, {a} takes {} for chosen, and {b} takes {}",
+                "in slot {slot}, {a} treats {} as chosen, but {b} treats {} as chosen",
                 describe(one, slot),
                 describe(other, slot)
             ))
@@ -93,7 +93,7 @@ pub fn chosen_by_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                     .iter()
                     .map(|(other, its)| format!("{other} has {}", describe(its.as_ref(), slot)));
                 let reason = format!(
-                    "{server} takes {} for chosen in slot {slot}, but {}",
+                    "{server} treats {} as chosen in slot {slot}, but {}",
                     describe(node, slot),
                     others.collect::<Vec<_>>().join(", ")
                 );

@@ -31,8 +31,7 @@ pub fn members_are_those_of_the_store<N: Node + Inspect>(first: BTreeSet<Address
             return Outcome::holds();
         }
         Outcome::fails(format!(
-            "{server} has executed slot {executed}, after which the store names {}; they decide about slot {slot}, {alpha} later, \
-             but for {server} it is up to {}",
+            "{server} has executed slot {executed}, after which the store names {}; they decide slot {slot}, {alpha} later, but {server} has its members as {}",
             names(&named),
             known(decide)
         ))

@@ -37,7 +37,7 @@ pub fn members_of_a_slot_never_change<N: Node + Inspect>(alpha: u64) -> StepPred
         match (after.last_executed() + 1..=before.last_executed() + alpha).find(changed) {
             None => Outcome::holds(),
             Some(slot) => Outcome::fails(format!(
-                "for {server}, slot {slot} was up to {}, and now it is up to {}",
+                "at {server}, the members of slot {slot} changed from {} to {}",
                 known(before.members(slot)),
                 known(after.members(slot))
             ))

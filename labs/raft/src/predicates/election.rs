@@ -51,7 +51,7 @@ pub fn leader_has_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 .iter()
                 .map(|(voter, node)| match (node.current_term(), node.voted_for()) {
                     (voter_term, _) if voter_term < term => {
-                        format!("{voter} has not got beyond term {voter_term}")
+                        format!("{voter} has not moved past term {voter_term}")
                     }
                     (_, Some(other)) => format!("{voter} voted for {other}"),
                     (_, None) => format!("{voter} has not voted"),

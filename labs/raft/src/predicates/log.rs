@@ -13,7 +13,7 @@ pub fn indexes_in_order<N: Node + Inspect>() -> Predicate {
         let reason = if applied > commit {
             format!("{server} has applied index {applied}, but knows only index {commit} to be committed")
         } else if commit > last {
-            format!("{server} takes index {commit} for committed, but its log ends at index {last}")
+            format!("{server} treats index {commit} as committed, but its log ends at index {last}")
         } else if node.first_index() > applied + 1 {
             let first = node.first_index();
             format!("{server} has discarded all before index {first}, but applied only up to index {applied}")
@@ -138,7 +138,7 @@ pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
                 .collect();
             let names: Vec<String> = without.iter().map(ToString::to_string).collect();
             let reason = format!(
-                "{server} takes index {index} for committed ({}), but of {} it is not in the logs of {}",
+                "{server} treats index {index} as committed ({}), but of {} it is not in the logs of {}",
                 describe_at(node, index),
                 group.name(configuration),
                 names.join(", ")

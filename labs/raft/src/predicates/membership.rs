@@ -19,7 +19,7 @@ pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
             return Outcome::holds();
         }
         let name = |configuration: Option<&Configuration>| {
-            configuration.map_or("the one it was made with".to_owned(), Configuration::to_string)
+            configuration.map_or("the one it was created with".to_owned(), Configuration::to_string)
         };
         let place = newest.map_or(String::new(), |(index, _)| format!(", at index {index}"));
         Outcome::fails(format!(
@@ -102,7 +102,7 @@ fn wrong_in(configuration: &Configuration) -> Option<String> {
         return Some(format!("{both} is both learner and voter"));
     }
     let next = learners_next.iter().find(|next| !outgoing.contains(next) || voters.contains(next));
-    next.map(|next| format!("{next} shall become a learner, but is not a voter that leaves"))
+    next.map(|next| format!("{next} is to become a learner, but is not an outgoing voter"))
 }
 
 fn wrong_after(before: &Configuration, configuration: &Configuration) -> Option<String> {
@@ -119,7 +119,9 @@ fn wrong_after(before: &Configuration, configuration: &Configuration) -> Option<
     Some(if before.is_joint() {
         format!("the configuration before, {before}, leads to other voters")
     } else {
-        format!("its voters are others than before, {before}, without a joint configuration between")
+        format!(
+            "its voters differ from the previous ones, {before}, without a joint configuration in between"
+        )
     })
 }
 

@@ -64,7 +64,7 @@ pub fn terms_grow_along_a_log<N: Node + Inspect>() -> Predicate {
             if entry.term < before.1 {
                 let (at, term) = before;
                 return Outcome::fails(format!(
-                    "{server} has term {term} at index {at}, and then term {} at index {index}: no leader made such a log",
+                    "{server} has term {term} at index {at}, and then term {} at index {index}: no leader creates such a log",
                     entry.term
                 ))
                 .blaming(server, "log");

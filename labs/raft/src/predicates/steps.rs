@@ -56,7 +56,7 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
             return Outcome::holds();
         }
         let reason = format!(
-            "{server} became leader in term {}, in which it was no candidate before",
+            "{server} became leader in term {}, in which it was not a candidate",
             after.current_term()
         );
         Outcome::fails(reason).blaming(server, "role")

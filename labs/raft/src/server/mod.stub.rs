@@ -52,7 +52,7 @@ impl Node for RaftServer {
                 todo!("part 1: execute the command and reply (docs/part1.md, \"The server\")")
             }
             Message::AdminRequest(request) => {
-                todo!("part 7: hand over the leadership (docs/part7.md; dissertation, section 3.10)")
+                todo!("part 7: transfer leadership (docs/part7.md; dissertation, section 3.10)")
             }
             // Only servers send these.
             Message::Reply(_) | Message::AdminReply(_) => {}

@@ -310,7 +310,7 @@ fn leader_has_majority() {
     holds(&predicate, &World::new(&[leader.clone(), fake(3, ""), fake(1, "").votes(1)]));
     let down = World::new(&[leader.clone(), fake(2, "").votes(1), fake(0, "")]).down(2);
     holds(&predicate, &down);
-    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 has not got beyond term 0, server3 has not got beyond term 0 [server1.role, server2.voted_for, server3.voted_for]");
+    insta::assert_snapshot!(fails(&predicate, &down.persisted(2, None)), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 has not moved past term 0, server3 has not moved past term 0 [server1.role, server2.voted_for, server3.voted_for]");
     let stolen = World::new(&[leader, fake(2, "").votes(3), fake(2, "")]);
     insta::assert_snapshot!(fails(&predicate, &stolen), @"server1 is leader in term 2 without the votes of a majority of 3 servers: server2 voted for server3, server3 has not voted [server1.role, server2.voted_for, server3.voted_for]");
     // Half is not a majority.
@@ -324,7 +324,7 @@ fn indexes_in_order() {
     let check = |node: Fake| fails(&predicate, &World::new(&[node]));
     holds(&predicate, &World::new(&[fake(0, ""), fake(1, "1a 1b").commits(2).applies(&[1])]));
     insta::assert_snapshot!(check(fake(1, "1a 1b").commits(1).applies(&[1, 2])), @"server1 has applied index 2, but knows only index 1 to be committed [server1.last_applied, server1.commit_index, server1.log]");
-    insta::assert_snapshot!(check(fake(1, "1a").commits(2)), @"server1 takes index 2 for committed, but its log ends at index 1 [server1.last_applied, server1.commit_index, server1.log]");
+    insta::assert_snapshot!(check(fake(1, "1a").commits(2)), @"server1 treats index 2 as committed, but its log ends at index 1 [server1.last_applied, server1.commit_index, server1.log]");
 }
 
 #[test]
@@ -367,7 +367,7 @@ fn committed_on_majority() {
     holds(&predicate, &World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]));
     holds(&predicate, &World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]).down(2));
     let forgotten = World::new(&[committed.clone(), fake(1, "1a"), fake(0, "")]).down(2).persisted(2, None);
-    insta::assert_snapshot!(fails(&predicate, &forgotten), @"server1 takes index 1 for committed (client1's command 1 of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
+    insta::assert_snapshot!(fails(&predicate, &forgotten), @"server1 treats index 1 as committed (client1's command 1 of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
     // The same index with another term is another entry.
     fails(&predicate, &World::new(&[committed, fake(2, "2a"), fake(0, "")]));
 }
@@ -462,7 +462,7 @@ fn leaders_were_candidates() {
     step_holds(&predicate, fake(1, "").stands(), fake(1, "").leads());
     step_holds(&predicate, fake(1, "").leads(), fake(1, "").leads());
     step_holds(&p::leaders_were_candidates(&group(1)), fake(0, ""), fake(1, "").leads());
-    insta::assert_snapshot!(step_fails(&predicate, fake(1, ""), fake(1, "").leads()), @"server1 became leader in term 1, in which it was no candidate before [server1.role]");
+    insta::assert_snapshot!(step_fails(&predicate, fake(1, ""), fake(1, "").leads()), @"server1 became leader in term 1, in which it was not a candidate [server1.role]");
     step_fails(&predicate, fake(1, "").stands(), fake(2, "").leads());
     step_fails(&predicate, fake(1, "").leads(), fake(2, "").leads());
     step_holds(&predicate, fake(1, ""), fake(2, "").among(&[1]).leads());
@@ -582,8 +582,8 @@ fn terms_grow_along_a_log() {
     let predicate = p::terms_grow_along_a_log::<Fake>();
     let check = |node: Fake| fails(&predicate, &World::new(&[node]));
     holds(&predicate, &World::new(&[fake(3, "1a 1b 3a"), fake(2, "2b").after(3, 2), fake(0, "")]));
-    insta::assert_snapshot!(check(fake(2, "2a 1b")), @"server1 has term 2 at index 1, and then term 1 at index 2: no leader made such a log [server1.log]");
-    insta::assert_snapshot!(check(fake(2, "1b").after(3, 2)), @"server1 has term 2 at index 3, and then term 1 at index 4: no leader made such a log [server1.log]");
+    insta::assert_snapshot!(check(fake(2, "2a 1b")), @"server1 has term 2 at index 1, and then term 1 at index 2: no leader creates such a log [server1.log]");
+    insta::assert_snapshot!(check(fake(2, "1b").after(3, 2)), @"server1 has term 2 at index 3, and then term 1 at index 4: no leader creates such a log [server1.log]");
     insta::assert_snapshot!(check(fake(2, "").after(3, 3)), @"server1 is in term 2, but at index 3 of its log is term 3 [server1.log, server1.current_term]");
 }
 
@@ -649,7 +649,7 @@ fn snapshots_count_as_the_entries_that_they_replace() {
     insta::assert_snapshot!(fails(&complete, &World::new(&[fake(2, "1a").leads(), after(2, 1)])), @"server1 is leader in term 2, but at index 2, where server2 has committed a snapshot that ends with an entry of term 1, it has no entry [server1.log, server2.commit_index]");
     let majority = p::committed_on_majority(&group(3));
     holds(&majority, &World::new(&[after(2, 1), fake(2, "1a 1b"), fake(0, "")]));
-    insta::assert_snapshot!(fails(&majority, &World::new(&[after(2, 1), fake(2, "1a"), fake(0, "")])), @"server1 takes index 2 for committed (a snapshot that ends with an entry of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
+    insta::assert_snapshot!(fails(&majority, &World::new(&[after(2, 1), fake(2, "1a"), fake(0, "")])), @"server1 treats index 2 as committed (a snapshot that ends with an entry of term 1), but of 3 servers it is not in the logs of server2, server3 [server1.commit_index, server2.log, server3.log]");
     step_fails(
         &p::only_own_term_is_counted::<Fake>(),
         fake(2, "1a").leads(),
