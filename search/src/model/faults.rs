@@ -41,6 +41,10 @@ impl Ignored {
         self.panics.insert(Self::location(text).to_owned())
     }
 
+    pub(crate) fn has_panics(&self) -> bool {
+        !self.panics.is_empty()
+    }
+
     pub(crate) fn has_panic(&self, text: &str) -> bool {
         self.panics.contains(Self::location(text))
     }

@@ -1,6 +1,5 @@
 //! The model of [`framework`], applied to whole systems: plain states, checked handler calls, crashes and monitors.
 
-pub(crate) mod agenda;
 pub(crate) mod deadlock;
 pub(crate) mod digest;
 pub(crate) mod faults;

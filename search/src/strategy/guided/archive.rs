@@ -8,8 +8,8 @@ use framework::testing::Shape;
 
 use crate::strategy::walk::random::{Random, mix};
 
-/// The estimated bytes at which an archive evicts half of its states. It is fixed, because results depend on it.
-pub(super) const BYTES_MAX: usize = 192 << 20;
+/// The estimated bytes of an archive and its states at which it evicts half of them. It is fixed, because results depend on it.
+pub(super) const BYTES_MAX: usize = 56 << 20;
 
 /// The depth at which a state costs twice as much as the start.
 const DEPTH_DOUBLING: usize = 100;
@@ -46,7 +46,6 @@ pub(super) struct Extent {
 struct Cell<T> {
     feature: u64,
     state: Rc<T>,
-    bytes: usize,
     /// The least depth at which the feature was seen.
     depth: usize,
     /// The number of times that walks came here or started here.
@@ -69,51 +68,52 @@ struct Shelf<T> {
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
     shelves: [BTreeMap<usize, Shelf<T>>; 4],
-    bytes: usize,
+    cells: usize,
 }
 
 impl<T> Archive<T> {
     pub(super) fn new() -> Self {
-        Self { shelves: Default::default(), bytes: 0 }
+        Self { shelves: Default::default(), cells: 0 }
     }
 
-    /// Counts a visit, and may keep the state. `save` returns it with its bytes.
+    /// Returns the approximate bytes in use, without those of the states.
+    pub(super) fn bytes(&self) -> usize {
+        self.cells * 3 * size_of::<Cell<T>>()
+    }
+
+    /// Counts a visit, and may keep the state that `save` returns. Returns whether the feature is new.
     pub(super) fn visit(
         &mut self,
         level: Level,
         feature: u64,
         extent: Extent,
-        save: impl FnOnce() -> (Rc<T>, usize),
-    ) {
+        save: impl FnOnce() -> Rc<T>,
+    ) -> bool {
         let Extent { depth, size } = extent;
         let size = if matches!(level, Level::Step | Level::Pair) { 0 } else { size };
         let shelf = self.shelves[level as usize].entry(size);
         let Shelf { cells, places } =
             shelf.or_insert_with(|| Shelf { cells: Vec::new(), places: AHashMap::new() });
         let place = *places.entry(feature).or_insert(cells.len());
-        if let Some(cell) = cells.get_mut(place) {
-            cell.uses += 1;
-            // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
-            if depth < cell.depth + DEPTH_SLACK {
-                self.bytes -= cell.bytes;
-                (cell.state, cell.bytes) = save();
-                self.bytes += cell.bytes;
-                cell.depth = cell.depth.min(depth);
-            }
-        } else {
-            let (state, bytes) = save();
-            self.bytes += bytes;
-            cells.push(Cell { feature, state, bytes, depth, uses: 1 });
+        let Some(cell) = cells.get_mut(place) else {
+            self.cells += 1;
+            cells.push(Cell { feature, state: save(), depth, uses: 1 });
+            return true;
+        };
+        cell.uses += 1;
+        // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
+        if depth < cell.depth + DEPTH_SLACK {
+            cell.state = save();
+            cell.depth = cell.depth.min(depth);
         }
-        if self.bytes > BYTES_MAX {
-            self.evict();
-        }
+        false
     }
 
-    fn evict(&mut self) {
+    /// Drops the costlier half of the states.
+    pub(super) fn evict(&mut self) {
         for Shelf { cells, places } in self.shelves.iter_mut().flat_map(BTreeMap::values_mut) {
             cells.sort_by_key(Cell::cost);
-            self.bytes -= cells.drain(cells.len() / 2..).map(|cell| cell.bytes).sum::<usize>();
+            self.cells -= cells.drain(cells.len() / 2..).count();
             *places = cells.iter().map(|cell| cell.feature).zip(0..).collect();
         }
     }
@@ -169,12 +169,10 @@ mod tests {
     fn a_full_archive_keeps_its_shallow_states() {
         let mut archive = Archive::new();
         for depth in (0..100).rev() {
-            archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, || {
-                (Rc::new(depth), BYTES_MAX / 10)
-            });
-            assert!(archive.bytes <= BYTES_MAX);
+            assert!(archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, || Rc::new(depth)));
         }
+        archive.evict();
         let kept = &archive.shelves[Level::Whole as usize][&0].cells;
-        assert!(kept.len() >= 5 && kept.iter().all(|cell| *cell.state < 10));
+        assert!(kept.len() == 50 && kept.iter().all(|cell| *cell.state < 50));
     }
 }

@@ -4,13 +4,12 @@ use std::sync::atomic::Ordering;
 
 use framework::testing::{Guidance, Healing};
 
-use super::archive::Level;
-use super::cursor::{Cursor, Stop};
+use super::archive::{Archive, Level};
+use super::cursor::Cursor;
 use super::{healing, phase};
-use crate::strategy::walk::probe::Walker;
-use crate::strategy::walk::random::Random;
+use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::walked::{End, Walked};
-use crate::strategy::walk::world::World;
+use crate::strategy::walk::walker::{Stop, Walker};
 
 /// The number of walks in a row without a step after which a campaign gives up: the system can do nothing.
 const BARREN_MAX: u32 = 1_000;
@@ -33,25 +32,35 @@ const STAGNANT_STEPS: u64 = 400;
 /// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
 const STAGNANT_PERCENT: usize = 50;
 
-/// Runs the campaign with this number for `steps` steps, or until it has a finding.
-pub(super) fn run(walker: &mut Walker<'_>, guidance: &Guidance, number: u64, steps: u64) -> Walked {
-    walker.random = Random::of_probe(walker.plan.seed, number);
-    walker.attempt(|walker| walk_all(&mut Cursor::new(walker, guidance, number, steps)));
-    walker.take_walked()
+/// The number of first steps of a campaign whose walks check everything.
+const CAREFUL_STEPS: u64 = 200;
+
+/// Runs a campaign for `steps` steps, or until it has a finding.
+pub(super) fn run(walker: Walker<'_>, guidance: &Guidance, steps: u64) -> Walked {
+    walker.run(&|walker| walk_all(&mut Cursor::new(walker, guidance, steps)))
 }
 
 fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
-    let (plan, start) = (cursor.walker.plan, cursor.walker.start.clone());
+    let plan = cursor.walker.plan;
     let property = healing::property(cursor.guidance, &plan.rules);
     let (mut barren, mut healing_calls) = (0, 0);
-    while !cursor.is_spent() && barren < BARREN_MAX && !start.nodes.is_empty() {
-        let before = cursor.walker.walked.states;
-        cursor.walker.walked.probes += 1;
-        let walked = walk(cursor, &start)
-            .and_then(|()| property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls)));
+    while !cursor.is_spent() && barren < BARREN_MAX && !plan.sizes.is_empty() {
+        if cursor.walker.collect_garbage() {
+            cursor.archive = Archive::new();
+        }
+        let walker = &mut *cursor.walker;
+        let before = walker.walked.states;
+        walker.walked.probes += 1;
+        walker.care =
+            if walker.sampler.is_careful() || before < CAREFUL_STEPS { Care::Full } else { plan.care };
+        let walked = walk(cursor).and_then(|()| {
+            cursor.walker.care = plan.care;
+            property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls))
+        });
         if let Err(Stop::Search(end)) = walked {
             return Err(end);
         }
+        cursor.walker.check_invariants()?;
         let steps = cursor.walker.walked.states - before;
         plan.steps.fetch_add(steps, Ordering::Relaxed);
         barren = if steps == 0 { barren + 1 } else { 0 };
@@ -68,6 +77,7 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
             break;
         }
         if run > 0 {
+            cursor.walker.check_invariants()?;
             let random = &mut cursor.walker.random;
             let level = random.pick(&[Level::Step, Level::Pair, Level::Whole]);
             let Some(saved) = cursor.archive.draw(level, random) else { break };
@@ -82,14 +92,14 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
     Ok(())
 }
 
-fn walk(cursor: &mut Cursor<'_, '_>, start: &World) -> Result<(), Stop> {
+fn walk(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
     let walked = &cursor.walker.walked;
     if walked.states >= STAGNANT_STEPS
         && !walked.survey.has_grown(walked.states - STAGNANT_STEPS)
         && cursor.walker.random.percent(STAGNANT_PERCENT)
     {
-        cursor.enter(start)?;
-        return (0..20).try_for_each(|_| cursor.wander());
+        cursor.enter()?;
+        return cursor.wander(20);
     }
     let random = &mut cursor.walker.random;
     // With fewer than five servers, the small scope leaves out too much.
@@ -108,10 +118,10 @@ fn walk(cursor: &mut Cursor<'_, '_>, start: &World) -> Result<(), Stop> {
     let phases = 1 + random.below(phases_max);
     match saved {
         Some(saved) => cursor.restore(&saved),
-        None => cursor.enter(start)?,
+        None => cursor.enter()?,
     }
     if cursor.walker.random.percent(UNIFORM_PERCENT) {
-        (0..phases * 10).try_for_each(|_| cursor.wander())
+        cursor.wander(phases * 10)
     } else {
         (0..phases).try_for_each(|_| phase::run(cursor, confined))
     }

@@ -1,37 +1,31 @@
-//! The current state of a guided walk: takes chosen steps with all checks, archives novel states, and jumps back to them.
+//! The current state of a guided walk: takes chosen steps, archives novel states, and jumps back to them.
 
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use framework::testing::{Guidance, Links, Shape, View};
+use framework::testing::{AnyNode, Guidance, Shape};
 
-use super::archive::{Archive, Extent, Level, feature};
+use super::archive::{self, Archive, Extent, Level, feature};
 use crate::results::Budget;
-use crate::strategy::properties::guarded;
-use crate::strategy::walk::answers::Changed;
-use crate::strategy::walk::probe::Walker;
 use crate::strategy::walk::random::mix;
-use crate::strategy::walk::tables::{Cause, Known, Outcome, Sent};
+use crate::strategy::walk::table::{Move, Sort};
+use crate::strategy::walk::uniform::Menu;
 use crate::strategy::walk::walked::End;
-use crate::strategy::walk::world::{Scene, World};
+use crate::strategy::walk::walker::{Effects, Stop, Walker};
+use crate::strategy::walk::world::Snapshot;
 
-/// The reason why a walk does not continue.
-pub(super) enum Stop {
-    /// A prune or a limit ends this walk.
-    Walk,
-    Search(End),
-}
+/// The number of previews that are remembered.
+const PREVIEWS: usize = 1 << 15;
 
-impl From<End> for Stop {
-    fn from(end: End) -> Self {
-        Self::Search(end)
-    }
-}
+/// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once.
+const RESHAPE_WEIGHT: usize = 3;
 
-/// The effect of an event on its node's local state.
-#[derive(PartialEq, Eq)]
+/// The effect of an event on its node.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Impact {
     None,
+    /// The node stays as it is, but sends something.
+    Replies,
     /// A change that the abstraction does not see.
     Hidden,
     Reshapes,
@@ -39,19 +33,27 @@ pub(super) enum Impact {
 
 /// A state to restart from.
 pub(super) struct Saved {
-    world: World,
-    path: Vec<(usize, Cause)>,
-    in_flight: Vec<Rc<Sent>>,
-    shapes: Vec<Rc<Shape>>,
+    snapshot: Snapshot,
+    in_flight: Vec<Move>,
+    shapes: Rc<Shapes>,
+}
+
+/// The abstraction of a state.
+#[derive(Clone, Default)]
+struct Shapes {
+    /// The shape of each node; one that is down keeps its last.
+    nodes: Vec<Rc<Shape>>,
+    /// For each node, whether it is a server that has left its initial shape.
+    involved: Vec<bool>,
 }
 
 impl Saved {
-    fn of(walker: &Walker<'_>, in_flight: &[Rc<Sent>], shapes: &[Rc<Shape>]) -> Self {
+    fn of(walker: &mut Walker<'_>, in_flight: &[Move], shapes: &Rc<Shapes>) -> Self {
+        let bytes = size_of_val(in_flight) + 200 + 40 * shapes.nodes.len();
         Self {
-            world: walker.world.clone(),
-            path: walker.path.clone(),
+            snapshot: walker.world.snapshot(bytes),
             in_flight: in_flight.to_vec(),
-            shapes: shapes.to_vec(),
+            shapes: Rc::clone(shapes),
         }
     }
 }
@@ -62,25 +64,26 @@ pub(super) struct Cursor<'c, 'p> {
     pub(super) guidance: &'c Guidance,
     pub(super) archive: Archive<Saved>,
     /// The messages that were sent and neither delivered nor lost since, oldest first.
-    pub(super) in_flight: Vec<Rc<Sent>>,
-    /// The shape of each node; one that is down keeps its last.
-    shapes: Vec<Rc<Shape>>,
+    pub(super) in_flight: Vec<Move>,
+    shapes: Rc<Shapes>,
     initial: Vec<Rc<Shape>>,
     /// The nodes that are not clients.
     pub(super) servers: Vec<usize>,
+    clients: Vec<bool>,
     /// The number of steps so far that changed a shape.
     pub(super) reshaped: u64,
-    /// The number and the budget of the campaign.
-    number: u64,
+    /// The budget of the campaign.
     steps: u64,
+    /// A direct-mapped cache by the hash of node and event. Sweeps try the same messages on the same nodes again and again.
+    previews: Vec<(u64, Impact)>,
     ranks: Vec<u64>,
 }
 
 impl<'c, 'p> Cursor<'c, 'p> {
-    pub(super) fn new(walker: &'c mut Walker<'p>, guidance: &'c Guidance, number: u64, steps: u64) -> Self {
-        let (in_flight, shapes, initial, ranks) = Default::default();
-        let nodes = &walker.plan.nodes;
-        let servers = (0..nodes.len()).filter(|node| nodes[*node].local.node.as_worker().is_none()).collect();
+    pub(super) fn new(walker: &'c mut Walker<'p>, guidance: &'c Guidance, steps: u64) -> Self {
+        let (in_flight, shapes, initial, previews, ranks) = Default::default();
+        let clients: Vec<bool> =
+            walker.plan.start.locals.iter().map(|local| local.node.as_worker().is_some()).collect();
         Self {
             walker,
             guidance,
@@ -88,70 +91,86 @@ impl<'c, 'p> Cursor<'c, 'p> {
             in_flight,
             shapes,
             initial,
-            servers,
+            servers: (0..clients.len()).filter(|node| !clients[*node]).collect(),
+            clients,
             reshaped: 0,
-            number,
             steps,
+            previews,
             ranks,
         }
     }
 
-    /// Starts a walk at a state whose messages are all in flight.
-    pub(super) fn enter(&mut self, world: &World) -> Result<(), End> {
-        self.walker.jump(world, &[]);
+    /// Begins a walk at the start, with all messages in flight.
+    pub(super) fn enter(&mut self) -> Result<(), End> {
+        self.walker.jump_to_start();
         self.in_flight.clear();
-        self.launch(&world.messages);
-        self.shapes = world.nodes.iter().map(|node| self.shape(node)).collect::<Result<_, _>>()?;
-        self.initial.clone_from(&self.shapes);
+        self.launch(&self.walker.world.messages().to_vec());
+        if self.initial.is_empty() {
+            let shape = |node| self.shape(&*self.walker.world.local(node).node).map(Rc::new);
+            self.initial = (0..self.clients.len()).map(shape).collect::<Result<_, _>>()?;
+        }
+        self.shapes =
+            Rc::new(Shapes { nodes: self.initial.clone(), involved: vec![false; self.initial.len()] });
         Ok(())
     }
 
-    pub(super) fn save(&self) -> Saved {
+    pub(super) fn save(&mut self) -> Saved {
         Saved::of(self.walker, &self.in_flight, &self.shapes)
     }
 
     pub(super) fn restore(&mut self, saved: &Saved) {
-        self.walker.jump(&saved.world, &saved.path);
+        self.walker.jump(&saved.snapshot);
         self.in_flight.clone_from(&saved.in_flight);
-        self.shapes.clone_from(&saved.shapes);
+        self.shapes = Rc::clone(&saved.shapes);
     }
 
     pub(super) fn is_up(&self, node: usize) -> bool {
-        self.walker.world.nodes[node].subject.local.up
+        self.walker.world.is_up(node)
     }
 
     pub(super) fn is_client(&self, node: usize) -> bool {
-        self.walker.world.nodes[node].subject.local.node.as_worker().is_some()
+        self.clients.get(node) == Some(&true)
+    }
+
+    pub(super) fn last(&self) -> Option<Move> {
+        self.walker.world.path.last().copied()
     }
 
     /// Compares the number of servers that have left their initial shape with a bare majority.
     fn scope(&self) -> Ordering {
-        let involved = self.servers.iter().filter(|server| self.shapes[**server] != self.initial[**server]);
-        involved.count().cmp(&(self.servers.len() / 2 + 1))
+        self.shapes.involved.iter().filter(|is| **is).count().cmp(&(self.servers.len() / 2 + 1))
     }
 
     /// Returns whether a node has to keep its shape for the state to stay [small](Level::Small).
     pub(super) fn is_bystander(&self, node: usize) -> bool {
-        !self.is_client(node) && self.shapes[node] == self.initial[node] && self.scope().is_ge()
+        !self.clients[node] && !self.shapes.involved[node] && self.scope().is_ge()
     }
 
     /// Runs a handler without taking its step. A panic is a finding, so the step must be within the limits.
-    pub(super) fn preview(&mut self, node: usize, cause: &Cause) -> Result<Impact, Stop> {
+    pub(super) fn preview(&mut self, step: Move) -> Result<Impact, Stop> {
         self.within_limits()?;
-        Ok(match self.walker.counted_effects(node, cause)?.local {
-            None => Impact::None,
-            Some(after) if self.shape(&after)? == self.shapes[node] => Impact::Hidden,
-            Some(_) => Impact::Reshapes,
-        })
-    }
-
-    /// Returns whether the result of the campaign no longer matters.
-    pub(super) fn is_canceled(&self) -> bool {
-        self.walker.is_over(self.number)
+        if !self.walker.world.allows(step) {
+            return Ok(Impact::None);
+        }
+        self.previews.resize(PREVIEWS, (0, Impact::None));
+        let key = mix(self.walker.fingerprint(step.node())?, self.walker.world.table[step].hash);
+        let place = key as usize % PREVIEWS;
+        if self.previews[place].0 != key {
+            let impact = match self.walker.preview(step)?.map(|preview| (preview.changed, preview.sends)) {
+                None | Some((None, false)) => Impact::None,
+                Some((None, true)) => Impact::Replies,
+                Some((Some(after), _)) if self.shape(&*after.node)? == *self.shapes.nodes[step.node()] => {
+                    Impact::Hidden
+                }
+                Some(_) => Impact::Reshapes,
+            };
+            self.previews[place] = (key, impact);
+        }
+        Ok(self.previews[place].1)
     }
 
     pub(super) fn is_spent(&self) -> bool {
-        self.walker.walked.states >= self.steps || self.is_canceled()
+        self.walker.walked.states >= self.steps || self.walker.is_over()
     }
 
     /// Ends the walk if it may not take another step.
@@ -159,72 +178,60 @@ impl<'c, 'p> Cursor<'c, 'p> {
         if self.walker.is_too_large() {
             return Err(End::spent(Budget::Memory).into());
         }
-        if self.is_spent() || self.walker.depth() >= self.walker.plan.deepest() {
+        if self.is_spent() || self.walker.depth() >= self.walker.plan.deepest {
             Err(Stop::Walk)
         } else {
             Ok(())
         }
     }
 
-    /// Runs the handler of an event and checks the next state. With `interrupt`, the node may crash inside the handler.
-    pub(super) fn perform(&mut self, node: usize, cause: Cause, interrupt: bool) -> Result<Outcome, Stop> {
-        let effects = self.walker.counted_effects(node, &cause)?;
-        let messages = self.walker.world.messages.len();
-        if interrupt && let Some(changed) = self.walker.interrupt(node, &cause, &effects)? {
-            self.launch_from(messages);
-            self.arrive(changed)?;
-        } else {
-            let changed = self.walker.apply(node, cause, effects.clone())?;
-            self.launch(effects.sent());
-            if let Some(changed) = changed {
-                self.arrive(changed)?;
-            }
-        }
+    /// Takes a move. With `interrupt`, the node may crash inside the handler.
+    pub(super) fn perform(&mut self, step: Move, interrupt: bool) -> Result<Effects, Stop> {
+        let taken = self.walker.take(step, interrupt);
+        // A healing run is finished even if the budget ends during it.
+        self.walker.walked.states = self.walker.walked.states.min(self.steps);
+        let effects = taken?;
+        self.arrive(&effects)?;
         Ok(effects)
     }
 
-    /// Delivers a message if it can arrive.
-    pub(super) fn deliver(&mut self, sent: &Rc<Sent>) -> Result<Option<Outcome>, Stop> {
-        if !self.walker.plan.rules.lets_through(sent.from, sent.receiver) || !self.is_up(sent.receiver) {
-            return Ok(None);
+    /// Delivers a message if it can arrive, and returns what its receiver sends.
+    pub(super) fn deliver(&mut self, message: Move) -> Result<Vec<Move>, Stop> {
+        if !self.walker.world.allows(message) {
+            return Ok(Vec::new());
         }
         self.within_limits()?;
-        self.in_flight.retain(|other| !Rc::ptr_eq(other, sent));
-        self.perform(sent.receiver, Cause::Message(Rc::clone(sent)), false).map(Some)
+        self.in_flight.retain(|other| *other != message);
+        Ok(self.perform(message, false)?.sent)
     }
 
     /// Delivers what a step sent to clients. A wrong response only shows there, and only if it comes first.
-    pub(super) fn respond(&mut self, effects: &Outcome) -> Result<(), Stop> {
-        for sent in effects.sent() {
-            if !self.servers.contains(&sent.receiver) {
-                self.deliver(sent)?;
+    pub(super) fn respond(&mut self, sent: &[Move]) -> Result<(), Stop> {
+        for message in sent {
+            if self.is_client(message.node()) {
+                self.deliver(*message)?;
             }
         }
         Ok(())
     }
 
-    /// Takes a step of a uniform walk.
-    pub(super) fn wander(&mut self) -> Result<(), Stop> {
-        self.within_limits()?;
-        let messages = self.walker.world.messages.len();
-        let changed = self.walker.step()?.ok_or(Stop::Walk)?;
-        self.launch_from(messages);
-        self.arrive(changed)
+    /// Takes steps of a uniform walk.
+    pub(super) fn wander(&mut self, steps: usize) -> Result<(), Stop> {
+        let mut menu = Menu::default();
+        menu.fill(&self.walker.world, |message| self.in_flight.contains(&message));
+        (0..steps).try_for_each(|_| {
+            self.within_limits()?;
+            let effects = menu.step(self.walker)?.ok_or(Stop::Walk)?;
+            Ok(self.arrive(&effects)?)
+        })
     }
 
-    fn launch_from(&mut self, first: usize) {
-        // A network that shrinks does not show which messages are new, so all count as in flight.
-        let first = if self.walker.plan.rules.links.consume() { 0 } else { first };
-        let new = self.walker.world.messages[first..].to_vec();
-        self.launch(&new);
-    }
-
-    fn launch(&mut self, messages: &[Rc<Sent>]) {
-        for sent in
-            messages.iter().filter(|sent| self.walker.plan.rules.lets_through(sent.from, sent.receiver))
-        {
-            if !self.in_flight.iter().any(|other| Rc::ptr_eq(other, sent)) {
-                self.in_flight.push(Rc::clone(sent));
+    fn launch(&mut self, messages: &[Move]) {
+        for message in messages {
+            if self.walker.plan.rules.lets_through(message.from(), message.node())
+                && !self.in_flight.contains(message)
+            {
+                self.in_flight.push(*message);
             }
         }
         self.follow_network();
@@ -240,89 +247,72 @@ impl<'c, 'p> Cursor<'c, 'p> {
     fn follow_network(&mut self) {
         let rules = &self.walker.plan.rules;
         if rules.links.consume() {
-            let flies = |sent: &&Rc<Sent>| match rules.links {
-                Links::ReliableFifo => rules.lets_through(sent.from, sent.receiver),
-                _ => self.in_flight.iter().any(|other| Rc::ptr_eq(other, sent)),
+            let flies = |message: &Move| {
+                if rules.links.may_lose() { self.in_flight.contains(message) } else { rules.lets_through(message.from(), message.node()) }
             };
-            self.in_flight = self.walker.world.messages.iter().filter(flies).cloned().collect();
+            self.in_flight = self.walker.world.messages().iter().copied().filter(flies).collect();
         }
     }
 
-    fn arrive(&mut self, changed: Changed) -> Result<(), Stop> {
-        let goes_on = self.walker.arrive(changed);
-        let walked = &mut self.walker.walked;
-        // A healing run is finished even if the budget ends during it.
-        walked.states = walked.states.min(self.steps);
-        walked.digest = mix(walked.digest, self.walker.hash);
-        if !goes_on? {
-            return Err(Stop::Walk);
+    /// Follows the walker to the state after a move.
+    fn arrive(&mut self, effects: &Effects) -> Result<(), End> {
+        self.launch(&effects.sent);
+        let Some(step) = self.last().filter(|_| effects.is_step) else { return Ok(()) };
+        let node = step.node();
+        if !self.is_up(node) || self.within_limits().is_err() {
+            return Ok(());
         }
-        if changed.local && self.is_up(changed.node) && self.within_limits().is_ok() {
-            let shape = self.shape(&self.walker.world.nodes[changed.node])?;
-            if shape != self.shapes[changed.node] {
-                let before = std::mem::replace(&mut self.shapes[changed.node], shape);
-                self.reshaped += 1;
-                self.record(changed.node, &before);
-            }
+        let shape = self.shape(&*self.walker.world.local(node).node)?;
+        if shape != *self.shapes.nodes[node] {
+            let shapes = Rc::make_mut(&mut self.shapes);
+            shapes.involved[node] = !self.clients[node] && shape != *self.initial[node];
+            let before = std::mem::replace(&mut shapes.nodes[node], Rc::new(shape));
+            self.reshaped += 1;
+            self.record(step, &before)?;
         }
         Ok(())
     }
 
-    fn shape(&self, known: &Known) -> Result<Rc<Shape>, End> {
-        if let Some(shape) = known.shape.get() {
-            return Ok(Rc::clone(shape));
-        }
-        let shape =
-            self.ask("the abstraction of a node", |_| self.guidance.shape(&*known.subject.local.node))?;
-        Ok(Rc::clone(known.shape.get_or_init(|| Rc::new(shape))))
+    fn shape(&self, node: &dyn AnyNode) -> Result<Shape, End> {
+        self.walker.ask("the abstraction of a node", |_| self.guidance.shape(node))
     }
 
-    /// Evaluates a function of the lab like a predicate, since it calls the code under test.
-    pub(super) fn ask<R>(&self, name: &str, question: impl FnOnce(&View<'_>) -> R) -> Result<R, End> {
-        let (walker, scene) = (&*self.walker, Scene::now(&self.walker.world));
-        guarded(
-            walker.plan.settings.supervision,
-            name,
-            || walker.hash,
-            || {},
-            || question(&View::new(&scene)),
-        )
-        .map_err(|(name, panic)| walker.panicked(name, panic))
-    }
-
-    /// Offers the current state to the archive, after a step that changed the shape of `node`.
-    fn record(&mut self, node: usize, before: &Shape) {
-        let is_small = self.scope().is_le();
+    /// Offers the current state to the archive after a step that changed a shape, and checks it if it is novel.
+    fn record(&mut self, step: Move, before: &Shape) -> Result<(), End> {
+        let (is_small, node) = (self.scope().is_le(), step.node());
         let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
-        let path = &walker.path;
-        let size = shapes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
-        let mut saved = None;
-        // States that have used up their faults must not displace those that can still crash.
-        let faults_left = walker.world.has_faults_left(&walker.plan.rules);
+        let (world, nodes) = (&walker.world, &shapes.nodes);
+        let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         // Shapes hide what a node has lost in a crash, and its next step may repair that.
-        let is_fresh = |node| matches!(path.iter().rfind(|(at, _)| *at == node), Some((_, Cause::Restart)));
-        let has_fresh = !walker.plan.settings.faults.is_off() && (0..shapes.len()).any(is_fresh);
-        let faults = u64::from(faults_left) + 2 * u64::from(has_fresh);
+        let is_fresh = |node| {
+            world.path.iter().rfind(|step| step.node() == node).is_some_and(|step| step.sort == Sort::Restart)
+        };
+        let has_fresh = !walker.plan.settings.faults.is_off() && self.servers.iter().copied().any(is_fresh);
+        // States that have used up their faults must not displace those that can still crash.
+        let faults = u64::from(world.has_faults_left()) + 2 * u64::from(has_fresh);
+        let cause = if step.is_message() { world.table.kind_hash(step) } else { 0 };
+        let extent = Extent { depth: world.path.len(), size };
+
+        let (after, whole) = (&*nodes[node], feature(nodes.iter().map(Rc::as_ref), ranks));
+        let mut saved = None;
         let mut visit = |level, feature| {
-            archive.visit(level, mix(feature, faults), Extent { depth: path.len(), size }, || {
-                let saved = saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes)));
-                (Rc::clone(saved), walker.world.bytes_of_copy() + size_of_val(&path[..]))
-            });
+            archive.visit(level, mix(feature, faults), extent, || {
+                Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
+            })
         };
-        let after = &*shapes[node];
-        let cause = match path.last() {
-            Some((_, Cause::Message(sent))) => sent.kind_hash,
-            _ => 0,
-        };
-        visit(Level::Step, mix(cause ^ after.facts(), feature([before, after].into_iter(), ranks)));
-        for other in (0..shapes.len()).filter(|other| *other != node) {
-            visit(Level::Pair, feature([after, &shapes[other]].into_iter(), ranks));
+        let mut is_novel =
+            visit(Level::Step, mix(cause ^ after.facts(), feature([before, after].into_iter(), ranks)));
+        for other in (0..nodes.len()).filter(|other| *other != node) {
+            is_novel |= visit(Level::Pair, feature([after, &nodes[other]].into_iter(), ranks));
         }
-        let whole = feature(shapes.iter().map(Rc::as_ref), ranks);
         visit(Level::Whole, whole);
         if is_small {
             visit(Level::Small, whole);
         }
-        walker.walked.survey.reach(whole, walker.walked.states);
+        is_novel |= walker.walked.survey.reach(whole, walker.walked.states);
+        if walker.world.snapshot_bytes() + archive.bytes() > archive::BYTES_MAX {
+            archive.evict();
+        }
+        if walker.sampler.checks(RESHAPE_WEIGHT) || is_novel { walker.check_invariants() } else { Ok(()) }
     }
 }

@@ -2,23 +2,20 @@
 //!
 //! Messages in flight are lost unless links are reliable, and no action happens. A run depends on nothing but the state and its [`Trial`].
 
-use std::rc::Rc;
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::{Guidance, Healing, Links, Outcome};
+use framework::testing::{Guidance, Healing, Outcome};
 
-use super::cursor::{Cursor, Stop};
+use super::cursor::Cursor;
 use super::phase::partition;
-use crate::model::agenda::Agenda;
 use crate::results::Verdict;
-use crate::strategy::walk::random::Random;
+use crate::strategy::walk::fair::FairRun;
 use crate::strategy::walk::rules::Rules;
+use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::survey::Trial;
-use crate::strategy::walk::tables::{Cause, Sent};
-
-/// The bounds of a message's latency.
-const LATENCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(3));
+use crate::strategy::walk::table::{self, Move, Sort};
+use crate::strategy::walk::walker::Stop;
 
 /// The multiple of its deadline for which a stall must persist. Among the many runs of a search, random timeouts make a few miss
 /// the deadline by chance.
@@ -30,14 +27,12 @@ const EVENTS_MAX: usize = 100_000;
 /// A multiple of the deadline and a number of events that together confirm a stall earlier. A busy run has had many chances.
 const OVERDUE: (u32, usize) = (4, 20_000);
 
-/// The number of events after which duplicates of messages in flight are dropped. A storm that grows with every heartbeat would
-/// otherwise keep the run from reaching its deadline.
-const STORM: usize = 5_000;
+/// The number of events for which a fast run is not judged again unless a shape changes.
+const JUDGING_PERIOD: usize = 16;
 
 /// An event of a healing run.
 pub(super) struct Taken {
-    pub(super) node: usize,
-    pub(super) cause: Cause,
+    pub(super) step: Move,
     /// The hashes of the node's local state before and after.
     pub(super) locals: (u64, u64),
     /// Whether it may have changed the network.
@@ -47,6 +42,7 @@ pub(super) struct Taken {
 /// A healing run that missed its deadline, or ran out of events to perform.
 pub(super) struct Stall {
     pub(super) outcome: Outcome,
+    /// Empty for a [fast](Care::Fast) run.
     pub(super) events: Vec<Taken>,
     pub(super) deadlocked: bool,
 }
@@ -62,24 +58,37 @@ pub(super) fn property<'g>(guidance: &'g Guidance, rules: &Rules) -> Option<&'g 
 pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing) -> Result<(), Stop> {
     let connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
     let trial = Trial { connected, seed: cursor.walker.random.next() };
-    let prefix = cursor.walker.path.len();
-    let stall = run(cursor, property, &trial, property.patience().saturating_mul(CONFIRMATION))?;
-    let walker = &mut *cursor.walker;
-    if let Some(Stall { outcome, .. }) = stall {
-        walker.path.truncate(prefix);
-        walker.walked.survey.stalled = Some(trial);
-        return Err(walker
-            .end(Verdict::Livelock { goal: property.name().to_owned(), outcome, round: 0 })
-            .into());
+    let (prefix, patience) =
+        (cursor.walker.world.path.len(), property.patience().saturating_mul(CONFIRMATION));
+    if run(cursor, property, &trial, patience)?.is_some() {
+        return confirm(cursor, property, trial, prefix);
     }
-    if walker.path.len() > prefix {
+    let walker = &mut *cursor.walker;
+    if walker.world.path.len() > prefix {
         walker.walked.survey.healed += 1;
         if walker.walked.survey.recovered.is_none() {
-            let events: Vec<_> = walker.events(0).collect();
-            walker.walked.survey.recovered = Some(walker.world.to_state(&walker.plan.start, &events));
+            walker.walked.survey.recovered = Some(walker.world.to_state(&walker.plan.start));
         }
     }
     Ok(())
+}
+
+/// Replays the events before a stall with all checks, and repeats the run, judging it after every change.
+#[cold]
+fn confirm(cursor: &mut Cursor<'_, '_>, property: &Healing, trial: Trial, prefix: usize) -> Result<(), Stop> {
+    let walker = &mut *cursor.walker;
+    walker.check_invariants()?;
+    walker.world.path.truncate(prefix);
+    walker.replay(&walker.world.events())?;
+    let (care, before) = (std::mem::replace(&mut walker.care, Care::Exact), walker.world.snapshot(0));
+    // Without a budget, a cursor archives nothing.
+    let (states, patience) = (walker.walked.states, property.patience().saturating_mul(CONFIRMATION));
+    let stall = run(&mut Cursor::new(walker, cursor.guidance, 0), property, &trial, patience);
+    (walker.care, walker.walked.states) = (care, states);
+    let Stall { outcome, .. } = stall?.ok_or(Stop::Walk)?;
+    walker.jump(&before);
+    walker.walked.survey.stalled = Some(trial);
+    Err(walker.end(Verdict::Livelock { goal: property.name().to_owned(), outcome, round: 0 }).into())
 }
 
 /// Runs a trial until its goal holds or `patience` is over. Returns [`Stop::Walk`] if it decides nothing.
@@ -90,27 +99,34 @@ pub(super) fn run(
     patience: Duration,
 ) -> Result<Option<Stall>, Stop> {
     let mut run = Run::begin(cursor, trial)?;
-    let addresses = cursor.walker.plan.rules.addresses.iter().zip(&run.connected);
+    let addresses = cursor.walker.plan.rules.addresses.iter().zip(&run.fair.connected);
     let connected: Vec<Address> = addresses.filter(|(_, is)| **is).map(|(address, _)| *address).collect();
     let deadline = patience.min(property.patience());
-    let mut judged = None;
+    let period = if cursor.walker.care == Care::Fast { JUDGING_PERIOD } else { 1 };
+    // The length of the path and the number of changes of shape at the last judgement.
+    let mut judged: Option<(usize, u64)> = None;
     loop {
-        let next = run.agenda.pop();
-        let events_max = if run.agenda.now() / OVERDUE.0 > deadline { OVERDUE.1 } else { EVENTS_MAX };
-        let is_spent = run.events.len() >= events_max || cursor.walker.is_too_large();
-        let is_over = next.is_none() || run.agenda.now() > if is_spent { deadline } else { patience };
+        let (next, walker) = (run.fair.pop(), &*cursor.walker);
+        let events_max = if run.fair.now() / OVERDUE.0 > deadline { OVERDUE.1 } else { EVENTS_MAX };
+        let is_full = walker.is_too_large() || walker.world.table.bytes() > 2 * table::BYTES_MAX;
+        let is_spent = run.fair.events >= events_max || is_full;
+        let is_over = next.is_none() || run.fair.now() > if is_spent { deadline } else { patience };
         // Judging only before timers saves most evaluations, and skips states in the middle of an exchange.
-        let is_pause = judged.is_none() || matches!(next, Some((_, Cause::Timer(_))));
-        if is_over || is_pause && judged.replace(cursor.walker.hash) != Some(cursor.walker.hash) {
-            if !cursor.ask(property.name(), |view| property.applies(view, &connected))? {
+        let is_due = judged.is_none_or(|(steps, reshaped)| {
+            next.is_some_and(|next| next.sort == Sort::Timer)
+                && (walker.world.path.len() >= steps + period || cursor.reshaped > reshaped)
+        });
+        if is_over || is_due {
+            judged = Some((walker.world.path.len(), cursor.reshaped));
+            if !walker.ask(property.name(), |view| property.applies(view, &connected))? {
                 return Err(Stop::Walk);
             }
             let outcome =
                 match run.awaited.iter().zip(0..).find_map(|(command, node)| Some(((*command)?, node))) {
-                    None => cursor.ask(property.name(), |view| property.check(view, &connected))?,
+                    None => walker.ask(property.name(), |view| property.check(view, &connected))?,
                     Some(_) if !is_over => Outcome::default(),
                     Some((command, node)) => {
-                        let client: Address = cursor.walker.plan.rules.addresses[node];
+                        let client: Address = walker.plan.rules.addresses[node];
                         Outcome::fails(format!("{client} gets no response to its command {command}"))
                             .blaming(client, "results")
                     }
@@ -123,11 +139,9 @@ pub(super) fn run(
                 return Ok(Some(Stall { outcome, events: run.events, deadlocked: next.is_none() }));
             }
         }
-        if is_spent || cursor.is_canceled() {
-            return Err(Stop::Walk);
-        }
-        if let Some((node, cause)) = next.filter(|(node, _)| run.connected[*node]) {
-            run.take(cursor, node, cause)?;
+        match next {
+            Some(step) if !is_spent && !walker.is_over() => run.take(cursor, step)?,
+            _ => return Err(Stop::Walk),
         }
     }
 }
@@ -140,106 +154,56 @@ fn in_context(outcome: &Outcome, connected: &[Address], patience: Duration) -> O
 }
 
 struct Run {
-    connected: Vec<bool>,
+    fair: FairRun,
     /// For each connected client, the number of its outstanding command.
     awaited: Vec<Option<usize>>,
-    agenda: Agenda<(usize, Cause)>,
-    /// For each node, the number of its timers on the agenda: the first of its queue.
-    scheduled: Vec<usize>,
-    random: Random,
     events: Vec<Taken>,
 }
 
 impl Run {
     /// Restarts the connected servers that are down, and schedules all pending timers.
     fn begin(cursor: &mut Cursor<'_, '_>, trial: &Trial) -> Result<Self, Stop> {
-        let nodes = cursor.walker.world.nodes.iter().zip(&trial.connected);
-        let awaited = nodes.map(|(node, connected)| {
-            let local = &node.subject.local;
+        let awaited = trial.connected.iter().enumerate().map(|(node, connected)| {
+            let local = cursor.walker.world.local(node);
             let worker = local.node.as_worker().filter(|_| *connected && local.up)?;
             Some(worker.sent_count()).filter(|sent| *sent > worker.result_count())
         });
-        let mut run = Self {
-            connected: trial.connected.clone(),
-            awaited: awaited.collect(),
-            agenda: Agenda::new(),
-            scheduled: vec![0; trial.connected.len()],
-            random: Random::of_probe(trial.seed, 0),
-            events: Vec::new(),
-        };
+        let awaited: Vec<Option<usize>> = awaited.collect();
+        let takes_part =
+            |node: usize| trial.connected[node] && (awaited[node].is_some() || !cursor.is_client(node));
+        let connected = (0..awaited.len()).map(takes_part).collect();
         cursor.lose_messages();
-        cursor.in_flight.iter().for_each(|sent| run.send(sent, cursor.walker.plan.rules.links));
-        for node in (0..trial.connected.len()).filter(|node| trial.connected[*node]) {
-            if cursor.is_client(node) && run.awaited[node].is_none() {
-                run.connected[node] = false;
-            } else if cursor.is_up(node) {
-                run.settle(cursor, node)?;
-            } else if cursor.walker.world.may_restart(&cursor.walker.plan.rules) {
-                run.take(cursor, node, Cause::Restart)?;
-            } else {
-                run.connected[node] = false;
-            }
-        }
+        let fair = FairRun::new(&mut cursor.walker.world, connected, &cursor.in_flight, trial.seed);
+        let mut run = Self { fair, awaited, events: Vec::new() };
+        run.fair.pop_urgent().map_or(Ok(()), |step| run.take(cursor, step))?;
         Ok(run)
     }
 
-    /// Decides a node's open choice at once, or else schedules its new timers.
-    fn settle(&mut self, cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> {
-        let known = &cursor.walker.world.nodes[node];
-        if known.subject.local.is_choosing() {
-            let option = Rc::clone(&known.timers[self.random.below(known.timers.len())]);
-            return self.take(cursor, node, Cause::Timer(option));
+    /// Takes an event, and the urgent ones after it.
+    fn take(&mut self, cursor: &mut Cursor<'_, '_>, first: Move) -> Result<(), Stop> {
+        let mut next = Some(first);
+        while let Some(step) = next {
+            let (node, is_recorded) = (step.node(), cursor.walker.care > Care::Fast);
+            let before = if is_recorded { cursor.walker.fingerprint(node)? } else { 0 };
+            // Archived states of this run need only what its latest events sent.
+            cursor.in_flight.drain(..cursor.in_flight.len().saturating_sub(self.awaited.len()));
+            let mut effects = cursor.perform(step, false)?;
+            let walker = &mut *cursor.walker;
+            if is_recorded && effects.happened {
+                let sent_new = effects.network || walker.plan.rules.links.consume();
+                self.events.push(Taken { step, locals: (before, walker.fingerprint(node)?), sent_new });
+            }
+            let worker = walker.world.local(node).node.as_worker();
+            if worker.is_some_and(|worker| Some(worker.result_count()) >= self.awaited[node]) {
+                // Its next command could repair what this run is meant to expose.
+                (self.fair.connected[node], self.awaited[node]) = (false, None);
+                effects.sent.clear();
+            }
+            if !self.fair.follow(&mut walker.world, step, &effects) {
+                return Err(Stop::Walk);
+            }
+            next = self.fair.pop_urgent();
         }
-        for timer in known.pending.iter().skip(self.scheduled[node]) {
-            let length = self.random.between(timer.timer.length.at_least(), timer.timer.length.at_most());
-            self.agenda.add(length, (node, Cause::Timer(Rc::clone(timer))));
-        }
-        self.scheduled[node] = known.pending.len();
         Ok(())
-    }
-
-    fn send(&mut self, sent: &Rc<Sent>, links: Links) {
-        let is_copy =
-            |(_, cause): &(usize, Cause)| cause.message().is_some_and(|other| Rc::ptr_eq(other, sent));
-        let is_storm = || self.events.len() > STORM && !links.consume() && self.agenda.events().any(is_copy);
-        if self.connected.get(sent.receiver) == Some(&true) && !is_storm() {
-            let latency =
-                if links.keep_order() { LATENCY.0 } else { self.random.between(LATENCY.0, LATENCY.1) };
-            self.agenda.add(latency, (sent.receiver, Cause::Message(Rc::clone(sent))));
-        }
-    }
-
-    fn take(&mut self, cursor: &mut Cursor<'_, '_>, node: usize, cause: Cause) -> Result<(), Stop> {
-        let (before, messages) =
-            (Rc::clone(&cursor.walker.world.nodes[node]), cursor.walker.world.messages.len());
-        // Archived states of this run need only what its latest events sent.
-        cursor.in_flight.drain(..cursor.in_flight.len().saturating_sub(self.connected.len()));
-        let effects = cursor.perform(node, cause.clone(), false)?;
-        let (after, links) = (&cursor.walker.world.nodes[node], cursor.walker.plan.rules.links);
-        if !effects.happens && (links.consume() || after.subject.local.is_choosing()) {
-            // A handler that is passed over blocks its link or its node.
-            return Err(Stop::Walk);
-        }
-        self.scheduled[node] -= usize::from(matches!(&cause, Cause::Timer(fired) if !fired.timer.is_offer()));
-        if let Some(cancelled) = &effects.cancelled {
-            self.scheduled[node] -= self.agenda.cancel(|(at, cause)| {
-                *at == node && matches!(cause, Cause::Timer(timer) if cancelled.contains(&timer.timer))
-            });
-        }
-        let sent_new = links.consume() || cursor.walker.world.messages.len() > messages;
-        self.events.push(Taken { node, cause, locals: (before.hash, after.hash), sent_new });
-        if after
-            .subject
-            .local
-            .node
-            .as_worker()
-            .is_some_and(|worker| Some(worker.result_count()) >= self.awaited[node])
-        {
-            // Its next command could repair what this run is meant to expose.
-            (self.connected[node], self.awaited[node]) = (false, None);
-            return Ok(());
-        }
-        effects.sent().iter().for_each(|sent| self.send(sent, links));
-        self.settle(cursor, node)
     }
 }

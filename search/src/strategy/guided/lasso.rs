@@ -14,9 +14,11 @@ use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::strategy::engine::pool::Running;
+use crate::strategy::walk::plan::{Way, sizes};
 use crate::strategy::walk::prepare;
-use crate::strategy::walk::probe::{Walker, Way};
+use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::survey::Trial;
+use crate::strategy::walk::walker::Walker;
 
 /// Candidates of the minimizer run for this fraction of the deadline; the result is confirmed with all of it.
 const HASTE: u32 = 8;
@@ -45,25 +47,26 @@ fn minimized(
     let (plan, _) = prepare(&trace.start, settings, 0).ok()?;
     let (way, guidance) = (Way::default(), Guidance::default());
     let running: &Running = &alive.running;
-    let walker = RefCell::new(Walker::new(&plan, &way, running));
-    let heal = |state: &State, patience: Duration| {
+    let walker = RefCell::new(Walker::new(&plan, 0, &way, running));
+    let heal = |state: &State, patience: Duration, care: Care| {
         let mut walker = walker.borrow_mut();
-        let world = walker.world_of(state)?;
-        walker.jump(&world, &[]);
+        walker.load(state, &sizes(state).ok()?);
+        walker.care = care;
         // Without a budget, the cursor archives nothing.
-        healing::run(&mut Cursor::new(&mut walker, &guidance, 0, 0), property, trial, patience).ok()?
+        healing::run(&mut Cursor::new(&mut walker, &guidance, 0), property, trial, patience).ok()?
     };
     let confirmed = |events: Vec<Event>| {
         let end =
             events.iter().try_fold(trace.start.clone(), |state, event| state.step(event, &settings.delivery));
-        Some((heal(&end.ok()?, property.patience())?, events))
+        Some((heal(&end.ok()?, property.patience(), Care::Exact)?, events))
     };
-    let stalls = |state: &State| heal(state, property.patience() / HASTE).is_some();
+    let stalls = |state: &State| heal(state, property.patience() / HASTE, Care::Fast).is_some();
     let short = minimize::ending_in(trace.clone(), &stalls, settings, alive);
     let (Stall { outcome, events: taken, deadlocked }, mut events) =
         confirmed(short.events).or_else(|| confirmed(trace.events.clone()))?;
 
-    let event = |at: usize| taken[at].cause.event(plan.rules.addresses[taken[at].node]);
+    let walker = walker.into_inner();
+    let event = |at: usize| walker.world.table[taken[at].step].event.clone();
     let healed = match events.len() {
         0 => "from the start".to_owned(),
         prefix => format!("from event {} on", prefix + 1),
@@ -99,17 +102,16 @@ fn lasso(taken: &[Taken]) -> Option<(Vec<usize>, Vec<usize>)> {
     let steady = taken.iter().rposition(|step| step.sent_new).map_or(0, |last| last + 1);
     let half = Some(taken.len() / 2).filter(|half| steady <= *half)?;
     let (mut stem, mut round): (Vec<usize>, Vec<usize>) = ((0..steady).collect(), Vec::new());
-    for node in taken.iter().map(|step| step.node).collect::<BTreeSet<_>>() {
-        let own: Vec<usize> = (steady..taken.len()).filter(|at| taken[*at].node == node).collect();
+    for node in taken.iter().map(|taken| taken.step.node()).collect::<BTreeSet<_>>() {
+        let own: Vec<usize> = (steady..taken.len()).filter(|at| taken[*at].step.node() == node).collect();
         let (early, late) = own.split_at(own.partition_point(|at| *at < half));
         stem.extend(early);
         if !late.is_empty() {
             let (before, cycle) = fair_cycle(taken, late)?;
             stem.extend(before);
             let mut seen = AHashSet::new();
-            let matters = |at: &&usize| {
-                seen.insert(taken[**at].cause.key()) || taken[**at].locals.0 != taken[**at].locals.1
-            };
+            let matters =
+                |at: &&usize| seen.insert(taken[**at].step) || taken[**at].locals.0 != taken[**at].locals.1;
             round.extend(cycle.iter().filter(matters));
         }
     }
@@ -120,11 +122,11 @@ fn lasso(taken: &[Taken]) -> Option<(Vec<usize>, Vec<usize>)> {
 
 /// Returns the first cycle among the steps of one node that has each of their events, and the steps before it.
 fn fair_cycle<'s>(taken: &[Taken], steps: &'s [usize]) -> Option<(&'s [usize], &'s [usize])> {
-    let all: AHashSet<_> = steps.iter().map(|at| taken[*at].cause.key()).collect();
+    let all: AHashSet<_> = steps.iter().map(|at| taken[*at].step).collect();
     (0..steps.len().min(SHOWN)).find_map(|first| {
         let (mut missing, local) = (all.clone(), taken[steps[first]].locals.0);
         let last = steps[first..].iter().position(|at| {
-            missing.remove(&taken[*at].cause.key());
+            missing.remove(&taken[*at].step);
             missing.is_empty() && taken[*at].locals.1 == local
         })?;
         Some((&steps[..first], &steps[first..=first + last]))
@@ -136,7 +138,7 @@ fn without_detours(taken: &[Taken], steps: Vec<usize>) -> Vec<usize> {
     let mut kept = BTreeSet::new();
     let mut silent: AHashMap<usize, Vec<usize>> = AHashMap::new();
     for at in steps {
-        let recent = silent.entry(taken[at].node).or_default();
+        let recent = silent.entry(taken[at].step.node()).or_default();
         kept.insert(at);
         recent.push(at);
         if taken[at].sent_new {

@@ -22,15 +22,20 @@ use trace::numbers::{counted, grouped};
 use crate::model::state::State;
 use crate::results::{Budget, Results};
 use crate::settings::Settings;
-use crate::strategy::walk::probe::Walker;
+use crate::strategy::engine::pool::Running;
+use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
-use crate::strategy::walk::{RandomDfs, Search, finish, interruption, lock, prepare};
+use crate::strategy::walk::walker::Walker;
+use crate::strategy::walk::{Search, finish, interruption, lock, prepare, table};
 
 /// The budget of a guided search that has no limit on states or time.
 pub const GUIDED_STEPS: u64 = 1_000_000;
 
 /// The steps of the first campaigns. Later ones have up to 16 times as many.
-const FIRST_CAMPAIGN: u64 = 16_000;
+const FIRST_CAMPAIGN: u64 = 32_000;
+
+/// The memory that one thread may need.
+const THREAD_BYTES: usize = archive::BYTES_MAX + 2 * table::BYTES_MAX;
 
 /// The outcome of a guided search.
 #[derive(Clone, Debug)]
@@ -48,7 +53,7 @@ pub struct Guided {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Reach {
-    /// The number of distinct abstract states; counting stops at 2,097,152.
+    /// The number of distinct abstract states; counting stops at 1,000,000.
     pub abstract_states: u64,
     /// Whether the last tenth of the steps still reached new ones.
     pub growing: bool,
@@ -80,7 +85,7 @@ pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64
     };
     all.end = all.end.or_else(|| interruption(settings, begun).map(End::Verdict));
     if all.end.is_none() {
-        all = run(Search::new(Arc::clone(&plan), RandomDfs { seed, probes: None }, begun), all, guidance);
+        all = run(Search::new(Arc::clone(&plan), THREAD_BYTES, begun), all, guidance);
     }
     let survey = std::mem::take(&mut all.survey);
     let reach = Reach {
@@ -100,27 +105,24 @@ fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
     let settings = &search.plan.settings;
     let states =
         settings.max_states.unwrap_or(if settings.max_time.is_some() { u64::MAX } else { GUIDED_STEPS });
-    let campaigns = Arc::new(Mutex::new((0..).zip(lengths(states.saturating_sub(start.states)))));
+    let campaigns = Mutex::new((0..).zip(lengths(states.saturating_sub(start.states))));
     let sum = Arc::new(Mutex::new(Sum::new(start, u64::MAX, true)));
     let (own, guidance) = (Arc::clone(&sum), guidance.clone());
-    let work = move |walker: &mut Walker<'_>| {
-        let next = || lock(&campaigns).next();
-        while let Some((number, steps)) = next().filter(|(number, _)| !walker.is_over(*number)) {
-            let walked = campaign::run(walker, &guidance, number, steps);
-            lock(&own).take(number, walked, &walker.plan.blocks);
+    let work = move |plan: &Plan, way: &Way, running: &Running| {
+        let next = || {
+            lock(&campaigns)
+                .next()
+                .map(|(number, steps)| (number, Walker::new(plan, number, way, running), steps))
+        };
+        while let Some((number, walker, steps)) = next().filter(|(_, walker, _)| !walker.is_over()) {
+            let walked = campaign::run(walker, &guidance, steps);
+            lock(&own).take(number, walked, &plan.blocks);
         }
     };
-    let threads = threads_within(search.plan.max_memory, search.threads);
-    let interrupted = search.watch(threads, &sum, work).err();
+    let interrupted = search.watch(search.threads, &sum, Arc::new(work)).err();
     let mut all = std::mem::take(&mut lock(&sum).all);
     all.end = all.end.or(interrupted).or(Some(End::spent(Budget::States)));
     all
-}
-
-/// Limits the threads to those that fit in memory. Each has an archive, and a smaller cache of handler calls.
-fn threads_within(max_memory: u64, threads: usize) -> usize {
-    let bytes = usize::try_from(max_memory).unwrap_or(usize::MAX);
-    threads.min(bytes / (2 * archive::BYTES_MAX)).max(1)
 }
 
 /// Divides a budget into campaigns. Early ones are short, to try many settings; later ones are longer, to get deeper.
@@ -130,14 +132,4 @@ fn lengths(mut left: u64) -> impl Iterator<Item = u64> {
         left -= steps;
         (steps > 0).then_some(steps)
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn memory_limits_the_threads() {
-        assert_eq!([1 << 20, 1 << 30, 64 << 30].map(|bytes| threads_within(bytes, 32)), [1, 2, 32]);
-    }
 }

@@ -3,14 +3,13 @@
 //! Uniform walks fire timers so often that leaders rarely get anything done. Here messages in flight come first, and a timer
 //! mostly fires when the network is idle. Tune the probabilities with `cargo handout bugs --time-to-bug`.
 
-use std::rc::Rc;
+use framework::testing::PendingTimer;
 
-use framework::testing::Links;
-
-use super::cursor::{Cursor, Impact, Stop};
+use super::cursor::{Cursor, Impact};
 use super::sweep;
 use crate::strategy::walk::random::mix;
-use crate::strategy::walk::tables::{Cause, Sent};
+use crate::strategy::walk::table::{Move, Sort, Table};
+use crate::strategy::walk::walker::{Stop, Walker};
 
 /// The share of phases that begin with the loss of all messages in flight.
 const LOSS_PERCENT: usize = 35;
@@ -53,16 +52,18 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
     let rules = &cursor.walker.plan.rules;
     if phase.crashing && cursor.walker.random.percent(50) {
         let nodes = phase.connected.len();
-        let last = cursor.walker.path.last().map_or(focus, |(node, _)| *node);
+        let last = cursor.last().map_or(focus, Move::node);
         let victims = [last, cursor.walker.random.below(nodes)];
         let victim = cursor.walker.random.pick(&victims);
-        if cursor.is_up(victim) && cursor.walker.world.may_crash(victim, rules) {
-            phase.take(cursor, victim, Cause::Crash)?;
+        if cursor.is_up(victim) && cursor.walker.world.may_crash(victim) {
+            let crash = cursor.walker.world.table.crash(victim, rules);
+            phase.take(cursor, crash)?;
         }
     }
     for node in (0..phase.connected.len()).filter(|node| phase.connected[*node]) {
-        if !cursor.is_up(node) && cursor.walker.world.may_restart(rules) {
-            phase.take(cursor, node, Cause::Restart)?;
+        if !cursor.is_up(node) && cursor.walker.world.may_restart() {
+            let restart = cursor.walker.world.table.restart(node, rules);
+            phase.take(cursor, restart)?;
         }
     }
     if cursor.walker.random.percent(LOSS_PERCENT) {
@@ -77,20 +78,20 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
         // Fruitless events mostly pile up terms and retries, which slow down all later steps.
         let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
         let has_advanced = phase.advance(cursor)?;
-        if let Some((client, Cause::Message(response))) = cursor.walker.path.last()
+        if let Some(response) =
+            cursor.last().filter(|last| last.is_message() && cursor.is_client(last.node()))
             && has_advanced
-            && cursor.is_client(*client)
         {
-            sweep::second_opinions(cursor, *client, response.from)?;
+            sweep::second_opinions(cursor, response.node(), response.from())?;
         }
-        let suspect = match cursor.walker.path.last() {
+        let suspect = match cursor.last() {
             _ if !has_advanced => Some(focus),
             // A client's next command tests the servers that missed its last one. The one that answered may still wait for others.
-            Some((node, cause)) if cursor.is_client(*node) => {
+            Some(last) if cursor.is_client(last.node()) => {
                 let absent = cursor.servers.iter().copied().filter(|server| !phase.connected[*server]);
-                cursor.walker.random.choose(absent.chain(cause.message().map(|response| response.from)))
+                cursor.walker.random.choose(absent.chain(last.is_message().then_some(last.from())))
             }
-            last => last.map(|(node, _)| *node).filter(|node| *node == focus && changes <= 4),
+            last => last.map(Move::node).filter(|node| *node == focus && changes <= 4),
         };
         if let Some(node) = suspect.filter(|_| cursor.walker.random.percent(50)) {
             sweep::run(cursor, node)?;
@@ -112,27 +113,20 @@ fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
         cursor.servers.iter().copied().filter(|node| !(confined && cursor.is_bystander(*node))).collect();
     let walker = &mut *cursor.walker;
     if walker.random.percent(30)
-        && let Some(last) = walker.path.last()
+        && let Some(last) = walker.world.path.last()
     {
-        let node = match last {
-            (node, Cause::Message(sent)) => walker.random.pick(&[*node, sent.from]),
-            (node, _) => *node,
-        };
+        let node = walker.random.pick(&[last.node(), last.from()]);
         if servers.contains(&node) {
             return node;
         }
     }
     if walker.random.percent(25) {
-        let last_step = |node: &&usize| walker.path.iter().rposition(|(other, _)| other == *node);
+        let last_step = |node: &&usize| walker.world.path.iter().rposition(|step| step.node() == **node);
         if let Some(stale) = servers.iter().filter(|node| last_step(node).is_some()).min_by_key(last_step) {
             return *stale;
         }
     }
-    if servers.is_empty() {
-        walker.random.below(walker.world.nodes.len())
-    } else {
-        walker.random.pick(&servers)
-    }
+    if servers.is_empty() { walker.random.below(walker.world.len()) } else { walker.random.pick(&servers) }
 }
 
 /// Draws the connected nodes: `focus`, further servers up to one of the numbers from `counts`, and some clients.
@@ -141,7 +135,7 @@ pub(super) fn partition(
     focus: Option<usize>,
     counts: impl FnOnce(usize) -> Vec<usize>,
 ) -> Vec<bool> {
-    let nodes = cursor.walker.world.nodes.len();
+    let nodes = cursor.walker.world.len();
     let (clients, mut servers): (Vec<usize>, Vec<usize>) =
         (0..nodes).partition(|node| cursor.is_client(*node));
     let random = &mut cursor.walker.random;
@@ -181,28 +175,28 @@ impl Phase {
         }
     }
 
-    fn take(&self, cursor: &mut Cursor<'_, '_>, node: usize, cause: Cause) -> Result<(), Stop> {
+    fn take(&self, cursor: &mut Cursor<'_, '_>, step: Move) -> Result<(), Stop> {
         cursor.within_limits()?;
-        if self.confined && cursor.is_bystander(node) && cursor.preview(node, &cause)? == Impact::Reshapes {
+        let node = step.node();
+        if self.confined && cursor.is_bystander(node) && cursor.preview(step)? == Impact::Reshapes {
             return Ok(());
         }
-        let interrupt = self.crashing && matches!(cause, Cause::Message(_) | Cause::Timer(_));
-        let effects = cursor.perform(node, cause, interrupt)?;
-        let walker = &mut *cursor.walker;
-        if effects.local.is_some()
-            && effects.sent.is_some()
+        let effects = cursor.perform(step, self.crashing)?;
+        let Walker { world, random, .. } = &mut *cursor.walker;
+        if effects.changed
+            && !effects.sent.is_empty()
             && !self.ticking.contains(&node)
-            && walker.world.may_crash(node, &walker.plan.rules)
-            && walker.world.may_restart(&walker.plan.rules)
-            && walker.random.percent(self.bounce)
-            && cursor.is_up(node)
+            && world.may_crash(node)
+            && world.may_restart()
+            && random.percent(self.bounce)
+            && world.is_up(node)
         {
-            for fault in [Cause::Crash, Cause::Restart] {
+            for fault in [world.table.crash(node, world.rules), world.table.restart(node, world.rules)] {
                 cursor.within_limits()?;
-                cursor.perform(node, fault, false)?;
+                cursor.perform(fault, false)?;
             }
         }
-        if self.responsive && cursor.is_up(node) { cursor.respond(&effects) } else { Ok(()) }
+        if self.responsive && cursor.is_up(node) { cursor.respond(&effects.sent) } else { Ok(()) }
     }
 
     /// Takes steps until a shape changes. Returns `false` if none does within a few timeouts.
@@ -210,10 +204,10 @@ impl Phase {
         let reshaped = cursor.reshaped;
         let mut timeouts = TIMEOUTS_MAX * self.ticking.len();
         for _ in 0..16 * self.connected.len() {
-            let Some((node, cause)) = self.next(cursor) else { break };
-            let Some(left) = timeouts.checked_sub(matches!(cause, Cause::Timer(_)).into()) else { break };
+            let Some(step) = self.next(cursor) else { break };
+            let Some(left) = timeouts.checked_sub((step.sort == Sort::Timer).into()) else { break };
             timeouts = left;
-            self.take(cursor, node, cause)?;
+            self.take(cursor, step)?;
             if cursor.reshaped > reshaped {
                 return Ok(true);
             }
@@ -221,51 +215,49 @@ impl Phase {
         Ok(false)
     }
 
-    fn passes(&self, sent: &Sent) -> bool {
-        let is_held = |salt| mix(salt ^ sent.kind_hash, sent.receiver as u64).is_multiple_of(4);
-        self.connected[sent.from] && self.connected[sent.receiver] && !self.holding.is_some_and(is_held)
+    fn passes(&self, message: Move, table: &Table) -> bool {
+        let is_held = |salt| mix(salt ^ table.kind_hash(message), message.node() as u64).is_multiple_of(4);
+        self.connected[message.from()] && self.connected[message.node()] && !self.holding.is_some_and(is_held)
     }
 
     /// Draws the next event, if any is enabled.
-    fn next(&self, cursor: &mut Cursor<'_, '_>) -> Option<(usize, Cause)> {
-        let walker = &mut *cursor.walker;
-        let (world, random) = (&walker.world, &mut walker.random);
-        let is_up = |node: usize| world.nodes[node].subject.local.up;
-        if let Some(node) = world.nodes.iter().position(|node| node.subject.local.is_choosing())
-            && let Some(option) = random.choose(world.nodes[node].timers.iter())
+    fn next(&self, cursor: &mut Cursor<'_, '_>) -> Option<Move> {
+        let (Walker { world, random, .. }, in_flight) = (&mut *cursor.walker, &mut cursor.in_flight);
+        let rules = world.rules;
+        if let Some(node) = (0..world.len()).find(|node| world.local(*node).is_choosing())
+            && let Some(option) = random.choose(world.local(node).timers.offers().iter()).cloned()
         {
-            return Some((node, Cause::Timer(Rc::clone(option))));
+            return Some(world.table.timer(node, option, rules));
         }
         if random.percent(self.old_message)
-            && let Some(sent) = world.messages.get(random.below(world.messages.len()))
-            && walker.plan.rules.lets_through(sent.from, sent.receiver)
-            && self.connected[sent.receiver]
-            && is_up(sent.receiver)
+            && let Some(&message) = world.messages().get(random.below(world.messages().len()))
+            && rules.lets_through(message.from(), message.node())
+            && self.connected[message.node()]
+            && world.is_up(message.node())
         {
-            return Some((sent.receiver, Cause::Message(Rc::clone(sent))));
+            return Some(message);
         }
-        let in_flight = &cursor.in_flight;
+        let passes = |message: Move| self.passes(message, &world.table);
         let mut ready =
-            (0..in_flight.len()).filter(|at| self.passes(&in_flight[*at]) && is_up(in_flight[*at].receiver));
+            (0..in_flight.len()).filter(|at| passes(in_flight[*at]) && world.is_up(in_flight[*at].node()));
         let mut message = if self.in_order { ready.next() } else { random.choose(ready) };
-        if let Some(at) = message.filter(|_| walker.plan.rules.links.keep_order()) {
+        if let Some(at) = message.filter(|_| rules.links.keep_order()) {
             // Overtaking drops messages, which is only meant for the kinds that are held back.
-            let is_lossy = walker.plan.rules.links == Links::Fifo;
+            let is_lossy = rules.links.may_lose();
             let is_next =
-                |sent: &Rc<Sent>| sent.link() == in_flight[at].link() && (!is_lossy || self.passes(sent));
+                |other: &Move| other.link() == in_flight[at].link() && (!is_lossy || passes(*other));
             message = in_flight.iter().position(is_next);
         }
         if message.is_none() || random.percent(self.early_timer) {
-            let timers = self
-                .ticking
-                .iter()
-                .flat_map(|node| world.nodes[*node].timers.iter().map(|timer| (*node, timer)))
-                .filter(|(_, timer)| world.can_afford(timer));
-            if let Some((node, timer)) = random.choose(timers) {
-                return Some((node, Cause::Timer(Rc::clone(timer))));
+            let timers =
+                self.ticking.iter().flat_map(|node| world.fireable(*node).map(|timer| (*node, timer)));
+            let timers: Vec<(usize, &PendingTimer)> =
+                timers.filter(|(_, timer)| world.can_afford(timer)).collect();
+            if let Some(&(node, timer)) = random.choose(timers.iter()) {
+                let timer = timer.clone();
+                return Some(world.table.timer(node, timer, rules));
             }
         }
-        let sent = cursor.in_flight.remove(message?);
-        Some((sent.receiver, Cause::Message(sent)))
+        Some(in_flight.remove(message?))
     }
 }

@@ -1,10 +1,9 @@
 //! Tries old messages systematically. A walk would rarely draw the one stale message that a node mishandles, at the one moment
 //! when that matters.
 
-use std::rc::Rc;
-
-use super::cursor::{Cursor, Impact, Stop};
-use crate::strategy::walk::tables::{Cause, Sent};
+use super::cursor::{Cursor, Impact};
+use crate::strategy::walk::table::Move;
+use crate::strategy::walk::walker::Stop;
 
 /// The share of sweeps that are undone, since a sweep ignores the partition of its phase.
 const UNDO_PERCENT: usize = 70;
@@ -22,56 +21,55 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
         return Ok(());
     }
     let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
-    let walker = &mut *cursor.walker;
-    let arrives = |sent: &&Rc<Sent>| sent.receiver == node && walker.plan.rules.lets_through(sent.from, node);
-    let mut old: Vec<Rc<Sent>> = walker.world.messages.iter().filter(arrives).cloned().collect();
-    walker.random.shuffle(&mut old);
-    old.truncate(MESSAGES_MAX);
+    let mut old = draw(cursor, |_, message| message.node() == node);
     // Requests create the state that a stale reply may then complete.
-    old.sort_by_key(|sent| !cursor.is_client(sent.from));
+    old.sort_by_key(|message| !cursor.is_client(message.from()));
     let mut absorbed = false;
-    for sent in &old {
-        match cursor.preview(node, &Cause::Message(Rc::clone(sent)))? {
+    for message in old {
+        match cursor.preview(message)? {
             Impact::Hidden => {
                 absorbed = true;
-                exchange(cursor, sent, node)?;
+                exchange(cursor, message, node)?;
             }
             // A leader that steps down would ignore the rest.
-            Impact::Reshapes if cursor.walker.random.percent(50) => aside(cursor, sent, node)?,
-            Impact::Reshapes | Impact::None => {}
+            Impact::Reshapes if cursor.walker.random.percent(50) => aside(cursor, message, node)?,
+            _ => {}
         }
     }
     if absorbed {
-        let mut requests: Vec<Rc<Sent>> = cursor
-            .in_flight
-            .iter()
-            .rev()
-            .filter(|sent| sent.from == node)
-            .take(2 * cursor.servers.len())
-            .cloned()
-            .collect();
+        let latest = cursor.in_flight.iter().rev().copied().filter(|message| message.from() == node);
+        let mut requests: Vec<Move> = latest.take(2 * cursor.servers.len()).collect();
         cursor.walker.random.shuffle(&mut requests);
-        requests.iter().take(REQUESTS_MAX).try_for_each(|request| aside(cursor, request, node))?;
+        requests.iter().take(REQUESTS_MAX).try_for_each(|request| aside(cursor, *request, node))?;
     }
     before.inspect(|saved| cursor.restore(saved));
     Ok(())
 }
 
+/// Draws some of the matching messages that the settings let through.
+fn draw(cursor: &mut Cursor<'_, '_>, matches: impl Fn(&Cursor<'_, '_>, Move) -> bool) -> Vec<Move> {
+    let world = &cursor.walker.world;
+    let arrives = |message: &Move| world.rules.lets_through(message.from(), message.node());
+    let all = world.messages().iter().copied().filter(arrives);
+    let mut messages: Vec<Move> = all.filter(|message| matches(cursor, *message)).collect();
+    cursor.walker.random.shuffle(&mut messages);
+    messages.truncate(MESSAGES_MAX);
+    messages
+}
+
 /// Delivers each message that is no longer in flight and would still reshape its server, and undoes it. Correct servers ignore most
 /// of these, so the few that matter are suspects, such as a deposed leader's proposal that overwrites a newer one.
 pub(super) fn stale_messages(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
-    let is_stale = |sent: &&Rc<Sent>| {
-        cursor.walker.plan.rules.lets_through(sent.from, sent.receiver)
-            && cursor.is_up(sent.receiver)
-            && !cursor.is_client(sent.receiver)
-            && !cursor.is_bystander(sent.receiver)
-            && !cursor.in_flight.iter().any(|other| Rc::ptr_eq(other, sent))
-    };
-    let mut stale: Vec<Rc<Sent>> = cursor.walker.world.messages.iter().filter(is_stale).cloned().collect();
-    cursor.walker.random.shuffle(&mut stale);
-    for sent in stale.iter().take(MESSAGES_MAX) {
-        if cursor.preview(sent.receiver, &Cause::Message(Rc::clone(sent)))? == Impact::Reshapes {
-            aside(cursor, sent, sent.receiver)?;
+    let stale = draw(cursor, |cursor, message| {
+        let node = message.node();
+        cursor.is_up(node)
+            && !cursor.is_client(node)
+            && !cursor.is_bystander(node)
+            && !cursor.in_flight.contains(&message)
+    });
+    for message in stale {
+        if cursor.preview(message)? == Impact::Reshapes {
+            aside(cursor, message, message.node())?;
         }
     }
     Ok(())
@@ -85,23 +83,21 @@ pub(super) fn second_opinions(
     answered: usize,
 ) -> Result<(), Stop> {
     for server in cursor.servers.clone().into_iter().filter(|server| *server != answered) {
-        let request = cursor.in_flight.iter().rfind(|sent| sent.link() == (client, server));
-        let Some(request) = request.filter(|_| cursor.is_up(server)).cloned() else { continue };
-        cursor.within_limits()?;
-        if !cursor.walker.counted_effects(server, &Cause::Message(Rc::clone(&request)))?.is_effective() {
+        let request = cursor.in_flight.iter().rfind(|message| message.link() == (client, server));
+        let Some(&request) = request else { continue };
+        if cursor.preview(request)? == Impact::None {
             continue;
         }
         let before = cursor.save();
-        let effects = cursor.deliver(&request)?.unwrap_or_default();
+        let questions = cursor.deliver(request)?;
         if cursor.walker.random.percent(50) {
             run(cursor, server)?;
         }
-        for question in effects.sent() {
-            let replies = cursor.deliver(question)?.unwrap_or_default();
-            for reply in replies.sent().iter().filter(|reply| reply.receiver == server) {
-                match cursor.preview(server, &Cause::Message(Rc::clone(reply)))? {
+        for question in questions {
+            for reply in cursor.deliver(question)?.into_iter().filter(|reply| reply.node() == server) {
+                match cursor.preview(reply)? {
                     Impact::Reshapes => aside(cursor, reply, server)?,
-                    Impact::Hidden | Impact::None => exchange(cursor, reply, server)?,
+                    _ => exchange(cursor, reply, server)?,
                 }
             }
         }
@@ -111,20 +107,19 @@ pub(super) fn second_opinions(
 }
 
 /// Checks and archives an exchange, and undoes it.
-fn aside(cursor: &mut Cursor<'_, '_>, sent: &Rc<Sent>, node: usize) -> Result<(), Stop> {
+fn aside(cursor: &mut Cursor<'_, '_>, message: Move, node: usize) -> Result<(), Stop> {
     let before = cursor.save();
-    exchange(cursor, sent, node)?;
+    exchange(cursor, message, node)?;
     cursor.restore(&before);
     Ok(())
 }
 
 /// Delivers a message, the replies to `node`, and the responses to clients.
-fn exchange(cursor: &mut Cursor<'_, '_>, sent: &Rc<Sent>, node: usize) -> Result<(), Stop> {
-    let Some(effects) = cursor.deliver(sent)? else { return Ok(()) };
-    for reply in effects.sent().iter().filter(|reply| reply.receiver == node) {
-        if let Some(effects) = cursor.deliver(reply)? {
-            cursor.respond(&effects)?;
-        }
+fn exchange(cursor: &mut Cursor<'_, '_>, message: Move, node: usize) -> Result<(), Stop> {
+    let sent = cursor.deliver(message)?;
+    for reply in sent.iter().filter(|reply| reply.node() == node) {
+        let responses = cursor.deliver(*reply)?;
+        cursor.respond(&responses)?;
     }
-    cursor.respond(&effects)
+    cursor.respond(&sent)
 }

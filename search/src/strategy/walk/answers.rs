@@ -1,39 +1,18 @@
-//! The answers of the predicates at the state of a probe. After an event, only those that may have changed are asked.
+//! The answers of the predicates at the state of a walk. Only those that may have changed are asked again.
 
 use framework::Address;
-use framework::testing::{Parts, Predicate, ReadSet, View};
+use framework::testing::{Parts, Predicate, ReadSet, View, guard};
 
-use super::random::mix;
-use super::tables::Known;
+use super::plan::Plan;
 use super::world::{Scene, World};
 use crate::settings::Settings;
-use crate::strategy::properties::{Answer, Finding, Role};
-use framework::testing::guard;
-
-/// The part of a state that an event changed, besides the network.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Changed {
-    /// The node at which it happened.
-    pub(crate) node: usize,
-    /// Whether that node is another one now.
-    pub(crate) local: bool,
-}
-
-impl Changed {
-    /// Returns whether a predicate that read `read` may have another answer now.
-    fn affects(self, read: ReadSet) -> bool {
-        read.network() || (self.local && read.depends_on(self.node))
-    }
-}
+use crate::strategy::properties::{Answer, Finding, Role, guarded};
 
 /// Two nodes with the invariants about both.
 struct Pair {
     nodes: (usize, usize),
     invariants: Vec<usize>,
 }
-
-/// The greatest number of pairs of nodes that are remembered.
-const PAIRS_MAX: usize = 1 << 14;
 
 /// The predicates of a search, arranged by the nodes that they are about.
 pub(crate) struct Questions {
@@ -77,186 +56,124 @@ impl Questions {
 }
 
 /// The answers at the present state.
-#[derive(Clone)]
 pub(crate) struct Answers {
     /// For each predicate (invariants, goals, prunes) the parts of the state that its last evaluation read; `None` if it
     /// has to be asked.
     read: Vec<Option<ReadSet>>,
-    /// For each of them that is a property of every node, the known answers by node.
+    /// For each goal and prune that is a property of every node, the known answers by node.
     of_nodes: Vec<Vec<Option<bool>>>,
-    /// For each invariant about whole states all that it read in the probes so far.
+    /// For each invariant about whole states all that it read in the walks so far.
     ever_read: Vec<ReadSet>,
-    /// Pairs of nodes, by their [numbers](Known::id), for which all invariants about two nodes hold: a direct-mapped cache.
-    pairs: Vec<(u64, u64)>,
 }
 
 impl Answers {
     pub(crate) fn new(settings: &Settings, nodes: usize) -> Self {
-        let count = settings.invariants.len() + settings.goals.len() + settings.prunes.len();
+        let others = settings.goals.len() + settings.prunes.len();
         Self {
-            read: vec![None; count],
-            of_nodes: vec![vec![None; nodes]; count],
+            read: vec![None; settings.invariants.len() + others],
+            of_nodes: vec![vec![None; nodes]; others],
             ever_read: vec![ReadSet::default(); settings.invariants.len()],
-            pairs: vec![(0, 0); PAIRS_MAX],
         }
     }
 
-    /// Continues with the answers at the state from which a probe starts.
-    pub(crate) fn begin(&mut self, start: &Self) {
-        self.read.clone_from(&start.read);
-        self.of_nodes.clone_from(&start.of_nodes);
-    }
-
-    /// Continues at another state that has no finding.
+    /// Continues at another state.
     pub(crate) fn forget(&mut self) {
         self.read.fill(None);
         self.of_nodes.iter_mut().for_each(|known| known.fill(None));
     }
 
-    /// Returns what each invariant about whole states has read, and begins again.
+    /// Forgets the answers that a step at `node` may have changed.
+    pub(crate) fn changed(&mut self, node: usize) {
+        for read in &mut self.read {
+            read.take_if(|read| read.depends_on(node));
+        }
+        self.of_nodes.iter_mut().for_each(|known| known[node] = None);
+    }
+
+    /// Returns what each invariant about whole states has read.
     pub(crate) fn take_read(&mut self) -> Vec<ReadSet> {
-        let nothing = vec![ReadSet::default(); self.ever_read.len()];
-        std::mem::replace(&mut self.ever_read, nothing)
+        std::mem::take(&mut self.ever_read)
     }
 
-    /// Returns the finding at the present state, if there is one. At the state before `changed` there was none.
-    pub(crate) fn check(
-        &mut self,
-        settings: &Settings,
-        questions: &Questions,
-        world: &World,
-        changed: Option<Changed>,
-        role: Role,
-    ) -> Option<Finding> {
-        let scene = Scene::now(world);
+    /// Returns the first invariant that fails or panics, if there is one.
+    pub(crate) fn violation(&mut self, plan: &Plan, world: &World<'_>) -> Option<Finding> {
         // With notes for each predicate, they are asked one by one.
-        let thorough = settings.supervision.thorough;
-        let hold = || self.invariants_hold(settings, questions, &scene, changed);
-        if thorough || guard::catch(hold) != Ok(true) {
-            let found = first_violated(settings, world);
-            if found.is_some() || !thorough {
-                return Some(found.unwrap_or_else(|| {
-                    let text = "it failed a moment ago and holds now, on the same state".to_owned();
-                    Finding::Panics("an invariant".to_owned(), text)
-                }));
-            }
+        if plan.settings.supervision.thorough {
+            return first_violated(&plan.settings, world);
         }
-        let invariants = settings.invariants.len();
-        for (number, goal) in settings.goals.iter().enumerate() {
-            match self.holds(settings, invariants + number, goal, world, changed) {
-                Err((predicate, panic)) => return Some(Finding::Panics(predicate, panic)),
-                Ok(true) => return Some(Finding::Matches(number)),
-                Ok(false) => {}
-            }
-        }
-        let before = invariants + settings.goals.len();
-        for (number, prune) in settings.prunes.iter().enumerate().filter(|_| role == Role::Reached) {
-            match self.holds(settings, before + number, prune, world, changed) {
-                Err((predicate, panic)) => return Some(Finding::Panics(predicate, panic)),
-                Ok(true) => return Some(Finding::Pruned(number)),
-                Ok(false) => {}
-            }
-        }
-        None
+        (guard::catch(|| self.invariants_hold(plan, world)) != Ok(true)).then(|| {
+            first_violated(&plan.settings, world).unwrap_or_else(|| {
+                let text = "it failed a moment ago and holds now, on the same state".to_owned();
+                Finding::Panics("an invariant".to_owned(), text)
+            })
+        })
     }
 
-    fn invariants_hold(
-        &mut self,
-        settings: &Settings,
-        questions: &Questions,
-        scene: &Scene<'_>,
-        changed: Option<Changed>,
-    ) -> bool {
-        let nodes = &scene.world.nodes;
-        let affected = |i: usize| changed.is_none_or(|changed| changed.local && changed.node == i);
-        for (i, node) in nodes.iter().enumerate().filter(|(i, _)| affected(*i)) {
-            if !node.holds.get() {
-                let view = View::new(scene);
-                let fails = |number: &usize| match settings.invariants[*number].parts() {
-                    Parts::EachNode(check) => {
-                        check(&view, node.subject.address).is_some_and(|outcome| !outcome.is_ok())
-                    }
-                    _ => false,
-                };
-                if questions.of_node[i].iter().any(fails) {
-                    return false;
-                }
-                node.holds.set(true);
+    /// Returns the first goal or prune that holds or panics, if there is one.
+    pub(crate) fn goal_or_prune(&mut self, plan: &Plan, world: &World<'_>, role: Role) -> Option<Finding> {
+        let Settings { goals, prunes, .. } = &plan.settings;
+        let prunes = prunes.iter().filter(|_| role == Role::Reached);
+        goals.iter().chain(prunes).enumerate().find_map(|(number, predicate)| {
+            match self.holds(&plan.settings, number, predicate, world) {
+                Err((predicate, panic)) => Some(Finding::Panics(predicate, panic)),
+                Ok(true) if number < goals.len() => Some(Finding::Matches(number)),
+                Ok(true) => Some(Finding::Pruned(number - goals.len())),
+                Ok(false) => None,
             }
-        }
-        for Pair { nodes: (i, j), invariants } in
-            questions.pairs.iter().filter(|pair| affected(pair.nodes.0) || affected(pair.nodes.1))
-        {
-            let (a, b): (&Known, &Known) = (&nodes[*i], &nodes[*j]);
-            let cached = &mut self.pairs[mix(a.id, b.id) as usize % PAIRS_MAX];
-            if *cached == (a.id, b.id) {
-                continue;
-            }
-            let view = View::new(scene);
-            let fails = |number: &usize| match settings.invariants[*number].parts() {
-                Parts::EachPair(check) => {
-                    check(&view, a.subject.address, b.subject.address).is_some_and(|outcome| !outcome.is_ok())
-                }
-                _ => false,
+        })
+    }
+
+    fn invariants_hold(&mut self, plan: &Plan, world: &World<'_>) -> bool {
+        let (Plan { settings, questions, rules, .. }, scene) = (plan, Scene::now(world));
+        let view = View::new(&scene);
+        let is_open = |node: usize| !world.facts(node).checked;
+        let holds = |number: &usize, (i, j): (usize, usize)| {
+            let outcome = match settings.invariants[*number].parts() {
+                Parts::EachNode(check) => check(&view, rules.addresses[i]),
+                Parts::EachPair(check) => check(&view, rules.addresses[i], rules.addresses[j]),
+                Parts::Whole => None,
             };
-            if invariants.iter().any(fails) {
-                return false;
-            }
-            *cached = (a.id, b.id);
-        }
-        for number in &questions.whole {
-            if !self.is_open(*number, changed) {
-                continue;
-            }
-            let view = View::new(scene);
-            let holds = settings.invariants[*number].check(&view).is_ok();
-            self.read[*number] = Some(view.read_set());
-            self.ever_read[*number] = self.ever_read[*number].union(view.read_set());
-            if !holds {
-                return false;
-            }
-        }
-        true
+            outcome.is_none_or(|outcome| outcome.is_ok())
+        };
+        let mut nodes = questions.of_node.iter().enumerate().filter(|(i, _)| is_open(*i));
+        let mut pairs = questions.pairs.iter().filter(|pair| is_open(pair.nodes.0) || is_open(pair.nodes.1));
+        nodes.all(|(i, invariants)| invariants.iter().all(|number| holds(number, (i, i))))
+            && pairs.all(|pair| pair.invariants.iter().all(|number| holds(number, pair.nodes)))
+            && questions.whole.iter().all(|number| {
+                self.read[*number].is_some() || {
+                    let view = View::new(&scene);
+                    let holds = settings.invariants[*number].check(&view).is_ok();
+                    self.read[*number] = Some(view.read_set());
+                    self.ever_read[*number] = self.ever_read[*number].union(view.read_set());
+                    holds
+                }
+            })
     }
 
-    /// Returns whether a predicate may have another answer than before.
-    fn is_open(&self, number: usize, changed: Option<Changed>) -> bool {
-        match (changed, self.read[number]) {
-            (Some(changed), Some(read)) => changed.affects(read),
-            _ => true,
-        }
-    }
-
-    /// Returns whether a goal or a prune holds. It did not at the state before.
+    /// Returns whether the goal or prune with this number holds. Of answers about whole states, only no is remembered.
     fn holds(
         &mut self,
         settings: &Settings,
         number: usize,
         predicate: &Predicate,
-        world: &World,
-        changed: Option<Changed>,
+        world: &World<'_>,
     ) -> Answer {
         let scene = Scene::now(world);
         let Parts::EachNode(check) = predicate.parts() else {
-            if !self.is_open(number, changed) {
+            let read = &mut self.read[settings.invariants.len() + number];
+            if read.is_some() {
                 return Ok(false);
             }
             let view = View::new(&scene);
             let holds = ask(settings, predicate.name(), world, || predicate.check(&view).is_ok())?;
-            self.read[number] = Some(view.read_set());
+            *read = (!holds).then(|| view.read_set());
             return Ok(holds);
         };
-        let known = &mut self.of_nodes[number];
-        match changed {
-            Some(Changed { node, local: true, .. }) => known[node] = None,
-            Some(_) => {}
-            None => known.fill(None),
-        }
-        for (node, known) in world.nodes.iter().zip(known) {
+        for (address, known) in world.rules.addresses.iter().zip(&mut self.of_nodes[number]) {
             let holds = match known {
                 Some(holds) => *holds,
                 None => ask(settings, predicate.name(), world, || {
-                    check(&View::new(&scene), node.subject.address).is_none_or(|outcome| outcome.is_ok())
+                    check(&View::new(&scene), *address).is_none_or(|outcome| outcome.is_ok())
                 })?,
             };
             *known = Some(holds);
@@ -269,7 +186,7 @@ impl Answers {
 }
 
 /// Returns the first invariant that a state violates, or one that panicked before it.
-fn first_violated(settings: &Settings, world: &World) -> Option<Finding> {
+fn first_violated(settings: &Settings, world: &World<'_>) -> Option<Finding> {
     let scene = Scene::now(world);
     for (number, invariant) in settings.invariants.iter().enumerate() {
         match ask(settings, invariant.name(), world, || invariant.check(&View::new(&scene)).is_ok()) {
@@ -281,12 +198,7 @@ fn first_violated(settings: &Settings, world: &World) -> Option<Finding> {
     None
 }
 
-/// Evaluates a predicate at the present state and catches panics; see [`guarded`](crate::properties::guarded).
-pub(crate) fn ask(
-    settings: &Settings,
-    predicate: &str,
-    world: &World,
-    check: impl FnOnce() -> bool,
-) -> Answer {
-    crate::strategy::properties::guarded(settings.supervision, predicate, || world.hash(), || {}, check)
+/// Evaluates a predicate at the present state and catches panics.
+fn ask(settings: &Settings, predicate: &str, world: &World<'_>, check: impl FnOnce() -> bool) -> Answer {
+    guarded(settings.supervision, predicate, || world.hash(), || {}, check)
 }

@@ -1,6 +1,8 @@
 //! The events that a probe can choose from, without those that are known to change nothing. Any other may be drawn, but one
 //! that was tried before is less likely.
 
+use super::random::Random;
+
 /// The weight of a fresh item. That of a stale one is 1.
 ///
 /// Most messages do something when they first arrive and nothing later; but some mistakes only show when an old one arrives
@@ -41,17 +43,22 @@ impl<T> Choices<T> {
         self.fresh -= 1;
     }
 
-    /// Returns the sum of the weights of all open items.
-    pub(crate) fn weight(&self) -> usize {
-        self.fresh * (FRESH - 1) + self.open
+    /// Returns the sum of the weights of all open items, of which the stale ones together have at most `stale_max`.
+    pub(crate) fn weight(&self, stale_max: usize) -> usize {
+        self.fresh * FRESH + (self.open - self.fresh).min(stale_max)
     }
 
-    /// Returns the place of the open item to which a number below the [weight](Self::weight) belongs.
-    pub(crate) fn place(&self, number: usize) -> usize {
-        match number.checked_sub(self.fresh * FRESH) {
-            Some(stale) => self.fresh + stale,
-            None => number / FRESH,
+    /// Returns the place of an open item for a number below the [weight](Self::weight).
+    pub(crate) fn place(&self, number: usize, random: &mut Random) -> usize {
+        if number < self.fresh * FRESH {
+            number / FRESH
+        } else {
+            self.fresh + random.below(self.open - self.fresh)
         }
+    }
+
+    pub(crate) fn is_fresh(&self, place: usize) -> bool {
+        place < self.fresh
     }
 
     /// Returns the open item at a place.
@@ -86,11 +93,13 @@ impl<T> Choices<T> {
 mod tests {
     use super::*;
 
-    /// Returns how many numbers belong to each item.
+    /// Returns the weight of each open item.
     fn weights(choices: &Choices<char>) -> Vec<(char, usize)> {
-        let mut items: Vec<char> = (0..choices.weight()).map(|n| *choices.get(choices.place(n))).collect();
+        let weight = |place| (*choices.get(place), if choices.is_fresh(place) { FRESH } else { 1 });
+        let mut items: Vec<(char, usize)> = (0..choices.open).map(weight).collect();
         items.sort_unstable();
-        items.chunk_by(|a, b| a == b).map(|same| (same[0], same.len())).collect()
+        assert_eq!(choices.weight(usize::MAX), items.iter().map(|(_, weight)| weight).sum());
+        items
     }
 
     #[test]

@@ -1,17 +1,22 @@
-//! Random depth-first search: probes that choose one event after the other until they get stuck or are deep enough.
+//! Walks: executions that choose one event after the other, and the random search that consists of them.
 //!
-//! Long probes hardly ever meet the same state twice, so states are not kept: a probe owns its state and changes it in
-//! place. Probes are independent of each other. Threads take them in blocks, and their results are added in order.
+//! Long walks hardly ever meet a state twice, so nothing is cached: a [`walker`] owns its [`world`], changes it in place, and
+//! [samples](sampler) its checks. The schedules are [`uniform`], [`fair`] and those of a guided search. Threads take walks in
+//! blocks, whose results are added in order.
 
 pub(crate) mod answers;
 pub(crate) mod choices;
 pub(crate) mod counts;
-pub(crate) mod probe;
+pub(crate) mod fair;
+pub(crate) mod plan;
 pub(crate) mod random;
 pub(crate) mod rules;
+pub(crate) mod sampler;
 pub(crate) mod survey;
-pub(crate) mod tables;
+pub(crate) mod table;
+pub(crate) mod uniform;
 pub(crate) mod walked;
+pub(crate) mod walker;
 pub(crate) mod world;
 
 use std::ops::Range;
@@ -21,12 +26,9 @@ use std::time::Instant;
 
 use supervisor::Progress;
 
-use self::answers::{Answers, Questions};
-use self::counts::Counts;
-use self::probe::{Plan, Walker, Way, begin, subjects, verdict};
-use self::rules::Rules;
-use self::tables::Tables;
+use self::plan::{Plan, Way};
 use self::walked::{End, Found, Sum, Walked};
+use self::walker::Walker;
 use crate::analysis::missed::report::{Missed, Obstacles};
 use crate::model::handler::Subject;
 use crate::model::observe::Follower;
@@ -38,13 +40,13 @@ use crate::strategy::engine::pool::{Pool, Running, not_returned};
 use crate::strategy::engine::{
     VACUITY_STATES, at_once, default_threads, explained, failed, ignored, reported,
 };
-use crate::strategy::properties::{Role, is_vacuous};
+use crate::strategy::properties::is_vacuous;
 
-/// The most probes of a block.
-const BLOCK: u64 = 16;
+/// The number of probes in a block. It is fixed, because the sampling of checks begins anew in each.
+const BLOCK: u64 = 32;
 
-/// The least number of blocks for each thread, so that no thread waits long for the others.
-const BLOCKS_PER_THREAD: u64 = 8;
+/// The memory that one thread of a random search may need.
+const THREAD_BYTES: usize = 2 * table::BYTES_MAX;
 
 /// The settings that only a random search has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +64,9 @@ pub struct RandomDfs {
 /// Every event that changes something may be next. A message that has arrived before is less likely than one that has not:
 /// duplicates and late messages are part of a probe, but it does not consist of them.
 ///
+/// Checks are sampled, as in a [guided](fn@crate::guided) search. An event that changes nothing may count as a step, unless
+/// the number of probes is given, they are at most 32 events long, or the search looks for stuck states.
+///
 /// The way of a probe depends only on the seed and its number. If several probes have a finding, the one with the least
 /// number is reported. Prunes end a probe.
 ///
@@ -73,7 +78,7 @@ pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Resu
         Err(results) => return *results,
     };
     if all.end.is_none() {
-        all = Search::new(Arc::clone(&plan), random, begun).run(all);
+        all = Search::new(Arc::clone(&plan), THREAD_BYTES, begun).probe(all, random.probes);
     }
     finish(&plan, all, begun)
 }
@@ -84,7 +89,7 @@ pub(crate) fn prepare(
     settings: &Settings,
     seed: u64,
 ) -> Result<(Arc<Plan>, Walked), Box<Results>> {
-    let nodes = subjects(start).map_err(|error| failed(start, &error))?;
+    plan::sizes(start).map_err(|error| failed(start, &error))?;
     let followers = settings.monitors.iter().map(|monitor| {
         Follower::at(monitor, start).map_err(|panic| {
             let predicate = monitor.name().to_owned();
@@ -92,109 +97,77 @@ pub(crate) fn prepare(
         })
     });
     let followers: Vec<Follower<'_>> = followers.collect::<Result<_, _>>()?;
-    let observes = |worker| settings.monitors.iter().any(|monitor| monitor.observes(worker));
-    let observed = start.locals.iter().map(|local| local.node.as_worker().is_some_and(observes)).collect();
-
-    let rules = Rules::new(start, settings);
-    let residuals: Vec<_> = followers.iter().map(|follower| follower.residual.clone()).collect();
-    let (mut tables, mut counts) = (Tables::new(nodes.len()), Counts::new(nodes.len()));
-    let world = begin(start, &nodes, &residuals, &rules, (&mut tables, &mut counts));
-    let questions = Questions::new(settings, &start.view());
-    let mut answers = Answers::new(settings, world.nodes.len());
-    let mut all = Walked::new(settings, world.nodes.len());
-    (all.states, all.depth) = (1, start.depth());
-    all.tally = counts.take();
-    let unexplained = followers.iter().find(|follower| !follower.outcome.is_ok());
-    let verdict = match unexplained {
-        Some(follower) => Some(Verdict::Violated {
-            invariant: follower.name().to_owned(),
-            outcome: follower.outcome.clone(),
-        }),
-        None => answers
-            .check(settings, &questions, &world, None, Role::Start)
-            .map(|finding| verdict(settings, &world, finding)),
-    };
-    all.end = verdict.map(|verdict| {
-        let state = matches!(verdict, Verdict::GoalFound { .. }).then(|| start.clone());
-        End::Found(Box::new(Found { verdict, events: Vec::new(), state }))
-    });
-    all.read = answers.take_read();
-    let plan = Plan {
-        settings: settings.clone(),
-        max_memory: settings.max_memory.unwrap_or_else(supervisor::default_limit),
-        seed,
-        start: start.clone(),
-        rules,
-        questions,
-        nodes,
-        residuals,
-        answers,
-        observed,
-        blocks: AtomicU64::new(u64::MAX),
-        steps: AtomicU64::new(0),
-    };
-    Ok((Arc::new(plan), all))
+    let plan = Plan::new(start, settings, seed, &followers).map_err(|error| failed(start, &error))?;
+    let (way, running) = (Way::default(), Running::default());
+    let mut walker = Walker::new(&plan, 0, &way, &running);
+    let mut end = walker.check_start().err();
+    if let Some(follower) = followers.iter().find(|follower| !follower.outcome.is_ok()) {
+        let (invariant, outcome) = (follower.name().to_owned(), follower.outcome.clone());
+        end = Some(walker.end(Verdict::Violated { invariant, outcome }));
+    }
+    let all = Walked { end, ..walker.into_walked() };
+    Ok((plan, all))
 }
+
+/// The work of one thread, which makes a walker for each block that it takes.
+pub(crate) type Work = dyn Fn(&Plan, &Way, &Running) + Send + Sync;
 
 /// The search of all threads.
 pub(crate) struct Search {
     pub(crate) plan: Arc<Plan>,
-    probes: Option<u64>,
     pool: Pool,
     pub(crate) threads: usize,
-    /// The number of probes in a block. No result depends on it.
-    block: u64,
     begun: Instant,
 }
 
 impl Search {
-    pub(crate) fn new(plan: Arc<Plan>, random: RandomDfs, begun: Instant) -> Self {
+    /// Takes as many threads as fit into memory with `thread_bytes` each.
+    pub(crate) fn new(plan: Arc<Plan>, thread_bytes: usize, begun: Instant) -> Self {
         let settings = &plan.settings;
-        let threads = settings.threads.unwrap_or_else(default_threads).max(1);
         // With one thread, the fatal code is always the same, and nothing after it has run.
-        let threads = if settings.supervision.thorough { 1 } else { threads };
-        let share = random.probes.map_or(BLOCK, |probes| probes / (threads as u64 * BLOCKS_PER_THREAD));
-        Self {
-            probes: random.probes,
-            pool: Pool::take(threads, settings.supervision),
-            threads,
-            block: share.clamp(1, BLOCK),
-            begun,
-            plan,
-        }
+        let threads =
+            if settings.supervision.thorough { 1 } else { settings.threads.unwrap_or_else(default_threads) };
+        let fitting = usize::try_from(plan.max_memory / 4 * 3).unwrap_or(usize::MAX) / thread_bytes;
+        let threads = threads.min(fitting).max(1);
+        Self { pool: Pool::take(threads, settings.supervision), threads, begun, plan }
     }
 
     /// Takes the probes, and adds their results to those of the start.
-    fn run(mut self, start: Walked) -> Walked {
+    fn probe(mut self, start: Walked, probes: Option<u64>) -> Walked {
         if let Some(verdict) = interruption(&self.plan.settings, self.begun) {
             return Walked { end: Some(End::Verdict(verdict)), ..start };
         }
         let states_max = self.plan.settings.max_states.unwrap_or(u64::MAX);
-        let sum = Arc::new(Mutex::new(Sum::new(start, states_max, self.probes.is_none())));
-        let (next, own) = (Arc::new(AtomicU64::new(0)), Arc::clone(&sum));
-        let (size, probes) = (self.block, self.probes);
-        let all_blocks = move |walker: &mut Walker<'_>| {
+        let sum = Arc::new(Mutex::new(Sum::new(start, states_max, probes.is_none())));
+        let (next, own) = (AtomicU64::new(0), Arc::clone(&sum));
+        let all_blocks = move |plan: &Plan, way: &Way, running: &Running| {
             loop {
                 let block = next.fetch_add(1, Ordering::Relaxed);
-                let range = probes_of(block, size, probes);
-                if range.is_empty() || walker.is_over(block) {
+                let range = probes_of(block, probes);
+                if range.is_empty() || plan.blocks.load(Ordering::Relaxed) <= block {
                     break;
                 }
-                let walked = walker.walk(block, range, states_max);
-                lock(&own).take(block, walked, &walker.plan.blocks);
+                let walked = uniform::probes(
+                    Walker::new(plan, block, way, running),
+                    range,
+                    states_max,
+                    probes.is_some(),
+                );
+                lock(&own).take(block, walked, &plan.blocks);
             }
         };
-        let mut end = self.watch(self.threads, &sum, all_blocks).err();
+        let mut end = self.watch(self.threads, &sum, Arc::new(all_blocks)).err();
         let cut = lock(&sum).cut;
         if let (None, Some(block)) = (&end, cut) {
             // Its last states were more than the budget allows.
-            let (range, states) = (probes_of(block, size, probes), lock(&sum).states_left());
+            let (own, states) = (Arc::clone(&sum), lock(&sum).states_left());
             self.plan.blocks.store(u64::MAX, Ordering::Relaxed);
-            let again = self.watch(1, &sum, move |walker| walker.walk(block, range.clone(), states));
-            match again {
-                Ok(walked) => walked.into_iter().for_each(|walked| lock(&sum).all.add(walked)),
-                Err(problem) => end = Some(problem),
-            }
+            let again = move |plan: &Plan, way: &Way, running: &Running| {
+                let (walker, range) = (Walker::new(plan, block, way, running), probes_of(block, probes));
+                let walked = uniform::probes(walker, range, states, probes.is_some());
+                lock(&own).all.add(walked);
+            };
+            end = self.watch(1, &sum, Arc::new(again)).err();
         }
         let mut all = std::mem::take(&mut lock(&sum).all);
         all.end = all.end.or(end);
@@ -202,16 +175,11 @@ impl Search {
     }
 
     /// Lets threads work, until they are done, the search is interrupted or a handler does not return.
-    pub(crate) fn watch<R: Send + 'static>(
-        &mut self,
-        threads: usize,
-        sum: &Mutex<Sum>,
-        work: impl Fn(&mut Walker<'_>) -> R + Clone + Send + 'static,
-    ) -> Result<Vec<R>, End> {
+    pub(crate) fn watch(&mut self, threads: usize, sum: &Mutex<Sum>, work: Arc<Work>) -> Result<(), End> {
         let ways: Vec<Arc<Way>> = (0..threads).map(|_| Arc::default()).collect();
         let tasks = ways.iter().map(|way| {
-            let (plan, way, work) = (Arc::clone(&self.plan), Arc::clone(way), work.clone());
-            move |running: &Running| work(&mut Walker::new(&plan, &way, running))
+            let (plan, way, work) = (Arc::clone(&self.plan), Arc::clone(way), Arc::clone(&work));
+            move |running: &Running| work(&plan, &way, running)
         });
         let (plan, begun) = (&self.plan, self.begun);
         let handler_time = plan.settings.handler_time;
@@ -225,9 +193,9 @@ impl Search {
                 plan.blocks.store(0, Ordering::Relaxed);
             }
         });
-        let results = done.map_err(|hung| {
+        done.map_err(|hung| {
             plan.blocks.store(0, Ordering::Relaxed);
-            let events = lock(&ways[hung.task]).clone();
+            let events = lock(&ways[hung.task]).events();
             End::Found(Box::new(Found::fault(
                 &plan.start,
                 events,
@@ -235,7 +203,7 @@ impl Search {
                 not_returned(handler_time),
             )))
         })?;
-        interrupted.map_or(Ok(results), |verdict| Err(End::Verdict(verdict)))
+        interrupted.map_or(Ok(()), |verdict| Err(End::Verdict(verdict)))
     }
 }
 
@@ -245,10 +213,10 @@ pub(crate) fn lock<T>(data: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// Returns the probes of a block; empty if there are not so many.
-fn probes_of(block: u64, size: u64, probes: Option<u64>) -> Range<u64> {
+fn probes_of(block: u64, probes: Option<u64>) -> Range<u64> {
     let end = probes.unwrap_or(u64::MAX);
-    let first = block.saturating_mul(size);
-    first.min(end)..first.saturating_add(size).min(end)
+    let first = block.saturating_mul(BLOCK);
+    first.min(end)..first.saturating_add(BLOCK).min(end)
 }
 
 /// Returns the verdict if a search has to end now.

@@ -13,8 +13,6 @@ use crate::settings::Settings;
 pub(crate) struct Rules {
     pub(crate) addresses: Arc<[Address]>,
     pub(crate) links: Links,
-    /// See [`State::coupling`].
-    pub(crate) coupled: bool,
     /// Whether progress may be demanded at all.
     pub(crate) liveness: bool,
     /// By sender and then by receiver, whether messages arrive.
@@ -34,7 +32,6 @@ impl Rules {
         let nodes = addresses.iter().zip(&start.locals);
         Self {
             links: start.links(),
-            coupled: start.coupling().is_some(),
             liveness: !settings.faults.ignored.liveness,
             delivers: addresses.iter().map(delivers).collect(),
             fires: addresses.iter().map(|address| delivery.may_fire(*address)).collect(),

@@ -5,7 +5,7 @@ use ahash::AHashSet;
 use crate::model::state::State;
 
 /// The number of abstract states at which counting stops, to bound memory.
-const ABSTRACT_MAX: usize = 1 << 21;
+const ABSTRACT_MAX: usize = 1_000_000;
 
 /// The parameters that determine a healing run from a given state.
 #[derive(Clone)]
@@ -19,8 +19,10 @@ pub(crate) struct Trial {
 #[derive(Default)]
 pub(crate) struct Survey {
     seen: AHashSet<u64>,
-    /// Each abstract state, with the step that reached it first.
+    /// Each abstract state of one campaign, with the step that reached it first.
     reached: Vec<(u64, u64)>,
+    /// The step that reached the latest one.
+    latest: Option<u64>,
     /// The number of healing runs that made progress.
     pub(crate) healed: u64,
     /// The end of the first of them.
@@ -30,30 +32,39 @@ pub(crate) struct Survey {
 }
 
 impl Survey {
-    pub(crate) fn reach(&mut self, state: u64, step: u64) {
-        if !self.is_full() && self.seen.insert(state) {
-            self.reached.push((state, step));
-        }
+    /// Returns whether the state is new.
+    pub(crate) fn reach(&mut self, state: u64, step: u64) -> bool {
+        let is_new = self.insert(state, step);
+        self.reached.extend(is_new.then_some((state, step)));
+        is_new
     }
 
-    /// Appends the record of walks that began after `steps` steps.
+    fn insert(&mut self, state: u64, step: u64) -> bool {
+        let is_new = !self.is_full() && self.seen.insert(state);
+        self.latest = is_new.then_some(step).or(self.latest);
+        is_new
+    }
+
+    /// Appends the record of a campaign that began after `steps` steps.
     pub(crate) fn add(&mut self, next: Self, steps: u64) {
-        next.reached.into_iter().for_each(|(state, step)| self.reach(state, steps + step));
+        for (state, step) in next.reached {
+            self.insert(state, steps + step);
+        }
         self.healed += next.healed;
         self.recovered = self.recovered.take().or(next.recovered);
         self.stalled = next.stalled;
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.reached.len() >= ABSTRACT_MAX
+        self.seen.len() >= ABSTRACT_MAX
     }
 
     pub(crate) fn count(&self) -> u64 {
-        self.reached.len() as u64
+        self.seen.len() as u64
     }
 
     /// Returns whether an abstract state was first reached at `step` or later.
     pub(crate) fn has_grown(&self, step: u64) -> bool {
-        self.reached.last().is_some_and(|(_, first)| *first >= step)
+        self.latest >= Some(step)
     }
 }

@@ -1,7 +1,6 @@
 //! The results of probes, and their sum in the order of the probes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use framework::testing::{Event, ReadSet};
@@ -55,7 +54,7 @@ pub(crate) struct Walked {
     pub(crate) probes: u64,
     pub(crate) states: u64,
     pub(crate) depth: u32,
-    /// A sum over the probes, of numbers that depend on all their states.
+    /// A hash of all steps.
     pub(crate) digest: u64,
     pub(crate) calls: u64,
     /// The states that each prune has cut.
@@ -86,15 +85,6 @@ impl Walked {
         }
     }
 
-    /// Keeps a large node if it is larger than all before.
-    pub(crate) fn keep_largest(&mut self, node: usize, subject: &Subject) {
-        let size = |subject: &Subject| (subject.bytes.len(), Arc::clone(&subject.bytes));
-        let largest = &mut self.largest[node];
-        if largest.as_ref().is_none_or(|known| size(subject) > size(known)) {
-            *largest = Some(subject.clone());
-        }
-    }
-
     /// Adds the results of the probes after these.
     pub(crate) fn add(&mut self, next: Self) {
         self.survey.add(next.survey, self.states);
@@ -107,9 +97,10 @@ impl Walked {
         self.tally.add(next.tally);
         self.read.iter_mut().zip(next.read).for_each(|(all, more)| *all = all.union(more));
         self.varied.iter_mut().zip(next.varied).for_each(|(any, more)| *any |= more);
-        for (node, largest) in next.largest.iter().enumerate() {
-            if let Some(largest) = largest {
-                self.keep_largest(node, largest);
+        for (known, next) in self.largest.iter_mut().zip(next.largest) {
+            let size = |largest: &Option<Subject>| largest.as_ref().map(|subject| subject.bytes.len());
+            if size(&next) > size(known) {
+                *known = next;
             }
         }
         self.passed_over.extend(next.passed_over);

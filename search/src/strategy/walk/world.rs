@@ -1,344 +1,396 @@
-//! The state that a probe owns and changes in place, with the events that may happen in it.
+//! The state that a walk owns and changes in place, and snapshots of it.
+//!
+//! A snapshot gets the copy of a node and the walk keeps the original, which may hold an object that is costly to rebuild. After
+//! a jump to a snapshot, a node is copied back only when it first handles an event.
 
+use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use framework::Address;
-use framework::testing::{Envelope, Event, Links, Local, Locals, within_budget};
+use framework::model::Outbox;
+use framework::testing::{EncodeError, Envelope, Event, Local, Locals, PendingTimer, within_budget};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::choices::{Choices, FRESH};
-use super::random::{Random, mix};
+use super::random::mix;
 use super::rules::Rules;
-use super::tables::{Cause, Known, Sent, Timer};
+use super::table::{self, Move, Sort, Table};
 use crate::model::faults::Used;
 use crate::model::state::State;
 
-/// The place of an event that may happen, in the lists of a [`World`].
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Choice {
-    Deliver { node: usize, place: usize },
-    Fire { node: usize, place: usize },
-    Crash { node: usize },
-    Restart { node: usize },
-}
+/// Bytes that count toward [`World::snapshot_bytes`] until they are dropped.
+struct Charge(Rc<Cell<usize>>, usize);
 
-impl Choice {
-    pub(crate) fn node(self) -> usize {
-        let (Self::Deliver { node, .. }
-        | Self::Fire { node, .. }
-        | Self::Crash { node }
-        | Self::Restart { node }) = self;
-        node
+impl Charge {
+    fn new(meter: &Rc<Cell<usize>>, bytes: usize) -> Self {
+        meter.set(meter.get() + bytes);
+        Self(Rc::clone(meter), bytes)
     }
 }
 
-/// The weights of the events that may happen and are not known to change nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Open {
-    pub(crate) crashes: usize,
-    pub(crate) others: usize,
+impl Drop for Charge {
+    fn drop(&mut self) {
+        self.0.set(self.0.get() - self.1);
+    }
 }
 
-/// A state, in a form that is cheap to change.
+/// A copy of a node that snapshots share.
+struct Copied {
+    local: Local,
+    _charge: Charge,
+}
+
+/// What is known about a node without looking at it.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Facts {
+    /// The hash of its bytes, if it has handled nothing since it was encoded.
+    pub(crate) fingerprint: Option<u64>,
+    /// The length of its bytes when it was last encoded, and the number of events since.
+    pub(crate) size: usize,
+    pub(crate) age: usize,
+    /// Whether it has handled nothing since the invariants were checked.
+    pub(crate) checked: bool,
+    pub(crate) up: bool,
+}
+
+impl Facts {
+    fn bytes(&self) -> usize {
+        1_500 + 8 * self.size
+    }
+}
+
+/// A node as it was at some point.
 #[derive(Clone)]
-pub(crate) struct World {
-    pub(crate) nodes: Vec<Rc<Known>>,
-    /// The messages in the network, in the order of sending; on duplicating links, without repetitions.
-    pub(crate) messages: Vec<Rc<Sent>>,
-    /// For each node the messages that may arrive.
-    inboxes: Vec<Choices<Rc<Sent>>>,
-    /// For each node the timers that may fire.
-    timers: Vec<Choices<Rc<Timer>>>,
-    /// For each monitor what it knows.
-    pub(crate) residuals: Vec<Vec<u8>>,
-    links: Links,
-    used: Used,
-    /// The number of the probe among those of its thread, from 1.
-    pub(crate) probe: u64,
-    /// The sum of the hashes of nodes and messages.
-    sum: u64,
-    bytes: usize,
+pub(crate) struct Frozen(Rc<Copied>, pub(crate) Facts);
+
+impl Frozen {
+    pub(crate) fn local(&self) -> &Local {
+        &self.0.local
+    }
 }
 
-impl World {
-    /// Returns a state without messages.
-    pub(crate) fn new(nodes: Vec<Rc<Known>>, residuals: Vec<Vec<u8>>, links: Links) -> Self {
-        let count = nodes.len();
-        let mut world = Self {
-            sum: nodes.iter().fold(0, |sum, node| sum.wrapping_add(node.hash)),
-            bytes: nodes.iter().map(|node| bytes_of(node)).sum(),
-            nodes,
-            messages: Vec::new(),
-            inboxes: vec![Choices::default(); count],
-            timers: vec![Choices::default(); count],
-            residuals,
-            links,
-            used: Used::default(),
-            probe: 0,
+/// The present state of a node. It has a `live` form, a `copied` one, or both.
+struct Slot {
+    live: Option<Local>,
+    copied: Option<Rc<Copied>>,
+    facts: Facts,
+}
+
+/// Everything of a state but its nodes.
+#[derive(Clone, Default)]
+struct Rest {
+    /// On duplicating links in the order of sending, without repetitions. On others, the contents of the outboxes.
+    messages: Vec<Move>,
+    /// By sender; empty on duplicating links.
+    outboxes: Vec<Outbox<usize, Move>>,
+    message_bytes: usize,
+    used: Used,
+}
+
+/// A state to jump back to.
+pub(crate) struct Snapshot {
+    nodes: Vec<Frozen>,
+    rest: Rest,
+    residuals: Rc<Vec<Vec<u8>>>,
+    path: Vec<Move>,
+    _charge: Charge,
+}
+
+pub(crate) struct World<'r> {
+    pub(crate) rules: &'r Rules,
+    pub(crate) table: Table,
+    nodes: Vec<Slot>,
+    rest: Rest,
+    /// For each monitor what it knows.
+    pub(crate) residuals: Rc<Vec<Vec<u8>>>,
+    /// The events since the start.
+    pub(crate) path: Vec<Move>,
+    meter: Rc<Cell<usize>>,
+    /// The bytes of the node that was last encoded.
+    pub(crate) encoded: Vec<u8>,
+}
+
+impl<'r> World<'r> {
+    /// Returns a world without nodes.
+    pub(crate) fn new(rules: &'r Rules) -> Self {
+        let (nodes, rest, residuals, path, meter, encoded) = Default::default();
+        Self { rules, table: Table::new(), nodes, rest, residuals, path, meter, encoded }
+    }
+
+    /// Replaces the state, and invalidates all moves and snapshots. `sizes` are the lengths of the nodes' bytes.
+    pub(crate) fn load(&mut self, state: &State, sizes: &[usize], residuals: &[Vec<u8>]) {
+        let slot = |(local, size): (&Arc<Local>, &usize)| Slot {
+            live: Some(Local::clone(local)),
+            copied: None,
+            facts: Facts { size: *size, up: local.up, ..Facts::default() },
         };
-        (0..count).for_each(|i| world.refresh(i));
-        world
-    }
-
-    /// Begins another probe at the state `start`.
-    pub(crate) fn begin(&mut self, start: &Self) {
-        let probe = self.probe + 1;
-        self.clone_from(start);
-        self.probe = probe;
-        self.messages.iter().for_each(|sent| sent.probe.set(probe));
-    }
-
-    /// Returns the weights of the open events.
-    pub(crate) fn open(&self, rules: &Rules) -> Open {
-        let (crash, restart) = (self.used.crash_left(rules.budget), self.used.restart_left(rules.budget));
-        let mut open = Open { crashes: 0, others: 0 };
-        for (i, node) in self.nodes.iter().enumerate() {
-            if node.subject.local.up {
-                open.others += self.inboxes[i].weight() + self.timers[i].weight();
-                open.crashes += weight(crash && rules.crashes[i]);
-            } else {
-                open.others += weight(restart);
-            }
-        }
-        open
-    }
-
-    /// Draws one of the open events by their weights; there has to be one.
-    pub(crate) fn draw(&self, open: Open, rules: &Rules, random: &mut Random) -> Choice {
-        let (crash, restart) = (self.used.crash_left(rules.budget), self.used.restart_left(rules.budget));
-        let mut left = random.below(open.crashes + open.others);
-        for (node, known) in self.nodes.iter().enumerate() {
-            let mut within = |weight: usize| {
-                let number = left;
-                left = left.wrapping_sub(weight);
-                (number < weight).then_some(number)
-            };
-            if !known.subject.local.up {
-                if within(weight(restart)).is_some() {
-                    return Choice::Restart { node };
-                }
-            } else if let Some(number) = within(self.inboxes[node].weight()) {
-                return Choice::Deliver { node, place: self.inboxes[node].place(number) };
-            } else if let Some(number) = within(self.timers[node].weight()) {
-                return Choice::Fire { node, place: self.timers[node].place(number) };
-            } else if within(weight(crash && rules.crashes[node])).is_some() {
-                return Choice::Crash { node };
-            }
-        }
-        unreachable!("a number below the weight of all open events belongs to one of them")
-    }
-
-    /// Returns the event that was chosen.
-    pub(crate) fn cause(&self, choice: Choice) -> Cause {
-        match choice {
-            Choice::Deliver { node, place } => Cause::Message(Rc::clone(self.inboxes[node].get(place))),
-            Choice::Fire { node, place } => Cause::Timer(Rc::clone(self.timers[node].get(place))),
-            Choice::Crash { .. } => Cause::Crash,
-            Choice::Restart { .. } => Cause::Restart,
+        self.nodes = state.locals.iter().zip(sizes).map(slot).collect();
+        let outboxes = vec![Outbox::default(); if self.rules.links.consume() { sizes.len() } else { 0 }];
+        (self.rest, self.residuals) = (Rest { outboxes, ..Rest::default() }, Rc::new(residuals.to_vec()));
+        self.table.clear();
+        self.path.clear();
+        for from in 0..sizes.len() {
+            let sent = state.in_flight(from);
+            let sent = sent.map(|(to, message)| self.table.message(from, *to, message.clone(), self.rules));
+            let sent: Vec<Move> = sent.collect();
+            self.exchange(None, &sent);
         }
     }
 
-    /// Notes that an event was tried, and is not worth another try as long as its node stays as it is.
-    pub(crate) fn close(&mut self, choice: Choice) {
-        match choice {
-            Choice::Deliver { node, place } => self.inboxes[node].close(place),
-            Choice::Fire { node, place } => self.timers[node].close(place),
-            // They always change their node.
-            Choice::Crash { .. } | Choice::Restart { .. } => {}
+    pub(crate) fn len(&self) -> usize {
+        self.nodes.len()
+    }
+
+    #[inline]
+    pub(crate) fn local(&self, node: usize) -> &Local {
+        let Slot { live, copied, .. } = &self.nodes[node];
+        live.as_ref().unwrap_or_else(|| &copied.as_ref().expect("a node has some form").local)
+    }
+
+    pub(crate) fn facts(&self, node: usize) -> &Facts {
+        &self.nodes[node].facts
+    }
+
+    pub(crate) fn is_up(&self, node: usize) -> bool {
+        self.nodes[node].facts.up
+    }
+
+    pub(crate) fn mark_checked(&mut self, node: usize, checked: bool) {
+        self.nodes[node].facts.checked = checked;
+    }
+
+    /// Lets `handle` change the node of a move in place.
+    pub(crate) fn change<R>(&mut self, step: Move, handle: impl FnOnce(&mut Local, &Event) -> R) -> R {
+        let Slot { live, copied, facts } = &mut self.nodes[step.node()];
+        let copied = copied.take();
+        let local = live.get_or_insert_with(|| match Rc::try_unwrap(copied.expect("a node has some form")) {
+            Ok(unshared) => unshared.local,
+            Err(shared) => shared.local.clone(),
+        });
+        let result = handle(local, &self.table[step].event);
+        *facts =
+            Facts { fingerprint: None, size: facts.size, age: facts.age + 1, checked: false, up: local.up };
+        result
+    }
+
+    /// Encodes a node into [`encoded`](Self::encoded), and returns its fingerprint.
+    pub(crate) fn encode(&mut self, node: usize) -> Result<u64, EncodeError> {
+        let mut bytes = std::mem::take(&mut self.encoded);
+        let hash = fingerprint(self.local(node), &mut bytes)?;
+        let facts = &mut self.nodes[node].facts;
+        (facts.fingerprint, facts.size, facts.age) = (Some(hash), bytes.len(), 0);
+        self.encoded = bytes;
+        Ok(hash)
+    }
+
+    pub(crate) fn freeze(&mut self, node: usize) -> Frozen {
+        let Slot { live, copied, facts } = &mut self.nodes[node];
+        let copied = copied.get_or_insert_with(|| {
+            let local = live.clone().expect("a node has some form");
+            Rc::new(Copied { local, _charge: Charge::new(&self.meter, facts.bytes()) })
+        });
+        Frozen(Rc::clone(copied), *facts)
+    }
+
+    /// Puts a node back to an earlier state.
+    pub(crate) fn revert(&mut self, node: usize, Frozen(copied, facts): &Frozen) {
+        let slot = &mut self.nodes[node];
+        if !slot.copied.as_ref().is_some_and(|own| Rc::ptr_eq(own, copied)) {
+            (slot.live, slot.copied) = (None, Some(Rc::clone(copied)));
+        }
+        slot.facts = *facts;
+    }
+
+    /// Takes a snapshot, and charges it `extra` bytes for what its owner keeps with it.
+    pub(crate) fn snapshot(&mut self, extra: usize) -> Snapshot {
+        let moves =
+            self.path.len() + self.rest.messages.len() * if self.rules.links.consume() { 3 } else { 1 };
+        let bytes = 400 + extra + moves * size_of::<Move>() + self.len() * size_of::<Frozen>();
+        Snapshot {
+            nodes: (0..self.len()).map(|node| self.freeze(node)).collect(),
+            rest: self.rest.clone(),
+            residuals: Rc::clone(&self.residuals),
+            path: self.path.clone(),
+            _charge: Charge::new(&self.meter, bytes + self.residuals.iter().map(Vec::len).sum::<usize>()),
         }
     }
 
-    /// Returns whether a crash of a node is still possible.
-    pub(crate) fn may_crash(&self, node: usize, rules: &Rules) -> bool {
-        rules.crashes[node] && self.used.crash_left(rules.budget)
+    pub(crate) fn jump(&mut self, snapshot: &Snapshot) {
+        snapshot.nodes.iter().enumerate().for_each(|(node, frozen)| self.revert(node, frozen));
+        let Rest { messages, outboxes, message_bytes, used } = &snapshot.rest;
+        self.rest.messages.clone_from(messages);
+        self.rest.outboxes.clone_from(outboxes);
+        (self.rest.message_bytes, self.rest.used) = (*message_bytes, *used);
+        self.residuals = Rc::clone(&snapshot.residuals);
+        self.path.clone_from(&snapshot.path);
+        for (place, message) in messages.iter().enumerate() {
+            self.table.entries[message.id()].place = place;
+        }
     }
 
-    pub(crate) fn may_restart(&self, rules: &Rules) -> bool {
-        self.used.restart_left(rules.budget)
+    /// Returns the approximate bytes of all snapshots that exist.
+    pub(crate) fn snapshot_bytes(&self) -> usize {
+        self.meter.get()
     }
 
-    /// Returns whether the budget allows another crash, and a restart if it allows any.
-    pub(crate) fn has_faults_left(&self, rules: &Rules) -> bool {
-        self.used.crash_left(rules.budget)
-            && self.may_restart(rules) == Used::default().restart_left(rules.budget)
+    /// Returns the approximate bytes of the present state.
+    pub(crate) fn bytes(&self) -> u64 {
+        (self.nodes.iter().map(|slot| slot.facts.bytes()).sum::<usize>() + self.rest.message_bytes) as u64
     }
 
-    /// Counts a crash or a restart.
-    pub(crate) fn use_up(&mut self, cause: &Cause) {
-        self.used = match cause {
-            Cause::Crash | Cause::Interrupted(..) => self.used.and(1, 0),
-            Cause::Restart => self.used.and(0, 1),
-            Cause::Message(_) | Cause::Timer(_) => return,
-        };
+    pub(crate) fn messages(&self) -> &[Move] {
+        &self.rest.messages
     }
 
     /// Returns whether a message is in the network.
-    pub(crate) fn was_sent(&self, sent: &Sent) -> bool {
-        sent.probe.get() == self.probe
+    pub(crate) fn holds(&self, message: Move) -> bool {
+        self.rest.messages.get(self.table[message].place) == Some(&message)
     }
 
-    /// Adds a message to the network. Returns whether it is new.
-    pub(crate) fn send(&mut self, sent: &Rc<Sent>, rules: &Rules) -> bool {
-        if sent.probe.replace(self.probe) == self.probe && self.probe > 0 {
-            return false;
-        }
-        self.messages.push(Rc::clone(sent));
-        if rules.lets_through(sent.from, sent.receiver) {
-            self.inboxes[sent.receiver].add(Rc::clone(sent));
-        }
-        self.sum = self.sum.wrapping_add(sent.hash);
-        self.bytes += bytes_of_message(sent);
-        true
+    /// Returns the distinct messages from a node that can arrive next, on links that consume them.
+    pub(crate) fn deliverable(&self, from: usize) -> impl Iterator<Item = Move> {
+        self.rest.outboxes[from].deliverable(self.rules.links).map(|(_, message)| *message)
     }
 
-    /// Returns whether an event can happen now in a [coupled](Rules::coupled) system.
-    pub(crate) fn allows(&self, node: usize, cause: &Cause, rules: &Rules) -> bool {
-        match cause {
-            Cause::Message(sent) if rules.links.consume() => {
-                let reach = if rules.links == Links::ReliableFifo { 1 } else { usize::MAX };
-                let mut link = self.messages.iter().filter(|other| other.link() == sent.link()).take(reach);
-                link.any(|other| Rc::ptr_eq(other, sent)) && !self.nodes[node].subject.local.is_choosing()
+    /// Returns whether a message would drop no other.
+    pub(crate) fn is_next(&self, message: Move) -> bool {
+        !self.rest.outboxes[message.from()].overtakes(self.rules.links, &(message.node(), message))
+    }
+
+    /// Returns the timers, actions and options of a node that the settings and the order of its queue let fire.
+    pub(crate) fn fireable(&self, node: usize) -> impl Iterator<Item = &PendingTimer> {
+        let local = self.local(node);
+        (self.rules.fires[node] || local.is_choosing()).then(|| local.timers.fireable()).into_iter().flatten()
+    }
+
+    pub(crate) fn can_afford(&self, timer: &PendingTimer) -> bool {
+        within_budget(timer, (0..self.len()).map(|node| self.local(node)))
+    }
+
+    pub(crate) fn may_crash(&self, node: usize) -> bool {
+        self.rules.crashes[node] && self.rest.used.crash_left(self.rules.budget)
+    }
+
+    pub(crate) fn may_restart(&self) -> bool {
+        self.rest.used.restart_left(self.rules.budget)
+    }
+
+    /// Returns whether the budget allows another crash, and a restart if it allows any.
+    pub(crate) fn has_faults_left(&self) -> bool {
+        let budget = self.rules.budget;
+        self.rest.used.crash_left(budget) && self.may_restart() == Used::default().restart_left(budget)
+    }
+
+    /// Returns whether a move can happen. The caller has taken a timer from those that may fire.
+    pub(crate) fn allows(&self, step: Move) -> bool {
+        let (from, node) = step.link();
+        match (step.sort, &self.table[step].event) {
+            (Sort::Message, _) => {
+                let arrives = || {
+                    if self.rules.links.consume() {
+                        self.deliverable(from).any(|message| message == step)
+                    } else {
+                        self.holds(step)
+                    }
+                };
+                self.rules.lets_through(from, node)
+                    && self.is_up(node)
+                    && !self.local(node).is_choosing()
+                    && arrives()
             }
-            Cause::Timer(timer) => self.can_afford(timer),
-            _ => true,
+            (_, Event::Fire { timer, .. }) => self.is_up(node) && self.can_afford(timer),
+            (Sort::Restart, _) => !self.is_up(node) && self.may_restart(),
+            _ => self.is_up(node) && self.may_crash(node),
         }
     }
 
-    pub(crate) fn can_afford(&self, timer: &Timer) -> bool {
-        within_budget(&timer.timer, self.nodes.iter().map(|node| &*node.subject.local))
-    }
-
-    /// Consumes a message and sends others, by the rules of [`Outbox`](framework::model::Outbox). Returns the messages before, if
-    /// the network has changed.
-    pub(crate) fn exchange(
-        &mut self,
-        node: usize,
-        delivered: Option<&Rc<Sent>>,
-        sent: &[Rc<Sent>],
-        rules: &Rules,
-    ) -> Option<Vec<Rc<Sent>>> {
-        let (ordered, nodes) = (rules.links.keep_order(), self.nodes.len());
-        let mut awaited = delivered;
-        let stays = |other: &&Rc<Sent>| {
-            let is_lost = ordered && awaited.is_some_and(|message| message.link() == other.link());
-            awaited.take_if(|message| Rc::ptr_eq(message, other)).is_none() && !is_lost
-        };
-        let sent = sent.iter().filter(|sent| sent.receiver < nodes);
-        let after: Vec<Rc<Sent>> =
-            self.messages.iter().filter(stays).cloned().chain(sent.clone().cloned()).collect();
-        let hash = |messages: &[Rc<Sent>]| {
-            let mut links = vec![0_u64; nodes * nodes];
-            for sent in messages {
-                let link = &mut links[sent.from * nodes + sent.receiver];
-                *link = if ordered { mix(*link, sent.hash) } else { link.wrapping_add(sent.hash) };
+    /// Delivers a message and sends others. On links that consume messages, returns those before.
+    pub(crate) fn exchange(&mut self, delivered: Option<Move>, sent: &[Move]) -> Option<Vec<Move>> {
+        let links = self.rules.links;
+        if !links.consume() {
+            for message in sent {
+                if !self.holds(*message) {
+                    self.add(*message);
+                }
             }
-            links.into_iter().fold(0, u64::wrapping_add)
-        };
-        let difference = hash(&after).wrapping_sub(hash(&self.messages));
-        if difference == 0 {
             return None;
         }
-        let bytes = |messages: &[Rc<Sent>]| messages.iter().map(|sent| bytes_of_message(sent)).sum::<usize>();
-        self.bytes = self.bytes + bytes(&after) - bytes(&self.messages);
-        self.sum = self.sum.wrapping_add(difference);
-        let before = std::mem::replace(&mut self.messages, after);
-        sent.map(|sent| sent.receiver).chain([node]).for_each(|receiver| self.fill_inbox(receiver, rules));
-        self.refresh(node);
+        let mut outboxes = std::mem::take(&mut self.rest.outboxes);
+        if let Some(message) = delivered {
+            outboxes[message.from()].deliver(links, &(message.node(), message));
+        }
+        for message in sent.iter().filter(|message| message.node() < self.len()) {
+            outboxes[message.from()].send(links, [(message.node(), *message)]);
+        }
+        let before = std::mem::take(&mut self.rest.messages);
+        self.rest.message_bytes = 0;
+        outboxes.iter().flat_map(Outbox::as_slice).for_each(|(_, message)| self.add(*message));
+        self.rest.outboxes = outboxes;
         Some(before)
     }
 
-    /// Lists the messages in flight that can arrive at a node. One that would drop earlier ones is less likely.
-    fn fill_inbox(&mut self, node: usize, rules: &Rules) {
-        let (inbox, mut has_head) = (&mut self.inboxes[node], vec![false; self.nodes.len()]);
-        inbox.clear();
-        for sent in
-            self.messages.iter().filter(|sent| sent.receiver == node && rules.delivers[sent.from][node])
-        {
-            if !(std::mem::replace(&mut has_head[sent.from], true) && rules.links.keep_order()) {
-                inbox.add(Rc::clone(sent));
-            } else if rules.links == Links::Fifo {
-                inbox.add_stale(Rc::clone(sent));
-            }
-        }
+    fn add(&mut self, message: Move) {
+        self.table.entries[message.id()].place = self.rest.messages.len();
+        self.rest.messages.push(message);
+        self.rest.message_bytes += table::bytes_of(&self.table.envelope(message).message);
     }
 
-    /// Replaces a node by what an event made of it, and returns the node as it was.
-    pub(crate) fn replace(&mut self, i: usize, node: Rc<Known>) -> Rc<Known> {
-        self.sum = self.sum.wrapping_add(node.hash).wrapping_sub(self.nodes[i].hash);
-        self.bytes = self.bytes + bytes_of(&node) - bytes_of(&self.nodes[i]);
-        let before = std::mem::replace(&mut self.nodes[i], node);
-        self.refresh(i);
-        before
+    /// Appends a move to the path, and counts it if it is a fault.
+    pub(crate) fn push(&mut self, step: Move) {
+        let (crashes, restarts) = (step.sort == Sort::Crash, step.sort == Sort::Restart);
+        self.rest.used = self.rest.used.and(crashes.into(), restarts.into());
+        self.path.push(step);
     }
 
-    /// Opens all events of a node that has changed.
-    fn refresh(&mut self, i: usize) {
-        self.inboxes[i].reopen();
-        self.timers[i].clear();
-        self.nodes[i].timers.iter().for_each(|timer| self.timers[i].add(Rc::clone(timer)));
+    pub(crate) fn events(&self) -> Vec<Event> {
+        self.path.iter().map(|step| self.table[*step].event.clone()).collect()
     }
 
-    /// Returns the hash of the state: the same on every machine.
+    /// Returns a hash of the state that is the same in every process. It encodes all nodes.
     pub(crate) fn hash(&self) -> u64 {
-        let known = self.residuals.iter().fold(0, |sum, residual| xxh3_64_with_seed(residual, sum));
-        self.sum.wrapping_add(self.used.hash()).wrapping_add(known)
+        let nodes = (0..self.len()).map(|node| fingerprint(self.local(node), &mut Vec::new()).unwrap_or(0));
+        let messages = self.messages().iter().map(|message| self.table[*message].hash);
+        nodes.fold(messages.fold(self.rest.used.hash(), u64::wrapping_add), mix)
     }
 
-    /// Returns the approximate bytes in use.
-    pub(crate) fn bytes(&self) -> u64 {
-        self.bytes as u64
-    }
-
-    /// Returns the approximate bytes that a copy keeps alive; it shares the contents of messages.
-    pub(crate) fn bytes_of_copy(&self) -> usize {
-        self.nodes.iter().map(|node| bytes_of(node)).sum::<usize>() + 2 * size_of_val(&self.messages[..])
-    }
-
-    /// Returns the whole state, in the form that callers get, reached from `start` by `events`.
-    pub(crate) fn to_state(&self, start: &State, events: &[Event]) -> State {
-        let mut sent = vec![Vec::new(); self.nodes.len()];
-        for message in &self.messages {
-            sent[message.from].push((message.envelope.to, message.envelope.message.clone()));
+    /// Returns the present state in the form that callers get.
+    pub(crate) fn to_state(&self, start: &State) -> State {
+        let mut sent = vec![Vec::new(); self.len()];
+        for message in self.messages() {
+            let Envelope { to, message: payload, .. } = self.table.envelope(*message);
+            sent[message.from()].push((*to, payload.clone()));
         }
-        let locals = self.nodes.iter().map(|node| Arc::clone(&node.subject.local)).collect();
-        start.assemble(locals, sent, events)
+        let locals = (0..self.len()).map(|node| Arc::new(self.local(node).clone())).collect();
+        start.assemble(locals, sent, &self.events())
     }
 }
 
-/// Returns the weight of a crash or a restart, if it may happen.
-fn weight(may_happen: bool) -> usize {
-    if may_happen { FRESH } else { 0 }
-}
-
-fn bytes_of_message(sent: &Sent) -> usize {
-    300 + sent.envelope.message.bytes().len() * 2
-}
-
-fn bytes_of(node: &Known) -> usize {
-    600 + node.subject.bytes.len() * 4
+/// Replaces `bytes` by those of a node, and returns their hash.
+pub(crate) fn fingerprint(local: &Local, bytes: &mut Vec<u8>) -> Result<u64, EncodeError> {
+    bytes.clear();
+    local.encode_into(bytes)?;
+    Ok(xxh3_64_with_seed(bytes, 0))
 }
 
 /// A state as predicates see it: that of a world, or the one before its last event.
 pub(crate) struct Scene<'a> {
-    pub(crate) world: &'a World,
+    pub(crate) world: &'a World<'a>,
     /// The node that changed, as it was.
-    pub(crate) before: Option<(usize, &'a Known)>,
-    /// The messages in the network.
-    pub(crate) messages: &'a [Rc<Sent>],
+    pub(crate) before: Option<(usize, &'a Local)>,
+    pub(crate) messages: &'a [Move],
 }
 
 impl<'a> Scene<'a> {
     /// Returns the present state.
-    pub(crate) fn now(world: &'a World) -> Self {
-        Self { world, before: None, messages: &world.messages }
+    pub(crate) fn now(world: &'a World<'a>) -> Self {
+        Self { world, before: None, messages: world.messages() }
     }
 }
 
 impl Locals for Scene<'_> {
     fn consumes_messages(&self) -> bool {
-        self.world.links.consume()
+        self.world.rules.links.consume()
     }
     #[inline]
     fn len(&self) -> usize {
@@ -346,20 +398,16 @@ impl Locals for Scene<'_> {
     }
     #[inline]
     fn address(&self, i: usize) -> Address {
-        self.world.nodes[i].subject.address
+        self.world.rules.addresses[i]
     }
     #[inline]
     fn local(&self, i: usize) -> &Local {
         match self.before {
-            Some((node, known)) if node == i => &known.subject.local,
-            _ => &self.world.nodes[i].subject.local,
+            Some((node, local)) if node == i => local,
+            _ => self.world.local(i),
         }
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
-        for sent in self.messages {
-            if visit(&sent.envelope).is_break() {
-                return;
-            }
-        }
+        let _ = self.messages.iter().try_for_each(|message| visit(self.world.table.envelope(*message)));
     }
 }

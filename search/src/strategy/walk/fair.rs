@@ -1,0 +1,150 @@
+//! The schedule of a fair run: among the connected nodes, every message arrives and every timer fires, in virtual time.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use framework::testing::Links;
+
+use super::random::Random;
+use super::table::{Move, Sort};
+use super::walker::Effects;
+use super::world::World;
+
+/// The bounds of a message's latency.
+const LATENCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(3));
+
+/// The number of events after which duplicates of messages in flight are dropped. A storm that grows with every heartbeat would
+/// otherwise keep the run from reaching its deadline.
+const STORM: usize = 5_000;
+
+pub(crate) struct FairRun {
+    /// For each node, whether it takes part.
+    pub(crate) connected: Vec<bool>,
+    /// The restarts and open choices, which happen before time passes.
+    urgent: VecDeque<Move>,
+    /// The other future events, by time and then by age.
+    agenda: BTreeMap<(Duration, u64), Move>,
+    added: u64,
+    now: Duration,
+    /// For each node, its timers on the agenda: the first of its queue.
+    scheduled: Vec<Vec<Move>>,
+    links: Links,
+    random: Random,
+    /// The number of events so far.
+    pub(crate) events: usize,
+}
+
+impl FairRun {
+    /// Schedules the messages in flight, the pending timers, and a restart of each connected node that is down.
+    pub(crate) fn new(world: &mut World<'_>, connected: Vec<bool>, in_flight: &[Move], seed: u64) -> Self {
+        let mut run = Self {
+            scheduled: vec![Vec::new(); connected.len()],
+            connected,
+            urgent: VecDeque::new(),
+            agenda: BTreeMap::new(),
+            added: 0,
+            now: Duration::ZERO,
+            links: world.rules.links,
+            random: Random::new(seed),
+            events: 0,
+        };
+        in_flight.iter().for_each(|message| run.send(*message));
+        for node in 0..world.len() {
+            if run.connected[node] {
+                run.wake(world, node);
+            }
+        }
+        run
+    }
+
+    fn wake(&mut self, world: &mut World<'_>, node: usize) {
+        if world.is_up(node) {
+            self.settle(world, node);
+        } else {
+            self.urgent.push_back(world.table.restart(node, world.rules));
+        }
+    }
+
+    pub(crate) fn now(&self) -> Duration {
+        self.now
+    }
+
+    /// Removes the next restart or choice.
+    pub(crate) fn pop_urgent(&mut self) -> Option<Move> {
+        self.urgent.pop_front()
+    }
+
+    /// Removes the next event, and advances the clock to it.
+    pub(crate) fn pop(&mut self) -> Option<Move> {
+        self.pop_urgent().or_else(|| {
+            let connected = &self.connected;
+            let ((time, _), step) =
+                std::iter::from_fn(|| self.agenda.pop_first()).find(|(_, step)| connected[step.node()])?;
+            self.now = time;
+            Some(step)
+        })
+    }
+
+    /// Schedules what follows from an event. Returns `false` if the event was passed over, and so blocks its link or its node.
+    pub(crate) fn follow(&mut self, world: &mut World<'_>, step: Move, effects: &Effects) -> bool {
+        let node = step.node();
+        self.events += 1;
+        if !world.is_up(node) {
+            // No restart was left.
+            self.connected[node] = false;
+            return true;
+        }
+        if !effects.happened && (self.links.consume() || world.local(node).is_choosing()) {
+            return false;
+        }
+        let scheduled = &mut self.scheduled[node];
+        if step.sort == Sort::Timer
+            && let Some(place) = scheduled.iter().position(|timer| *timer == step)
+        {
+            scheduled.remove(place);
+        }
+        for &place in world.local(node).cancelled().iter().filter(|_| effects.happened) {
+            // Later places are those of timers that the same handler set.
+            if place < scheduled.len() {
+                let cancelled = scheduled.remove(place);
+                self.agenda.retain(|_, other| *other != cancelled);
+            }
+        }
+        effects.sent.iter().for_each(|message| self.send(*message));
+        self.settle(world, node);
+        true
+    }
+
+    /// Decides a node's open choice at once, or else schedules its new timers.
+    fn settle(&mut self, world: &mut World<'_>, node: usize) {
+        if world.local(node).is_choosing() {
+            let options = world.local(node).timers.offers();
+            let option = options[self.random.below(options.len())].clone();
+            return self.urgent.push_front(world.table.timer(node, option, world.rules));
+        }
+        while let Some(timer) = world.local(node).timers.timers().get(self.scheduled[node].len()).cloned() {
+            let length = self.random.between(timer.length.at_least(), timer.length.at_most());
+            let timer = world.table.timer(node, timer, world.rules);
+            self.scheduled[node].push(timer);
+            self.add(length, timer);
+        }
+    }
+
+    fn send(&mut self, message: Move) {
+        let is_storm = || {
+            self.events > STORM
+                && !self.links.consume()
+                && self.agenda.values().any(|other| *other == message)
+        };
+        if self.connected.get(message.node()) == Some(&true) && !is_storm() {
+            let latency =
+                if self.links.keep_order() { LATENCY.0 } else { self.random.between(LATENCY.0, LATENCY.1) };
+            self.add(latency, message);
+        }
+    }
+
+    fn add(&mut self, after: Duration, step: Move) {
+        self.agenda.insert((self.now.saturating_add(after), self.added), step);
+        self.added += 1;
+    }
+}

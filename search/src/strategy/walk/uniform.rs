@@ -1,0 +1,217 @@
+//! The schedule of a random search: any event may be next, except those that are known to change nothing.
+
+use std::ops::Range;
+
+use framework::testing::PendingTimer;
+
+use super::choices::{Choices, FRESH};
+use super::random::Random;
+use super::sampler::Care;
+use super::table::Move;
+use super::walked::{End, Walked};
+use super::walker::{Effects, Stop, Walker};
+use super::world::World;
+use crate::results::Budget;
+
+/// The number of first steps of a search whose probes check everything. A small search thus samples nothing.
+const CAREFUL_STEPS: u64 = 1_500;
+
+/// Takes the probes of a block, until one has a finding or `states` states are spent. If probes `are_few`, none wastes its depth.
+pub(crate) fn probes(walker: Walker<'_>, numbers: Range<u64>, states: u64, are_few: bool) -> Walked {
+    walker.run(&|walker| {
+        let mut menu = Menu::default();
+        for number in numbers.clone() {
+            if walker.is_over() {
+                break;
+            }
+            let is_early = numbers.start == 0 && walker.walked.states < CAREFUL_STEPS;
+            walker.care = match (walker.sampler.is_careful() || is_early, are_few) {
+                (true, _) => Care::Full,
+                (false, true) => Care::Exact,
+                (false, false) => walker.plan.care,
+            };
+            walker.random = Random::of_probe(walker.plan.seed, number);
+            walker.collect_garbage();
+            walker.jump_to_start();
+            menu.fill(&walker.world, |_| true);
+            if let Err(Stop::Search(end)) = probe(walker, &mut menu, states) {
+                return Err(end);
+            }
+            walker.walked.probes += 1;
+            walker.walked.bytes = walker.walked.bytes.max(walker.world.bytes());
+        }
+        Ok(())
+    })
+}
+
+/// Walks until the probe is deep enough, or nothing can change any more.
+fn probe(walker: &mut Walker<'_>, menu: &mut Menu, states: u64) -> Result<(), Stop> {
+    while walker.depth() < walker.plan.deepest && !walker.is_over() {
+        let spent =
+            [(walker.walked.states >= states, Budget::States), (walker.is_too_large(), Budget::Memory)];
+        if let Some((_, budget)) = spent.into_iter().find(|(is_spent, _)| *is_spent) {
+            walker.check_invariants()?;
+            return Err(End::spent(budget).into());
+        }
+        if menu.step(walker)?.is_none() {
+            break;
+        }
+    }
+    Ok(walker.check_invariants()?)
+}
+
+/// The place of an event in a [`Menu`].
+#[derive(Clone, Copy)]
+enum Choice {
+    Deliver(usize),
+    Fire(usize),
+    Crash,
+    Restart,
+}
+
+/// The events of a uniform walk, by node.
+#[derive(Default)]
+pub(crate) struct Menu {
+    inboxes: Vec<Choices<Move>>,
+    timers: Vec<Choices<PendingTimer>>,
+}
+
+impl Menu {
+    /// Lists the events of a state.
+    pub(crate) fn fill(&mut self, world: &World<'_>, is_fresh: impl Fn(Move) -> bool) {
+        self.inboxes.resize_with(world.len(), Choices::default);
+        self.timers.resize_with(world.len(), Choices::default);
+        for node in 0..world.len() {
+            self.inboxes[node].clear();
+            self.refresh(world, node);
+            if world.rules.links.consume() {
+                self.refill(world, node);
+            }
+        }
+        if !world.rules.links.consume() {
+            world.messages().iter().for_each(|message| self.offer(world, *message, is_fresh(*message)));
+        }
+    }
+
+    /// Takes a step. Returns `None` if no event changes anything.
+    pub(crate) fn step(&mut self, walker: &mut Walker<'_>) -> Result<Option<Effects>, Stop> {
+        // A fast walk pays for each duplicate that changes nothing with a step of its depth.
+        let stale_max = if walker.care == Care::Fast { FRESH } else { usize::MAX };
+        loop {
+            let (crashes, others) = self.weights(&walker.world, stale_max);
+            if others == 0 {
+                walker.check_rest()?;
+                if crashes == 0 {
+                    return Ok(None);
+                }
+            }
+            let (node, choice) = self.draw(&walker.world, crashes + others, stale_max, &mut walker.random);
+            let World { table, rules, .. } = &mut walker.world;
+            let step = match choice {
+                Choice::Deliver(place) => *self.inboxes[node].get(place),
+                Choice::Fire(place) => table.timer(node, self.timers[node].get(place).clone(), rules),
+                Choice::Crash => table.crash(node, rules),
+                Choice::Restart => table.restart(node, rules),
+            };
+            let known = walker.world.messages().len();
+            let effects = walker.take(step, true)?;
+            let is_first = matches!(choice, Choice::Deliver(place) if self.inboxes[node].is_fresh(place));
+            // As long as its node stays as it is, an event does nothing new, but a crash in its handler may.
+            match choice {
+                _ if effects.interruptible && !effects.changed => {}
+                Choice::Deliver(place) => self.inboxes[node].close(place),
+                Choice::Fire(place) => self.timers[node].close(place),
+                Choice::Crash | Choice::Restart if effects.happened => {}
+                // A handler that is passed over would be drawn forever.
+                Choice::Crash | Choice::Restart if others <= FRESH * walker.world.len() => return Ok(None),
+                Choice::Crash | Choice::Restart => {}
+            }
+            if !effects.is_step {
+                continue;
+            }
+            let world = &walker.world;
+            if world.rules.links.consume() {
+                let receivers =
+                    effects.sent.iter().map(|message| message.node()).filter(|to| *to < world.len());
+                receivers.chain([node]).for_each(|receiver| self.refill(world, receiver));
+            } else {
+                world.messages()[known..].iter().for_each(|message| self.offer(world, *message, true));
+            }
+            if effects.changed || world.rules.links.consume() || is_first && walker.care == Care::Fast {
+                self.refresh(world, node);
+            }
+            return Ok(Some(effects));
+        }
+    }
+
+    fn offer(&mut self, world: &World<'_>, message: Move, is_fresh: bool) {
+        if world.rules.lets_through(message.from(), message.node()) {
+            let inbox = &mut self.inboxes[message.node()];
+            if is_fresh { inbox.add(message) } else { inbox.add_stale(message) }
+        }
+    }
+
+    /// Lists the messages that can arrive at a node over links that consume them. One that would drop earlier ones is less likely.
+    fn refill(&mut self, world: &World<'_>, node: usize) {
+        self.inboxes[node].clear();
+        for message in (0..world.len()).flat_map(|from| world.deliverable(from)) {
+            if message.node() == node {
+                self.offer(world, message, world.is_next(message));
+            }
+        }
+    }
+
+    /// Opens all events of a node that has changed.
+    fn refresh(&mut self, world: &World<'_>, node: usize) {
+        self.inboxes[node].reopen();
+        self.timers[node].clear();
+        world.fireable(node).for_each(|timer| self.timers[node].add(timer.clone()));
+    }
+
+    /// Returns the weights of the open crashes, and of all other open events.
+    fn weights(&self, world: &World<'_>, stale_max: usize) -> (usize, usize) {
+        (0..world.len()).fold((0, 0), |(crashes, others), node| {
+            if world.is_up(node) {
+                let own = self.inboxes[node].weight(stale_max) + self.timers[node].weight(stale_max);
+                (crashes + weight(world.may_crash(node)), others + own)
+            } else {
+                (crashes, others + weight(world.may_restart()))
+            }
+        })
+    }
+
+    /// Draws one of the open events, whose weights add up to `total`.
+    fn draw(
+        &self,
+        world: &World<'_>,
+        total: usize,
+        stale_max: usize,
+        random: &mut Random,
+    ) -> (usize, Choice) {
+        let mut left = random.below(total);
+        let mut within = |weight: usize| {
+            let number = left;
+            left = left.wrapping_sub(weight);
+            (number < weight).then_some(number)
+        };
+        for (node, (inbox, timers)) in self.inboxes.iter().zip(&self.timers).enumerate() {
+            if !world.is_up(node) {
+                if within(weight(world.may_restart())).is_some() {
+                    return (node, Choice::Restart);
+                }
+            } else if let Some(number) = within(inbox.weight(stale_max)) {
+                return (node, Choice::Deliver(inbox.place(number, random)));
+            } else if let Some(number) = within(timers.weight(stale_max)) {
+                return (node, Choice::Fire(timers.place(number, random)));
+            } else if within(weight(world.may_crash(node))).is_some() {
+                return (node, Choice::Crash);
+            }
+        }
+        unreachable!("a number below the weight of all open events belongs to one of them")
+    }
+}
+
+/// Returns the weight of a crash or a restart, if it may happen.
+fn weight(may_happen: bool) -> usize {
+    if may_happen { FRESH } else { 0 }
+}

@@ -1,0 +1,181 @@
+//! Calls handlers under the watchdog, and audits some of the calls as an exhaustive search does all.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use framework::model::Applied;
+use framework::testing::{EncodeError, Event, Local, Sent, guard};
+use supervisor::Activity;
+
+use super::Walker;
+use crate::model::digest::{self, HandlerName};
+use crate::model::handler::{Effect, Lent, Subject};
+use crate::storage::space::{FaultKind, GROWTH_BYTES};
+use crate::strategy::walk::lock;
+use crate::strategy::walk::sampler::Care;
+use crate::strategy::walk::table::Move;
+use crate::strategy::walk::walked::{End, Found};
+use crate::strategy::walk::world::fingerprint;
+
+/// The outcome of a handler.
+pub(super) struct Called {
+    pub(super) sent: Vec<Sent>,
+    pub(super) persisted: bool,
+    /// The number of calls of persist, from the first, before which a crash has to be considered; 0 unless it was asked for.
+    pub(super) interruptions: usize,
+}
+
+/// The outcome of a move that was only tried.
+pub(crate) struct Preview {
+    /// The node afterwards, if it has changed.
+    pub(crate) changed: Option<Local>,
+    pub(crate) sends: bool,
+}
+
+/// The result of a handler, which may also have panicked.
+type Attempt = Result<Result<Called, EncodeError>, guard::Panic>;
+
+fn attempt(local: &mut Local, event: &Event, counts_interruptions: bool) -> Attempt {
+    guard::catch(|| {
+        if counts_interruptions {
+            let Applied { sent, crash_points, .. } = local.apply(event.node(), event.transition())?;
+            return Ok(Called { sent, persisted: false, interruptions: crash_points });
+        }
+        let unsaved = event.with_stimulus(|stimulus| local.handle_unsaved(event.node(), stimulus))?;
+        unsaved.sent.iter().try_for_each(|(_, message)| message.encoded().map(drop))?;
+        Ok(Called { sent: unsaved.sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
+    })
+}
+
+impl Walker<'_> {
+    /// Prepares the call of a handler: notes the way to it, and perhaps audits it. Returns `false` if it is to be skipped.
+    pub(super) fn may_call(&mut self, step: Move) -> Result<bool, End> {
+        let mut way = lock(self.way);
+        let known = way.table.len();
+        way.table.extend(self.world.table.entries[known..].iter().map(|entry| entry.event.clone()));
+        way.path.truncate(self.noted);
+        way.path.extend_from_slice(&self.world.path[self.noted..]);
+        way.path.push(step);
+        drop(way);
+        self.noted = self.world.path.len();
+        self.walked.calls += 1;
+
+        // If a handler ends the process, its supervisor starts a thorough search, which notes each call.
+        let supervision = self.plan.settings.supervision;
+        let is_drawn = self.sampler.audits(self.world.table[step].kind);
+        if is_drawn || self.care == Care::Full || supervision.thorough || !supervision.fatal.is_empty() {
+            self.audit(step)
+        } else {
+            Ok(true)
+        }
+    }
+
+    /// Runs a handler in place. Returns `None` if its panic is to be ignored, which leaves the node in any state.
+    pub(super) fn call(&mut self, step: Move, counts_interruptions: bool) -> Result<Option<Called>, End> {
+        self.running.store(self.call_number(), Ordering::Relaxed);
+        let attempt = self.world.change(step, |local, event| attempt(local, event, counts_interruptions));
+        self.running.store(0, Ordering::Relaxed);
+        self.judge(attempt)
+    }
+
+    /// Runs a handler on a copy of its node. Returns `None` if the move cannot happen.
+    pub(crate) fn preview(&mut self, step: Move) -> Result<Option<Preview>, End> {
+        if !self.world.allows(step) || !self.may_call(step)? {
+            return Ok(None);
+        }
+        let before = self.fingerprint(step.node())?;
+        self.running.store(self.call_number(), Ordering::Relaxed);
+        let mut local = self.world.local(step.node()).clone();
+        let attempt = attempt(&mut local, &self.world.table[step].event, false);
+        self.running.store(0, Ordering::Relaxed);
+        let Some(called) = self.judge(attempt)? else { return Ok(None) };
+        let after = fingerprint(&local, &mut self.world.encoded).map_err(|error| self.unsound(&error))?;
+        let (changed, sends) = (after != before, !called.sent.is_empty());
+        self.counts.handled(step, &self.world.table, changed || sends);
+        Ok(Some(Preview { changed: changed.then_some(local), sends }))
+    }
+
+    /// Returns the hash of a node's bytes.
+    pub(crate) fn fingerprint(&mut self, node: usize) -> Result<u64, End> {
+        self.world.facts(node).fingerprint.map_or_else(|| self.encode(node), Ok)
+    }
+
+    fn encode(&mut self, node: usize) -> Result<u64, End> {
+        let fingerprint = self.world.encode(node).map_err(|error| self.unsound(&error))?;
+        let size = self.world.encoded.len();
+        let largest = self.walked.largest[node].as_ref().map_or(0, |largest| largest.bytes.len());
+        if size >= GROWTH_BYTES && size > largest {
+            self.walked.largest[node] = Some(self.subject(node));
+        }
+        Ok(fingerprint)
+    }
+
+    /// Returns a copy of the node that was last encoded.
+    fn subject(&self, node: usize) -> Subject {
+        let (local, bytes) = (Arc::new(self.world.local(node).clone()), self.world.encoded[..].into());
+        Subject { address: self.plan.rules.addresses[node], local, bytes }
+    }
+
+    /// Returns a number that tells the watchdog this call from the thread's others.
+    fn call_number(&self) -> u64 {
+        self.block << 40 | self.walked.calls
+    }
+
+    /// Runs a handler on copies of its node, with all checks. Returns `false` if its failure is to be skipped.
+    #[cold]
+    fn audit(&mut self, step: Move) -> Result<bool, End> {
+        self.encode(step.node())?;
+        let (event, supervision) = (&self.world.table[step].event, self.plan.settings.supervision);
+        let mut noted = None;
+        if supervision.thorough || !supervision.fatal.is_empty() {
+            let local = digest::of_local(event.node(), &self.world.encoded);
+            let (name, digest) = event
+                .with_stimulus(|stimulus| (HandlerName::of(stimulus), digest::of_input(local, stimulus)));
+            match supervision.fate(digest) {
+                Some(fatal) if supervision.pass_over_fatal => {
+                    let passed = format!("{} of {}: {}", event.handler(), event.node(), fatal.problem);
+                    self.walked.passed_over.insert(passed);
+                    return Ok(false);
+                }
+                Some(fatal) => {
+                    let kind = if fatal.hangs { FaultKind::Hung } else { FaultKind::Died };
+                    return Err(self.fault(kind, fatal.problem.clone()));
+                }
+                None => noted = supervision.note(Activity::Handler, &event.node(), &name, digest),
+            }
+        }
+        self.running.store(self.call_number(), Ordering::Relaxed);
+        let subject = self.subject(step.node());
+        drop(noted);
+        let effect = if supervision.thorough {
+            subject.try_all(std::slice::from_ref(event), supervision, |_| {}).remove(0)
+        } else {
+            subject.try_alone(event, &mut Lent::default())
+        };
+        self.running.store(0, Ordering::Relaxed);
+        match effect {
+            Effect::Panicked(text) => self.judge(Err(guard::Panic { text })).map(|_| false),
+            Effect::Unsound(problem) => Err(self.fault(FaultKind::Unsound, problem)),
+            _ => Ok(true),
+        }
+    }
+
+    fn judge(&self, attempt: Attempt) -> Result<Option<Called>, End> {
+        match attempt {
+            Ok(called) => called.map(Some).map_err(|error| self.unsound(&error)),
+            Err(panic) if self.plan.settings.faults.ignored.has_panic(&panic.text) => Ok(None),
+            Err(panic) => Err(self.fault(FaultKind::Panicked, panic.text)),
+        }
+    }
+
+    fn unsound(&self, error: &EncodeError) -> End {
+        self.fault(FaultKind::Unsound, error.to_string())
+    }
+
+    /// Returns the end of a walk whose last handler is at fault.
+    #[cold]
+    pub(super) fn fault(&self, kind: FaultKind, problem: String) -> End {
+        let events = lock(self.way).events();
+        End::Found(Box::new(Found::fault(&self.plan.start, events, kind, problem)))
+    }
+}
