@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::model::Applied;
-use framework::testing::{EncodeError, Event, Local, Payload, PendingTimer, Stimulus, Value};
+use framework::testing::{EncodeError, Event, Local, Payload, Value};
 use supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
@@ -24,8 +24,6 @@ pub(crate) enum Effect {
         sent: Vec<(Address, Payload)>,
         /// The number of calls of persist, from the first, before which a crash has to be considered.
         interruptions: usize,
-        /// The pending timers that were cancelled. A reset may leave the bytes as they are, but it moves a deadline.
-        cancelled: Vec<PendingTimer>,
     },
     /// The handler panicked.
     Panicked(String),
@@ -43,20 +41,11 @@ pub(crate) struct Subject {
 
 /// The memory that the trials of one node share.
 #[derive(Default)]
-pub(crate) struct Lent {
+struct Lent {
     bytes: (Vec<u8>, Vec<u8>),
     /// The node after the last first run, if it did not change. The next first run uses it, which saves a copy. The
     /// second run never does, so hidden state that is not in the bytes makes the two runs differ.
     unchanged: Option<Local>,
-    /// The node as its bytes say. Each second run uses a copy of it.
-    rebuilt: Option<Local>,
-}
-
-impl Lent {
-    /// Forgets the node. It has changed.
-    pub(crate) fn forget(&mut self) {
-        (self.unchanged, self.rebuilt) = (None, None);
-    }
 }
 
 /// The outcome of one run of a handler.
@@ -126,7 +115,7 @@ impl Subject {
                     let (text, digest) = named(i);
                     noted.next(Activity::Handler, &self.address, &text, digest);
                 }
-                let effect = self.compare(|_| Ok(copy.clone()), event, &mut lent);
+                let effect = self.compare(|| Ok(copy.clone()), event, &mut lent);
                 let effect = effect.unwrap_or_else(Effect::Unsound);
                 if let (true, Effect::Change { local, sent, .. }) = (supervision.try_debug, &effect) {
                     try_debug(local.as_ref().map_or(&self.local, |(local, _)| local), sent);
@@ -140,20 +129,13 @@ impl Subject {
         effects
     }
 
-    /// Tries a single event on the node, with the same checks as [`try_all`](Self::try_all), but without notes. `lent` is
-    /// used with this node only.
+    /// Tries a single event on the node, with the same checks as [`try_all`](Self::try_all), but without notes.
     ///
     /// A copy that differs from the node makes the two runs differ, unless the handler overwrites the difference. So the
     /// copy itself is only compared to find the reason: that would be one more encoding for each event.
-    pub(crate) fn try_alone(&self, event: &Event, lent: &mut Lent) -> Effect {
-        let mut rebuilt = lent.rebuilt.take();
-        let copy = |changes| {
-            let copy = rebuilt.take().map_or_else(|| self.decoded(), Ok)?;
-            // After a change, a walk has no more events for this node.
-            Ok(if changes { copy } else { rebuilt.insert(copy).clone() })
-        };
-        let effect = self.compare(copy, event, lent).unwrap_or_else(Effect::Unsound);
-        lent.rebuilt = rebuilt;
+    pub(crate) fn try_alone(&self, event: &Event) -> Effect {
+        let effect =
+            self.compare(|| self.decoded(), event, &mut Lent::default()).unwrap_or_else(Effect::Unsound);
         if matches!(effect, Effect::Unsound(_) | Effect::Panicked(_))
             && let Err(problem) = self.rebuild()
         {
@@ -166,10 +148,10 @@ impl Subject {
         }
     }
 
-    /// Runs the handler twice and compares the results. The argument of `copy` is whether the first run changed the node.
+    /// Runs the handler twice and compares the results. `copy` makes the node of the second run.
     fn compare(
         &self,
-        copy: impl FnOnce(bool) -> Result<Local, String>,
+        copy: impl FnOnce() -> Result<Local, String>,
         event: &Event,
         lent: &mut Lent,
     ) -> Result<Effect, String> {
@@ -177,24 +159,25 @@ impl Subject {
         let first_copy = || Ok(used.unwrap_or_else(|| Local::clone(&self.local)));
         let first = self.run(first_copy, event, std::mem::take(&mut lent.bytes.0))?;
         let changed = first.as_ref().is_ok_and(|run| run.bytes[..] != self.bytes[..]);
-        let second = self.run(|| copy(changed), event, std::mem::take(&mut lent.bytes.1))?;
+        let second = self.run(copy, event, std::mem::take(&mut lent.bytes.1))?;
         match (first, second) {
             (Ok(first), Ok(second)) => {
                 if first.bytes != second.bytes || first.sent != second.sent {
                     return Err(difference(&first, &second));
                 }
                 let Run { local, bytes, sent, interruptions } = first;
-                let cancelled = self.cancelled(event, &local);
+                // A reset may leave the bytes as they are, but it moves a deadline.
+                let cancels = !local.cancelled().is_empty();
                 let effect = if changed {
                     let local = Some((Arc::new(local), bytes[..].into()));
-                    Effect::Change { local, sent, interruptions, cancelled }
+                    Effect::Change { local, sent, interruptions }
                 } else {
                     lent.unchanged = Some(local);
                     // A handler that saves two values and ends with the one saved before can be interrupted in between.
-                    if sent.is_empty() && interruptions == 0 && cancelled.is_empty() {
+                    if sent.is_empty() && interruptions == 0 && !cancels {
                         Effect::None
                     } else {
-                        Effect::Change { local: None, sent, interruptions, cancelled }
+                        Effect::Change { local: None, sent, interruptions }
                     }
                 };
                 lent.bytes = (bytes, second.bytes);
@@ -209,25 +192,6 @@ impl Subject {
                 Err(format!("it panicked in one of two runs on the same input: `{}`; {CAUSES}", panic.text))
             }
         }
-    }
-
-    /// Returns those of the node's timers that an event cancelled.
-    fn cancelled(&self, event: &Event, after: &Local) -> Vec<PendingTimer> {
-        if after.cancelled().is_empty() || matches!(event, Event::Crash { .. }) {
-            return Vec::new();
-        }
-        let mut queue = self.local.timers.clone();
-        if let (Some(Stimulus::Timer(timer)), _) | (_, Event::Fire { timer, .. }) =
-            (self.local.suspended(), event)
-        {
-            queue.remove(timer);
-        }
-        let (mut timers, mut cancelled) = (queue.timers().to_vec(), Vec::new());
-        for &place in after.cancelled() {
-            // Later places are those of timers that the same handler set.
-            cancelled.extend((place < timers.len()).then(|| timers.remove(place)));
-        }
-        cancelled
     }
 
     /// Returns a copy of the node made from its bytes, or the problem with it.

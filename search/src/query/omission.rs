@@ -14,7 +14,7 @@ use crate::settings::Settings;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Omission {
-    /// Walks sampled the executions.
+    /// Walks sampled the executions, and the checks of state invariants and handlers in them.
     Sampled,
     /// The states after this many.
     States(u64),

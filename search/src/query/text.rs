@@ -13,6 +13,10 @@ use crate::results::{Stats, Verdict};
 /// The most events that are listed on the way into a trap.
 const EVENTS_MAX: usize = 15;
 
+/// What walks do not check at every step.
+const SAMPLED: &str =
+    "sampled: executions, state invariants and the determinism of handlers; other properties saw every step";
+
 impl Report {
     /// Returns the first line: the verdict of [`results`](Self::results), or what prevents a pass in spite of it.
     pub fn headline(&self) -> String {
@@ -46,6 +50,9 @@ impl Report {
             }
             0 => add("no state was visited".to_owned()),
             _ => add(results.coverage.to_string()),
+        }
+        if self.omissions.contains(&Omission::Sampled) {
+            lines.push(SAMPLED.to_owned());
         }
         if matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous) {
             lines.extend(Omission::line(&self.omissions).map(|line| one_line(&line)));

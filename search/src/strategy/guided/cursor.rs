@@ -248,7 +248,11 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let rules = &self.walker.plan.rules;
         if rules.links.consume() {
             let flies = |message: &Move| {
-                if rules.links.may_lose() { self.in_flight.contains(message) } else { rules.lets_through(message.from(), message.node()) }
+                if rules.links.may_lose() {
+                    self.in_flight.contains(message)
+                } else {
+                    rules.lets_through(message.from(), message.node())
+                }
             };
             self.in_flight = self.walker.world.messages().iter().copied().filter(flies).collect();
         }

@@ -148,8 +148,9 @@ pub(super) fn run(
 
 fn in_context(outcome: &Outcome, connected: &[Address], patience: Duration) -> Outcome {
     let names: Vec<String> = connected.iter().map(Address::to_string).collect();
+    let context = format!("after {patience:?} of reliable links among {}", names.join(", "));
     let reason =
-        format!("{}, after {patience:?} of reliable links among {}", outcome.reason(), names.join(", "));
+        if outcome.reason().is_empty() { context } else { format!("{}, {context}", outcome.reason()) };
     outcome.clone().because(reason)
 }
 

@@ -9,7 +9,7 @@ use supervisor::Activity;
 
 use super::Walker;
 use crate::model::digest::{self, HandlerName};
-use crate::model::handler::{Effect, Lent, Subject};
+use crate::model::handler::{Effect, Subject};
 use crate::storage::space::{FaultKind, GROWTH_BYTES};
 use crate::strategy::walk::lock;
 use crate::strategy::walk::sampler::Care;
@@ -150,7 +150,7 @@ impl Walker<'_> {
         let effect = if supervision.thorough {
             subject.try_all(std::slice::from_ref(event), supervision, |_| {}).remove(0)
         } else {
-            subject.try_alone(event, &mut Lent::default())
+            subject.try_alone(event)
         };
         self.running.store(0, Ordering::Relaxed);
         match effect {
