@@ -59,6 +59,7 @@ impl Walker<'_> {
         drop(way);
         self.noted = self.world.path.len();
         self.walked.calls += 1;
+        self.audited = None;
 
         // If a handler ends the process, its supervisor starts a thorough search, which notes each call.
         let supervision = self.plan.settings.supervision;
@@ -72,6 +73,11 @@ impl Walker<'_> {
 
     /// Runs a handler in place. Returns `None` if its panic is to be ignored, which leaves the node in any state.
     pub(super) fn call(&mut self, step: Move, counts_interruptions: bool) -> Result<Option<Called>, End> {
+        if let Some((after, called)) = self.audited.take() {
+            self.world.change(step, |local, _| *local = after);
+            let interruptions = if counts_interruptions { called.interruptions } else { 0 };
+            return Ok(Some(Called { interruptions, ..called }));
+        }
         self.running.store(self.call_number(), Ordering::Relaxed);
         let attempt = self.world.change(step, |local, event| attempt(local, event, counts_interruptions));
         self.running.store(0, Ordering::Relaxed);
@@ -156,6 +162,12 @@ impl Walker<'_> {
         match effect {
             Effect::Panicked(text) => self.judge(Err(guard::Panic { text })).map(|_| false),
             Effect::Unsound(problem) => Err(self.fault(FaultKind::Unsound, problem)),
+            // A foreign node would have to replay its history for another run. A fast walk needs to know whether it persisted.
+            Effect::Change { local: Some((after, _)), sent, interruptions } if self.care > Care::Fast => {
+                let called = Called { sent, persisted: false, interruptions };
+                self.audited = Some((Arc::unwrap_or_clone(after), called));
+                Ok(true)
+            }
             _ => Ok(true),
         }
     }

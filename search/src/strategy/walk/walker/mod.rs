@@ -7,6 +7,8 @@ mod confirm;
 use std::rc::Rc;
 use std::sync::atomic::Ordering;
 
+use framework::testing::Local;
+
 use super::answers::Answers;
 use super::counts::Counts;
 use super::lock;
@@ -64,6 +66,8 @@ pub(crate) struct Walker<'p> {
     pub(crate) sampler: Sampler,
     pub(crate) walked: Walked,
     start: Rc<Snapshot>,
+    /// The result of the latest audit, if the next call can use it.
+    audited: Option<(Local, call::Called)>,
     counts: Counts,
     answers: Answers,
     way: &'p Way,
@@ -84,6 +88,7 @@ impl<'p> Walker<'p> {
             random: Random::of_probe(plan.seed, block),
             sampler: Sampler::new(Random::of_probe(!plan.seed, block), plan.settings.invariants.len()),
             walked: Walked::new(&plan.settings, nodes),
+            audited: None,
             counts: Counts::new(nodes),
             answers: Answers::new(&plan.settings, nodes),
             way,
