@@ -23,6 +23,7 @@ mod memory;
 mod output;
 mod plan;
 mod progress;
+mod stopwatch;
 mod supervision;
 mod supervisor;
 
@@ -33,5 +34,6 @@ pub use journal::{Journal, Noted};
 pub use memory::{default_limit, limit_memory};
 pub use output::Output;
 pub use progress::{CancelToken, Progress, ProgressCallback};
+pub use stopwatch::Stopwatch;
 pub use supervision::{Activity, FatalInput, Note, Supervision, digest_of_text};
 pub use supervisor::{Supervised, Supervisor, address_space};

@@ -12,7 +12,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
 
@@ -22,6 +22,7 @@ use crate::journal::Journal;
 use crate::output::{Output, Reader};
 use crate::plan::{CANCEL, Plan, SUPERVISED};
 use crate::progress::{CancelToken, ProgressCallback};
+use crate::stopwatch::Stopwatch;
 use crate::supervision::{Activity, FatalInput, Note};
 
 /// A process is killed when the same code has run for this many times the time limit of a handler. The process itself
@@ -49,7 +50,7 @@ pub struct Supervisor {
     /// The bytes of address space that a process may have. This must be more than a search needs: stacks and memory
     /// that the allocator keeps for later count as well.
     pub memory: Option<u64>,
-    /// The time limit for all runs together. Only a safety net: grades must not depend on it.
+    /// The time limit for all runs together, on a [`Stopwatch`]. Only a safety net: grades must not depend on it.
     pub time: Option<Duration>,
     /// The time limit of a handler, as in the settings of the search.
     pub handler_time: Duration,
@@ -131,11 +132,11 @@ impl Supervisor {
     /// When the process cannot be started, or files for it cannot be created.
     pub fn run(&self, command: &mut Command) -> io::Result<Supervised> {
         let folder = Folder::make()?;
-        let begun = Instant::now();
+        let mut spent = Duration::ZERO;
         let mut lessons = Lessons::default();
         let mut deaths = Vec::new();
         loop {
-            let run = self.run_once(command, &folder.0, deaths.len(), &lessons, begun)?;
+            let run = self.run_once(command, &folder.0, deaths.len(), &lessons, &mut spent)?;
             let again = match &run.result {
                 Ok(_) => false,
                 Err(death) => {
@@ -160,7 +161,7 @@ impl Supervisor {
         folder: &Path,
         number: usize,
         lessons: &Lessons,
-        begun: Instant,
+        spent: &mut Duration,
     ) -> io::Result<Run> {
         let plan = Plan {
             journal: folder.join(format!("journal-{number}")),
@@ -198,6 +199,7 @@ impl Supervisor {
 
         let mut look = Look::new(&journal, self.handler_time, lessons.thorough);
         let mut told = false;
+        let (mut watch, before) = (Stopwatch::of(process.id()), *spent);
         let mut nap = Duration::from_millis(1);
         let killed = loop {
             if has_ended(group.0)? {
@@ -208,10 +210,12 @@ impl Supervisor {
                 tell(&format!("{CANCEL}\n"));
                 told = true;
             }
-            if let Some(death) = look.look(nap, self.progress.as_ref()) {
+            let now = before + watch.elapsed();
+            let lap = now - std::mem::replace(spent, now);
+            if let Some(death) = look.look(lap, self.progress.as_ref()) {
                 break Some(death);
             }
-            if let Some(time) = self.time.filter(|time| begun.elapsed() >= *time) {
+            if let Some(time) = self.time.filter(|time| now >= *time) {
                 break Some(Death { cause: Cause::TimeOver(time), at: look.lasting() });
             }
             nap = (nap * 3 / 2).min(LOOK);
@@ -272,7 +276,7 @@ struct Look<'a> {
     journal: &'a Journal,
     handler_time: Duration,
     thorough: bool,
-    /// The time for which each note has been seen. Only time in which this process was awake counts.
+    /// The time for which each note has been seen.
     seen: BTreeMap<u64, Duration>,
     /// The time since anything new was noted.
     silence: Duration,
@@ -286,10 +290,10 @@ impl<'a> Look<'a> {
         Self { journal, handler_time, thorough, seen, silence, latest: 0, progress: 0 }
     }
 
-    /// Checks the journal after a pause. Returns a death if the process is to be killed.
-    fn look(&mut self, nap: Duration, progress: Option<&ProgressCallback>) -> Option<Death> {
+    /// Checks the journal after a pause, of which `lap` counts. Returns a death if the process is to be killed.
+    fn look(&mut self, lap: Duration, progress: Option<&ProgressCallback>) -> Option<Death> {
         let notes = self.journal.notes().ok()?;
-        self.silence += nap;
+        self.silence += lap;
         if let Some((number, now)) = self.journal.last_progress()
             && number != self.progress
         {
@@ -305,7 +309,7 @@ impl<'a> Look<'a> {
         self.seen.retain(|sequence, _| notes.iter().any(|note| note.sequence == *sequence));
         for note in notes {
             let seen = self.seen.entry(note.sequence).or_default();
-            *seen += nap;
+            *seen += lap;
             // A long report is covered by few notes.
             let factor = if note.activity == Activity::Report { PATIENCE * PATIENCE } else { PATIENCE };
             if *seen > self.handler_time * factor {

@@ -18,7 +18,7 @@ use framework::testing::{
     Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload,
     PendingTimer, Stimulus, System, View, within_budget,
 };
-use supervisor::{Activity, FatalInput, Noted, Supervision};
+use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::model::digest::{self, HandlerName};
@@ -206,7 +206,11 @@ impl State {
             // The receiver is gone if this took too long.
             let _ = done.send(Self::run_inits_twice(&nodes, &at, supervision));
         });
-        result.recv_timeout(INIT_TIME).unwrap_or_else(|error| {
+        let poll = |pause| {
+            Some(result.recv_timeout(pause))
+                .filter(|got| !got.as_ref().is_err_and(RecvTimeoutError::is_timeout))
+        };
+        Stopwatch::wait(INIT_TIME, poll).unwrap_or(Err(RecvTimeoutError::Timeout)).unwrap_or_else(|error| {
             let i = started.load(Ordering::Relaxed);
             let (address, node) = system.nodes().nth(i).expect("some node was being started");
             if error == RecvTimeoutError::Disconnected {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use crossbeam::channel;
 use framework::testing::Event;
 use rayon::{ThreadPool, ThreadPoolBuilder};
-use supervisor::Supervision;
+use supervisor::{Stopwatch, Supervision};
 
 use crate::model::handler::{Effect, Subject};
 use framework::testing::guard;
@@ -150,9 +150,10 @@ impl Pool {
         let (done, result_of_task) = channel::unbounded();
         let mut results: Vec<Option<R>> = tasks.iter().map(|_| None).collect();
         let mut waiting = tasks.len();
-        // The number that each task was last running, and in how many checks. Checks are counted instead of time,
-        // because handlers do not run while the machine is asleep.
-        let mut seen: Vec<(u64, u32)> = vec![(0, 0); tasks.len()];
+        // The number that each task was last running, and the time at which it was first seen again. Only then is the
+        // stopwatch read, which is slow.
+        let mut seen: Vec<(u64, Option<Duration>)> = vec![(0, None); tasks.len()];
+        let mut watch = Stopwatch::of_this_process();
         for (number, task) in tasks.into_iter().enumerate() {
             let (running, done) = (Arc::clone(&running), done.clone());
             // The receiver is gone if another handler hangs.
@@ -162,7 +163,6 @@ impl Pool {
         }
         drop(done);
         let pause = LOOK.min(handler_time / LOOKS).max(Duration::from_micros(1));
-        let looks = u32::try_from(handler_time.as_nanos() / pause.as_nanos()).unwrap_or(u32::MAX);
         let mut next = Instant::now() + pause;
         while waiting > 0 {
             if let Ok((number, result)) = result_of_task.recv_deadline(next) {
@@ -171,14 +171,15 @@ impl Pool {
                 continue;
             }
             let mut moved = false;
-            for (task, (was, times)) in seen.iter_mut().enumerate() {
+            for (task, (was, since)) in seen.iter_mut().enumerate() {
                 let is = running[task].load(Ordering::Relaxed);
                 moved |= is != *was;
                 if results[task].is_some() || is == 0 || is != *was {
-                    (*was, *times) = (is, 1);
-                } else if *times < looks {
-                    *times += 1;
-                } else {
+                    (*was, *since) = (is, None);
+                    continue;
+                }
+                let now = watch.elapsed();
+                if now - *since.get_or_insert(now) >= handler_time {
                     self.threads = None;
                     return Err(HungTask { task, running: is });
                 }
