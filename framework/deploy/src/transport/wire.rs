@@ -140,7 +140,7 @@ impl Hello {
             Some(format!("{own} runs another version of this tool"))
         } else if self.cluster != plan.cluster {
             Some(format!(
-                "{own} belongs to another cluster than {caller}; look at the addresses in `cluster.json`"
+                "{own} belongs to another cluster than {caller}; check the addresses in `cluster.json`"
             ))
         } else if self.program != plan.program {
             Some(format!(

@@ -46,13 +46,13 @@ const PERIOD: Duration = Duration::from_secs(2);
 /// The question of an experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Question {
-    /// The time until a new leader is found, for short and long election timeouts
+    /// Failover time, for short and long election timeouts
     Elections,
     /// The cost of more servers
     Servers,
-    /// The effect of servers that stand still most of the time on the others
+    /// The effect of servers that are paused most of the time
     Stragglers,
-    /// The speed of reads and writes in all proportions, with and without log entries for reads
+    /// Throughput by share of reads, with and without `ReadIndex`
     Reads,
     /// The number of servers that can be killed
     Failures,

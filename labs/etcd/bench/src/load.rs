@@ -36,7 +36,7 @@ pub struct Load {
     /// Share of the requests that read a key; the others write one
     #[arg(long, value_name = "PERCENT", default_value_t = 0, value_parser = clap::value_parser!(u8).range(..=100))]
     pub reads: u8,
-    /// Read from the store of the server that is asked, which may be old, instead of linearizably
+    /// Use serializable reads, which may be stale, instead of linearizable ones
     #[arg(long)]
     pub serializable: bool,
     /// Number of keys; each request takes one at random
@@ -51,11 +51,10 @@ pub struct Load {
     /// Bytes of a value
     #[arg(long, value_name = "BYTES", default_value_t = 256, value_parser = clap::value_parser!(u32).range(..=1_000_000))]
     pub value_size: u32,
-    /// Requests a second that become due whether earlier ones are answered or not, and are late from then on; without it, a client
-    /// sends the next request when it has the response to the last one
+    /// Requests per second of an open loop, with latencies from each request's scheduled time; without it, clients run in a closed loop
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub rate: Option<u32>,
-    /// Seconds of the measurement
+    /// Duration in seconds
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     pub seconds: u32,
 }

@@ -30,7 +30,7 @@ struct Options {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Compare this lab with a real etcd: three servers of each on this machine, measured in turns
+    /// Compare this lab with a real etcd: three servers of each on this machine, in alternating runs
     Pairs(Pairs),
     /// Replace all three members of a new cluster by joint consensus, under load
     Replace(Replace),

@@ -11,7 +11,7 @@ use crate::table::{Column, Row, Table};
 /// The request of `pairs`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Pairs {
-    /// Number of measurements of both for each load
+    /// Number of pairs of runs for each workload
     #[arg(long, value_name = "N", default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub(crate) pairs: u32,
     /// Seconds of each measurement

@@ -12,7 +12,7 @@ use crate::group::GroupError;
 /// The place of clusters that a measurement starts.
 #[derive(Debug, Args)]
 pub(crate) struct Place {
-    /// Folder for the disks of the servers, whose speed matters; they are deleted at the end. Otherwise it is that of this program
+    /// Folder for the servers' data, which is deleted at the end; by default that of this program
     #[arg(long, value_name = "DIR")]
     disk: Option<PathBuf>,
 }

@@ -142,8 +142,8 @@ pub(crate) fn rejection(error: &io::Error) -> String {
         ("CaUsedAsEndEntity", "; a CA's own certificate cannot identify a client: issue one with `CA:FALSE`"),
         ("UnsupportedSignatureAlgorithm", "; the supported key types are RSA, P-256, P-384 and Ed25519"),
         (
-            "no certificates",
-            "; a client also sends none if its key type is not one of RSA, P-256, P-384 and Ed25519",
+            "HandshakeFailure",
+            "; the client gave up, as it does if its key is not RSA, P-256, P-384 or Ed25519",
         ),
     ];
     let remedy = remedies.into_iter().find(|(cause, _)| text.contains(cause));

@@ -145,25 +145,23 @@ fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
 fn report(replayed: &Replayed, scenario: &Scenario) -> Vec<String> {
     let events = counted(replayed.events, "event");
     let mut lines = match &replayed.finding {
-        None => vec![format!("a path of the model: {events} happened again")],
+        None => vec![format!("a path of the model: {events} replayed")],
         Some(Finding { problem: Found::Violated { invariant, outcome }, .. }) => {
             vec![
                 format!("violated: {invariant}: {}", outcome.reason()),
-                format!("{events} happened again until then"),
+                format!("{events} replayed until then"),
             ]
         }
         Some(Finding { problem: Found::CrashViolates { invariant, outcome }, .. }) => vec![
             format!("violated if a node crashes: {invariant}: {}", outcome.reason()),
-            format!(
-                "{events} happened again until then. The crash did not happen in the run, but it could have"
-            ),
+            format!("{events} replayed until then. The crash did not happen in the run, but it could have"),
         ],
         Some(Finding { problem: Found::Panicked(fault), .. }) => vec![format!("handler panicked: {fault}")],
         Some(Finding { problem: Found::PredicatePanicked { name, panic }, .. }) => {
             vec![format!("the invariant `{name}` panicked: {panic}")]
         }
         Some(Finding { problem: Found::NotAPath { why, .. }, .. }) => {
-            vec![format!("not a path of the model: {why}"), format!("{events} happened again until then")]
+            vec![format!("not a path of the model: {why}"), format!("{events} replayed until then")]
         }
     };
     lines.push(format!(
@@ -178,7 +176,7 @@ fn report(replayed: &Replayed, scenario: &Scenario) -> Vec<String> {
     }
     for cut in &replayed.cut {
         lines.push(format!(
-            "note: the last {} of {} did not happen again: they need a message of {}, whose log lacks its end",
+            "note: the last {} of {} were not replayed: they need a message of {}, whose log lacks its end",
             counted(cut.events, "event"),
             cut.node,
             cut.sender
@@ -303,7 +301,7 @@ mod tests {
         write_logs(&here.path().join("good"), 1);
         let (code, out, err) = command(here.path(), "replay --run good");
         assert_eq!((code, err.as_str()), (0, ""), "{out}");
-        assert!(out.starts_with("a path of the model: 3 events happened again\n"), "{out}");
+        assert!(out.starts_with("a path of the model: 3 events replayed\n"), "{out}");
 
         write_logs(&here.path().join("bad"), 2);
         let (code, out, err) = command(here.path(), "replay --run bad --trace t.json");

@@ -15,7 +15,7 @@ use tonic::Status;
 use super::convert::refused;
 use super::group::PATIENCE;
 use super::reads::may_be_large;
-use super::server::{Server, blocking};
+use super::server::{Server, Threads};
 use super::view::Standing;
 
 /// The largest number of operations in a transaction, as etcd has it.
@@ -26,6 +26,9 @@ const NO_LEADER: Duration = Duration::from_secs(3);
 
 /// The time between two reviews of an open call.
 const REVIEW: Duration = Duration::from_millis(250);
+
+/// The threads that read ranges.
+static SCANS: Threads = Threads::new(8);
 
 /// The origin of a procedure's answer.
 #[derive(Clone, Copy, PartialEq)]
@@ -234,7 +237,7 @@ impl Call {
         let store = self.server.caught_up().await.store;
         let (caller, is_large) = (self.caller_in(store.auth())?, may_be_large(&query));
         let read = move || store.query(&query, &caller);
-        accepted(if is_large { Box::pin(blocking(read)).await? } else { read() })
+        accepted(if is_large { Box::pin(SCANS.run(read)).await? } else { read() })
     }
 
     /// Reads what all members agree on.

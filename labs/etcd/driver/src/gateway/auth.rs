@@ -10,10 +10,13 @@ use tonic::Status;
 
 use super::admission::Call;
 use super::convert::{is_inverted, key_range, unexpected};
-use super::server::blocking;
+use super::server::Threads;
 
 /// The work for one hash of a password, as etcd has it: some 50 ms.
 const COST: u32 = 10;
+
+/// Anyone can make a server hash a password.
+static HASHING: Threads = Threads::new(2);
 
 pub(crate) async fn authenticate(
     call: Call,
@@ -30,7 +33,8 @@ pub(crate) async fn authenticate(
         .user(&request.name)
         .and_then(|user| user.password.clone())
         .ok_or(ApiError::AUTH_FAILED)?;
-    let verified = blocking(move || bcrypt::verify(request.password, &hash).unwrap_or(false).then_some(hash));
+    let verified =
+        HASHING.run(move || bcrypt::verify(request.password, &hash).unwrap_or(false).then_some(hash));
     let hash = verified.await?.ok_or(ApiError::AUTH_FAILED)?;
     let token = call.server.tokens.issue(&request.name, &hash, store.auth().revision());
     Ok(api::AuthenticateResponse { header: call.server.header(store.revision()), token })
@@ -52,7 +56,7 @@ async fn hashed(
             .map_err(|_| Status::invalid_argument("the hashed password is not a bcrypt hash"))?;
         return Ok(Some(hash));
     }
-    let hashed = blocking(move || bcrypt::hash(password, COST)).await?;
+    let hashed = HASHING.run(move || bcrypt::hash(password, COST)).await?;
     hashed
         .map(Some)
         .map_err(|error| Status::invalid_argument(format!("the password cannot be hashed: {error}")))

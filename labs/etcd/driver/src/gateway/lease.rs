@@ -1,11 +1,8 @@
 //! The service `Lease`. When a lease is over, the leader decides; see `etcd::EtcdServer`.
 
-use std::collections::BTreeMap;
-use std::future;
-
 use etcd_api as api;
-use etcd_store::{Answer, KvResponse, Query, Update};
-use tokio::task::JoinSet;
+use etcd_store::{Answer, Query, Update};
+use tokio::sync::mpsc;
 use tonic::Status;
 
 use super::admission::Call;
@@ -49,33 +46,26 @@ pub(crate) async fn keep_alive(
     mut requests: Requests<api::LeaseKeepAliveRequest>,
     out: Responses<api::LeaseKeepAliveResponse>,
 ) -> Result<(), Status> {
-    let mut is_open = true;
-    while is_open && let Some(first) = requests.next().await? {
-        // Renewals that have arrived go to the group together, and share a round trip and an fsync.
-        let mut ids = vec![first.id];
-        while is_open && ids.len() < BATCH {
-            tokio::select! {
-                biased;
-                request = requests.next() => match request? {
-                    Some(request) => ids.push(request.id),
-                    None => is_open = false,
-                },
-                () = future::ready(()) => break,
-            }
+    // Renewals do not wait for each other, so those that arrive together share a round trip and an fsync. Responses keep their order.
+    let (queue, mut in_flight) = mpsc::channel(BATCH);
+    let read = async {
+        let queue = queue;
+        while let Some(api::LeaseKeepAliveRequest { id }) = requests.next().await? {
+            let (Ok(place), call) = (queue.reserve().await, call.clone()) else { break };
+            place.send(tokio::spawn(async move { call.update(Update::KeepAlive { id }).await }));
         }
-        let mut renewals = JoinSet::new();
-        for (place, id) in ids.into_iter().enumerate() {
-            let call = call.clone();
-            renewals.spawn(async move { (place, call.update(Update::KeepAlive { id }).await) });
+        Ok::<_, Status>(())
+    };
+    let write = async {
+        while let Some(renewal) = in_flight.recv().await {
+            let response = renewal.await.map_err(|_| api::ApiError::STOPPED)??;
+            let Answer::Granted { id, ttl } = response.answer else { return Err(unexpected()) };
+            out.send(api::LeaseKeepAliveResponse { header: call.server.header(response.revision), id, ttl })
+                .await?;
         }
-        for response in BTreeMap::from_iter(renewals.join_all().await).into_values() {
-            let KvResponse { revision, answer: Answer::Granted { id, ttl } } = response? else {
-                return Err(unexpected());
-            };
-            out.send(api::LeaseKeepAliveResponse { header: call.server.header(revision), id, ttl }).await?;
-        }
-    }
-    Ok(())
+        Ok(())
+    };
+    tokio::try_join!(read, write).map(drop)
 }
 
 pub(crate) async fn time_to_live(

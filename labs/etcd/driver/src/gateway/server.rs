@@ -9,7 +9,7 @@ use deploy::{Entrance, Plan};
 use etcd_api::{ApiError, ResponseHeader};
 use etcd_store::{Alarm, AlarmKind, Caller, KvCommand, KvResponse, Update};
 use framework::Address;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::Status;
@@ -171,6 +171,28 @@ impl Server {
 /// The id of a member: the number of its server.
 pub(crate) fn member(server: Address) -> u64 {
     server.number().unwrap_or_default().into()
+}
+
+/// A bound on the threads for one kind of work that clients ask for, so that it cannot take the CPU from Raft.
+pub(crate) struct Threads(Semaphore);
+
+impl Threads {
+    pub(crate) const fn new(count: usize) -> Self {
+        Self(Semaphore::const_new(count))
+    }
+
+    /// As [`blocking`], when a thread is free. It stays taken until the work ends, also if the caller leaves.
+    pub(crate) async fn run<T: Send + 'static>(
+        &'static self,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Status> {
+        let turn = self.0.acquire().await;
+        blocking(move || {
+            let _turn = turn;
+            work()
+        })
+        .await
+    }
 }
 
 /// Runs what takes long beside the requests of others.
