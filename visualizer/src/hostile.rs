@@ -1,8 +1,10 @@
 //! Damaged trace files, whether on purpose or not: they are rejected with a message, or everything in them can be shown.
 
+use std::cell::Cell;
 use std::path::Path;
 
 use proptest::prelude::*;
+use proptest::test_runner::{TestRng, TestRunner};
 use serde_json::{Value, json};
 use trace::{Model, TraceFile, sample};
 
@@ -131,53 +133,64 @@ fn edited(mut json: Value, edits: Vec<Edit>) -> Value {
     json
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(1_500))]
-
-    /// Whole parts replaced, removed and copied elsewhere.
-    #[test]
-    fn edited_files_are_refused_or_shown(which in 0_usize..4, edits in edits()) {
-        let samples = [sample::violated(), sample::staged(), sample::panicked(), sample::crashed()];
-        let file = samples[which].clone();
-        let json = edited(serde_json::to_value(&file).unwrap(), edits);
-        if let Ok(trace) = TraceFile::parse(Path::new("t.json"), json.to_string().as_bytes()) {
-            show_all(trace);
-        }
-    }
-
-    /// Bytes overwritten and cut off.
-    #[test]
-    fn damaged_files_are_refused_or_shown(
-        damage in proptest::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 0..4),
-        end in any::<prop::sample::Index>(),
-        cut in any::<bool>(),
-    ) {
-        let mut bytes = serde_json::to_vec(&sample::crashed()).unwrap();
-        for (place, byte) in damage {
-            let place = place.index(bytes.len());
-            bytes[place] = byte;
-        }
-        if cut {
-            bytes.truncate(end.index(bytes.len()));
-        }
-        if let Ok(trace) = TraceFile::parse(Path::new("t.json"), &bytes) {
-            show_all(trace);
-        }
-    }
+/// Samples with whole parts replaced, removed and copied elsewhere.
+fn edited_files() -> impl Strategy<Value = Vec<u8>> {
+    let samples = [sample::violated(), sample::staged(), sample::panicked(), sample::crashed()];
+    let samples = samples.map(|file| serde_json::to_value(file).unwrap());
+    (0..samples.len(), edits()).prop_filter_map("the edits change nothing", move |(which, edits)| {
+        let json = edited(samples[which].clone(), edits);
+        (json != samples[which]).then(|| json.to_string().into_bytes())
+    })
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(200))]
-
-    /// The same for exports, which take longer.
-    #[test]
-    fn edited_files_are_refused_or_exported(which in 0_usize..4, edits in edits()) {
-        let samples = [sample::violated(), sample::staged(), sample::panicked(), sample::crashed()];
-        let json = edited(serde_json::to_value(&samples[which]).unwrap(), edits);
-        if let Ok(trace) = TraceFile::parse(Path::new("t.json"), json.to_string().as_bytes()) {
-            export_all(trace);
+/// A sample with bytes overwritten and cut off.
+fn damaged_files() -> impl Strategy<Value = Vec<u8>> {
+    let intact = serde_json::to_vec(&sample::crashed()).unwrap();
+    let damage = proptest::collection::vec((0..intact.len(), any::<u8>()), 0..4);
+    let end = proptest::option::weighted(0.25, 0..intact.len());
+    (damage, end).prop_filter_map("the damage changes nothing", move |(damage, end)| {
+        let mut bytes = intact.clone();
+        for (place, byte) in damage {
+            bytes[place] = byte;
         }
-    }
+        bytes.truncate(end.unwrap_or(intact.len()));
+        (bytes != intact).then_some(bytes)
+    })
+}
+
+/// Calls `check` on each generated file that parses, and returns how many did. A parser that refused them all would leave
+/// nothing to test, so the callers assert a minimum.
+fn accepted(cases: u32, files: &impl Strategy<Value = Vec<u8>>, check: fn(TraceFile)) -> u32 {
+    let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(cases) };
+    let rng = TestRng::deterministic_rng(config.rng_algorithm);
+    let count = Cell::new(0);
+    let outcome = TestRunner::new_with_rng(config, rng).run(files, |bytes| {
+        if let Ok(trace) = TraceFile::parse(Path::new("t.json"), &bytes) {
+            check(trace);
+            count.set(count.get() + 1);
+        }
+        Ok(())
+    });
+    outcome.unwrap();
+    count.get()
+}
+
+#[test]
+fn edited_files_are_refused_or_shown() {
+    let shown = accepted(1_500, &edited_files(), show_all);
+    assert!(shown >= 50, "only {shown} files were accepted");
+}
+
+#[test]
+fn damaged_files_are_refused_or_shown() {
+    let shown = accepted(1_500, &damaged_files(), show_all);
+    assert!(shown >= 50, "only {shown} files were accepted");
+}
+
+#[test]
+fn edited_files_are_refused_or_exported() {
+    let exported = accepted(200, &edited_files(), export_all);
+    assert!(exported >= 8, "only {exported} files were accepted");
 }
 
 #[test]

@@ -30,24 +30,20 @@ fn search(peers: &Peers, dies: bool) -> Result<Results, Lost> {
     search::bfs_with(peers, &start, &settings).map(|(results, _)| results)
 }
 
-/// Runs as a test in every process, and does nothing unless the program has started it.
 #[test]
-fn joins_if_it_was_started_for_that() {
-    if let Some(dies) = env::var_os(JOINS) {
-        let socket: OwnedFd = io::stdin().as_fd().try_clone_to_owned().unwrap();
-        let peers = Peers::join(UnixStream::from(socket)).unwrap();
-        let _the_first_one_tells = search(&peers, dies == "dies" && peers.me() == 2);
-    }
+#[ignore = "not a test: the entry point of the other processes"]
+fn peer() {
+    let dies = env::var_os(JOINS).expect("`shared` starts this process");
+    let socket: OwnedFd = io::stdin().as_fd().try_clone_to_owned().unwrap();
+    let peers = Peers::join(UnixStream::from(socket)).unwrap();
+    let _the_first_one_tells = search(&peers, dies == "dies" && peers.me() == 2);
 }
 
 /// Searches with two other processes.
 fn shared(others: &str) -> Result<Results, Lost> {
     let (ours, theirs) = UnixStream::pair().unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_dataflow"));
-    command
-        .args(["3", ""])
-        .arg(env::current_exe().unwrap())
-        .args(["--exact", "joins_if_it_was_started_for_that"]);
+    command.args(["3", ""]).arg(env::current_exe().unwrap()).args(["--exact", "peer", "--ignored"]);
     let mut program =
         command.env(JOINS, others).stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).spawn().unwrap();
     drop(command);

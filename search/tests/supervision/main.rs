@@ -53,10 +53,10 @@ fn handler_time(task: &Task) -> Duration {
 /// Address space that suffices for the tests, and is soon exhausted.
 const MEMORY: u64 = 4 << 30;
 
-/// The supervised process. Without a supervisor it does nothing.
 #[test]
+#[ignore = "not a test: the entry point of the supervised process"]
 fn child() {
-    let Some(child) = Child::enter().unwrap() else { return };
+    let child = Child::enter().unwrap().expect("a supervisor starts this process");
     let task: Task = serde_json::from_str(&std::env::var(TASK).unwrap()).unwrap();
     let results = search_for(&task, &child);
     let noted = child.supervision.note_text(Activity::Report, "the trace");
@@ -171,7 +171,7 @@ fn findings(results: &Results) -> Findings {
 fn command(task: &Task) -> Command {
     let mut command = Command::new(std::env::current_exe().unwrap());
     command
-        .args(["--exact", "child", "--nocapture", "--test-threads=1"])
+        .args(["--exact", "child", "--ignored", "--nocapture", "--test-threads=1"])
         .env(TASK, serde_json::to_string(task).unwrap())
         .env_remove("RUST_BACKTRACE");
     command
