@@ -35,11 +35,7 @@ impl Lab for Paxos {
 
     fn options(&self) -> Vec<LabOption> {
         vec![
-            LabOption {
-                name: "steps",
-                help: "Check the properties of steps, too (slower)",
-                default: "false",
-            },
+            LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "proposers",
                 help: "Search part 1 instead, with this many proposers, and `--servers` acceptors",
@@ -47,13 +43,13 @@ impl Lab for Paxos {
             },
             LabOption {
                 name: "alpha",
-                help: "The number of slots after which a change of the members, such as PUT:members:1+2+4, takes effect (part 3); \
+                help: "The number of slots after which a membership change, such as PUT:members:1+2+4, takes effect (part 3); \
                        0: they never change",
                 default: "0",
             },
             LabOption {
                 name: "spare",
-                help: "The number of servers that wait to join the group (part 3)",
+                help: "The number of spare servers that can join the group (part 3)",
                 default: "0",
             },
         ]
@@ -64,10 +60,10 @@ impl Lab for Paxos {
             Bound::new(
                 "max-ballot",
                 "ballot",
-                "Do not continue once a node's `ballot_number` is greater",
+                "Prune states in which a node's `ballot_number` exceeds N",
                 ballot_above,
             ),
-            Bound::new("max-log", "slot", "Do not continue once a server uses a later slot", slot_above),
+            Bound::new("max-log", "slot", "Prune states in which a server uses a slot above N", slot_above),
         ]
     }
 

@@ -29,7 +29,7 @@ impl Lab for PrimaryBackup {
     }
 
     fn bounds(&self) -> Vec<Bound> {
-        let help = "Do not continue once the view server has started a later view";
+        let help = "Prune states in which the view server's view exceeds N";
         vec![Bound::new("max-view", "view", help, view_above::<ViewServer>)]
     }
 

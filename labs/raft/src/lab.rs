@@ -38,11 +38,7 @@ impl Lab for Raft {
 
     fn options(&self) -> Vec<LabOption> {
         vec![
-            LabOption {
-                name: "steps",
-                help: "Check the properties of steps, too (slower)",
-                default: "false",
-            },
+            LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "durable",
                 help: "Check that term, vote and log are persisted (part 4)",
@@ -50,7 +46,7 @@ impl Lab for Raft {
             },
             LabOption {
                 name: "spare",
-                help: "The number of servers that wait to be added (part 8)",
+                help: "The number of spare servers that can be added (part 8)",
                 default: "0",
             },
             LabOption {
@@ -61,12 +57,12 @@ impl Lab for Raft {
             },
             LabOption {
                 name: "noop",
-                help: "Begin a term with an empty entry: true, false, or auto (as parts 6 and 8 need it)",
+                help: "Begin each term with a no-op entry: true, false, or auto (as parts 6 and 8 need it)",
                 default: "auto",
             },
             LabOption {
                 name: "snapshot-every",
-                help: "The number of applied entries that are replaced by a snapshot (part 5); 0 is never",
+                help: "Take a snapshot after this many applied entries (part 5); 0 disables snapshots",
                 default: "0",
             },
             LabOption {
@@ -76,12 +72,12 @@ impl Lab for Raft {
             },
             LabOption {
                 name: "pre-vote",
-                help: "Ask for votes before a new term begins (part 7)",
+                help: "Hold a pre-vote before each election (part 7)",
                 default: "false",
             },
             LabOption {
                 name: "check-quorum",
-                help: "A leader that hears from no majority steps down (part 7)",
+                help: "Make a leader step down if it hears from no majority (part 7)",
                 default: "false",
             },
             LabOption {
@@ -97,13 +93,13 @@ impl Lab for Raft {
             Bound::new(
                 "max-term",
                 "term",
-                "Do not continue once a server is in a later term",
+                "Prune states in which a server's term exceeds N",
                 term_above::<RaftServer>,
             ),
             Bound::new(
                 "max-log",
                 "log index",
-                "Do not continue once a log has an entry at a later index",
+                "Prune states in which a log's last index exceeds N",
                 index_above,
             ),
         ]

@@ -214,7 +214,7 @@ pub(crate) fn block(
     head.extend(message.into_iter().map(|line| format!("  {line}")));
     let mut tail = Vec::new();
     if failure.trace.is_none() && !output.is_empty() {
-        tail.push("  The end of what it printed:".to_owned());
+        tail.push("  The end of its output:".to_owned());
         let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
         let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
         tail.extend(last.iter().map(|line| fit(&format!("    | {line}"), width.min(OUTPUT_MAX))));

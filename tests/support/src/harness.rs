@@ -265,7 +265,7 @@ impl Session {
             let _never_written = std::fs::remove_file(live);
         }
         let outcome = outcome.unwrap_or_else(|error| {
-            let message = format!("the test's process cannot be run: {error}");
+            let message = format!("cannot start the test's process: {error}");
             let failure = Some(Failure::fail("not-started", message));
             let answer = Answer { failure, ..Answer::default() };
             supervise::ProcessResult { answer, output: Vec::new(), elapsed: Duration::ZERO }

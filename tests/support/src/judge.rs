@@ -97,12 +97,12 @@ fn goal_lost(stage: &StageContext<'_>, results: &Results, trap: &Trap, goal: &Pr
     failure.lines = extent(results);
     let rest = match trap.at_rest {
         0 => "events continue, but never lead to it".to_owned(),
-        states => format!("in {states} of these nothing can happen at all"),
+        states => format!("in {states} of these no event is enabled"),
     };
-    failure.say(format!("from {} the goal is out of reach: {rest}", counted(trap.traps, "state")));
+    failure.say(format!("from {} the goal is unreachable: {rest}", counted(trap.traps, "state")));
     let way = Results { trace: Some(trap.trace.clone()), ..results.clone() };
     let file = add_trace(&mut failure, stage, &way);
-    failure.lines.push("The shortest way to one of them:".to_owned());
+    failure.lines.push("The shortest path to one of them:".to_owned());
     failure.lines.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
     failure
 }
