@@ -66,7 +66,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
             Test::search(
                 16,
                 "one_shard_in_common",
-                "A transaction waits for the outcome of an earlier one, also if they have only one shard in common",
+                "A transaction waits for the outcome of an earlier one, even if they have only one shard in common",
                 t16::<D>,
             )
             .points(20),
