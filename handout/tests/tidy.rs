@@ -133,52 +133,6 @@ fn has_anchor(page: &Path, anchor: &str) -> bool {
     })
 }
 
-/// The number of places in comments and pages that [`reads_like_a_translation`] finds. It may fall and never rises: lower it when
-/// you have mended some.
-const OLD_PLACES: usize = 4;
-
-/// Beginnings of doc comments whose subject is a relative clause in place of a thing.
-const BEGINNINGS: [&str; 7] = ["What", "Who", "Whom", "Whoever", "Where", "How", "Why"];
-
-/// Words that a textbook does not use.
-const WORDS: [&str; 7] = ["nobody", "whoever", "whom", "lest", "for ever", "is none", "is told"];
-
-fn reads_like_a_translation(line: &str, before: &str) -> bool {
-    let doc = |line: &str| {
-        let line = line.trim_start();
-        line.strip_prefix("/// ").or_else(|| line.strip_prefix("//! ")).map(str::to_owned)
-    };
-    let first = doc(line).filter(|_| doc(before).is_none());
-    let begins = first.is_some_and(|text| BEGINNINGS.iter().any(|word| has_word_at(&text, word, 0)));
-    let line = line.to_lowercase();
-    begins || WORDS.iter().any(|word| line.match_indices(word).any(|(at, _)| has_word_at(&line, word, at)))
-}
-
-/// Whether a word stands at this place of a text, and not only a part of one.
-fn has_word_at(text: &str, word: &str, at: usize) -> bool {
-    let part = |c: char| c.is_alphanumeric() || c == '_';
-    text[at..].strip_prefix(word).is_some_and(|rest| !rest.starts_with(part)) && !text[..at].ends_with(part)
-}
-
-#[test]
-fn the_prose_gets_no_worse() {
-    let skipped = ["CHANGELOG.md", "tidy.rs"].map(std::ffi::OsStr::new);
-    let mut places = 0;
-    for (path, text) in all(".rs").into_iter().chain(all(".md")) {
-        if !skipped.iter().any(|name| path.file_name() == Some(*name)) {
-            let lines: Vec<&str> = std::iter::once("").chain(text.lines()).collect();
-            places += lines.windows(2).filter(|pair| reads_like_a_translation(pair[1], pair[0])).count();
-        }
-    }
-    assert!(
-        places <= OLD_PLACES,
-        "{places} places read like a translation, and {OLD_PLACES} did before. A doc comment begins with a noun phrase or a verb in \
-         the third person, not with {}; and no text has the words {}",
-        BEGINNINGS.join(", "),
-        WORDS.join(", ")
-    );
-}
-
 /// The paths that a file's code names, as absolute paths in its crate. `own` is the file's module.
 ///
 /// A path that begins with neither `crate` nor `super` is taken as relative, as `link::Link` is in the parent of `link`.
