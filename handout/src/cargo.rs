@@ -1,12 +1,25 @@
 //! Runs cargo in a folder.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 
 use anyhow::{Context, Result};
 
+use crate::manifest::Suite;
+
 /// Makes cargo list on its standard output what it built; errors stay readable.
 pub(crate) const MESSAGES: &str = "--message-format=json-render-diagnostics";
+
+/// Returns the options that select the packages of these suites, and some others.
+///
+/// Cargo unifies features over the selected packages, and compiles a crate again for each set of features. All builds in a
+/// workspace therefore select the same packages and differ in their targets only, so that the engine is compiled once.
+pub(crate) fn selection<'a>(suites: impl IntoIterator<Item = &'a Suite>, others: &[&'a str]) -> Vec<String> {
+    let of_suites = suites.into_iter().map(|suite| suite.package.as_str());
+    let packages: BTreeSet<&str> = of_suites.chain(others.iter().copied()).collect();
+    packages.into_iter().map(|package| format!("--package={package}")).collect()
+}
 
 /// A file that cargo built, or found built already.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
+use format::Handout;
 
 use crate::cargo;
 use crate::console::count;
@@ -84,8 +85,12 @@ pub(crate) fn run_program(
 
 /// The program of a suite, or why the compiler refuses it.
 pub(crate) fn build(place: &Place, suite: &Suite) -> Result<Result<PathBuf, String>> {
-    let target = ["--package", &suite.package, "--test", &suite.name];
-    let built = place.cargo().run(&[&["test", "--no-run", cargo::MESSAGES], &target[..]].concat())?;
+    // The same packages as for the labs' unit tests.
+    let labs = Handout::read(&place.work)?.labs;
+    let selection = cargo::selection([suite], &Vec::from_iter(labs.iter().map(String::as_str)));
+    let mut arguments = vec!["test", "--no-run", cargo::MESSAGES, "--test", &suite.name];
+    arguments.extend(selection.iter().map(String::as_str));
+    let built = place.cargo().run(&arguments)?;
     if !built.success() {
         return Ok(Err(built.stderr_tail(40)));
     }

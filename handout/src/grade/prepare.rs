@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, anyhow, bail};
 use serde_json::{Value, json};
 
+use crate::cargo;
 use crate::console::note;
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
@@ -50,7 +51,8 @@ pub(super) fn lock(out: &Path) -> Result<fs::File> {
 /// Returns the first slot of a grading, and the viewer.
 pub(super) fn for_replay(options: &Options, exam: &Exam, backend: &Backend) -> Result<(Slot, PathBuf)> {
     let scratch = options.out.join(".work");
-    let (mut slots, lab) = (slots(options, exam, backend, &scratch, 1)?, scratch.join("lab"));
+    let mut slots: Vec<Slot> = slots(options, exam, backend, &scratch, 1)?.iter().map(Slot::alone).collect();
+    let lab = scratch.join("lab");
     if !lab.exists() {
         note("compiling the handout …");
         build_lab(&slots, exam, &lab)?;
@@ -65,7 +67,7 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
         "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites, "only": options.only,
-        "jobs": jobs, "isolation": options.isolation, "reads": Worth::VERSION,
+        "jobs": jobs, "isolation": options.isolation, "reads": Worth::VERSION, "selection": selection(exam),
     });
     let file = scratch.join("prepared.json");
     let lab = scratch.join("lab");
@@ -73,7 +75,7 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
         Some(tests) => tests,
         None => {
             note("compiling the handout …");
-            let slots: Vec<Slot> = slots.iter().map(Slot::on_all_processors).collect();
+            let slots: Vec<Slot> = slots.iter().map(Slot::alone).collect();
             build_lab(&slots, exam, &lab)?;
             let tests = ask(&slots, exam, &options.only)?;
             // A grader that is killed here prepares again.
@@ -108,6 +110,7 @@ fn slots(
     }
     let settings = Settings {
         tools: Tools::find(&place)?,
+        selection: selection(exam),
         limits: Limits {
             // A process that grows alone meets its own limit first, so that only its test ends.
             process_mib: options.memory_mib / 4 * 3,
@@ -133,13 +136,27 @@ fn slots(
         .collect()
 }
 
+fn has_viewer(exam: &Exam) -> bool {
+    exam.tree.0.contains_key("visualizer/Cargo.toml")
+}
+
+/// Selects the same packages whichever suites are graded, so that a replay or another suite reuses the build.
+fn selection(exam: &Exam) -> Vec<String> {
+    cargo::selection(
+        exam.public.iter().chain(&exam.suites),
+        if has_viewer(exam) { &["visualizer"] } else { &[] },
+    )
+}
+
 /// Compiles the handout's own `lab`, if the handout has it. Without it traces have no pages.
 fn build_lab(slots: &[Slot], exam: &Exam, lab: &Path) -> Result<()> {
     let _not_there = fs::remove_file(lab);
-    if exam.tree.0.contains_key("visualizer/Cargo.toml") {
+    let graded = exam.public.iter().find(|public| exam.suites.iter().any(|suite| suite.name == public.name));
+    if let Some(suite) = graded.or(exam.public.first()).filter(|_| has_viewer(exam)) {
+        note("  the engine and the viewer");
         let first = slots.first().context("a grading needs a job")?;
         first.set(&exam.tree)?;
-        if let Err(error) = first.build_lab(lab, &mut budget()) {
+        if let Err(error) = first.build_lab(suite, lab, &mut budget()) {
             note(format!("traces will have no pages: {error:#}"));
         }
     }
@@ -155,7 +172,8 @@ fn ask(slots: &[Slot], exam: &Exam, only: &[String]) -> Result<Tests> {
     let (first, others) = slots.split_first().context("a grading needs a job")?;
     let mut tests = Tests::new();
     let mut builder = Builder::new(first, exam, &exam.tree, budget());
-    for suite in &exam.suites {
+    for (suite, number) in exam.suites.iter().zip(1..) {
+        note(format!("  suite {number} of {}: {}", exam.suites.len(), suite.name));
         let public = public_tests(first, exam, suite, only)?;
         let records = run_skeleton(first, exam, suite, builder.suite(suite)?, only)?;
         if records.is_empty() {

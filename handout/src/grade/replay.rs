@@ -12,7 +12,7 @@ use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
 use crate::grade::intake::Content;
 use crate::grade::options::Options;
-use crate::grade::slot::Built;
+use crate::grade::slot::{Built, Slot};
 use crate::grade::time::{Budget, Deadline};
 use crate::grade::{log, prepare};
 use crate::sandbox::{Backend, End, jail};
@@ -23,6 +23,9 @@ const SOURCES: &str = "sources";
 /// The handout of a grading, and a link to its hidden tests, in its folder of results.
 const HANDOUT: &str = ".work/handout";
 const HIDDEN: &str = ".work/hidden";
+/// The programs of the latest replays, each in a folder that is named by the hash of its sources.
+const CACHE: &str = ".work/replays";
+const MOST_CACHED: usize = 16;
 
 /// Replay a trace of a graded submission on its code, inside the sandbox
 ///
@@ -127,30 +130,25 @@ impl Replay {
         let _alone = prepare::lock(out)?;
         let (slot, viewer) = prepare::for_replay(&options, &exam, &backend)?;
 
-        note("compiling the submission …");
         let copy = sources.0.into_iter().map(|(path, file)| (path, file.bytes)).collect();
         let content = Content {
             tree: GradedTree::new(&exam.handout, &exam.course()?.files, &copy),
             ..Content::default()
         };
         let (tree, suite) = (content.over(&exam.tree), &exam.suites[0]);
-        slot.forget_submission(&exam.packages())?;
-        let program = match Builder::new(
-            &slot,
-            &exam,
-            &tree,
-            Budget::seconds(limits.compile_seconds, Deadline::default()),
-        )
-        .suite(suite)?
-        {
-            Built::Yes(program) => program,
-            Built::No(refusal) => bail!("the submission does not compile:\n{}", refusal.why),
-        };
+        let program = program(&slot, &exam, &tree, limits.compile_seconds, &out.join(CACHE))?;
         slot.set(&tree)?;
-        let arguments =
-            self.commands.as_deref().map_or(vec!["--check"], |commands| vec!["--plain", "-c", commands]);
-        let ended = slot.replay(&viewer, suite, &program, &fs::read(&trace)?, &arguments)?;
+        let trace = fs::read(&trace)?;
+        let view = |arguments: &[&str]| slot.replay(&viewer, suite, &program, &trace, arguments);
+        let mut ended = match &self.commands {
+            Some(commands) => view(&["--plain", "-c", commands])?,
+            None => view(&["--check"])?,
+        };
         say(ended.stdout.trim_end());
+        // The exit code of commands says only that they were valid.
+        if self.commands.is_some() && ended.end == End::Exited(0) {
+            ended = view(&["--check"])?;
+        }
         match ended.end {
             End::Exited(0) => Ok(true),
             // The viewer's codes for failures and undecided runs.
@@ -158,4 +156,31 @@ impl Replay {
             end => bail!("the replay did not finish ({end:?}): {}", ended.stderr.trim()),
         }
     }
+}
+
+/// Returns the program of the exam's one suite for a workspace, from the cache if possible.
+fn program(slot: &Slot, exam: &Exam, tree: &Tree, seconds: u64, cache: &Path) -> Result<PathBuf> {
+    let suite = &exam.suites[0];
+    let entry = cache.join(format!("{}-{}", suite.name, exam.with_hidden(tree).hash()));
+    slot.forget_submission(&exam.packages())?;
+    if let Some(program) = slot.restore_program(&entry)? {
+        return Ok(program);
+    }
+    note("compiling the submission …");
+    let program =
+        match Builder::new(slot, exam, tree, Budget::seconds(seconds, Deadline::default())).suite(suite)? {
+            Built::Yes(program) => program,
+            Built::No(refusal) => bail!("the submission does not compile:\n{}", refusal.why),
+        };
+    // The programs contain hidden tests and students' code, so the users that tests run as must not read them.
+    DirBuilder::new().mode(0o700).recursive(true).create(cache)?;
+    let mut old: Vec<_> = fs::read_dir(cache)?.flatten().map(|old| old.path()).collect();
+    old.sort_by_cached_key(|path| std::cmp::Reverse(path.metadata().and_then(|data| data.modified()).ok()));
+    for path in old.iter().skip(MOST_CACHED - 1).chain([&entry]).filter(|path| path.exists()) {
+        fs::remove_dir_all(path)?;
+    }
+    let part = tempfile::tempdir_in(cache)?;
+    slot.save_program(&program, part.path())?;
+    fs::rename(part.keep(), entry)?;
+    Ok(program)
 }

@@ -103,7 +103,8 @@ mod tests {
     fn settled_when(told: Result<&str, &str>, written: Option<&str>, end: End, spent: bool) -> String {
         let worth = |test: &str| Worth { test: test.to_owned(), points: 5.0, hidden: false };
         let told = told.map(str::to_owned).map_err(str::to_owned);
-        let ended = Ended { end, stdout: String::new(), stderr: String::new(), told };
+        let ended =
+            Ended { end, stdout: String::new(), stderr: String::new(), told, spent: Default::default() };
         let run = Run { ended, written: written.map(|written| format!("{{\"record\":\"run\"}}\n{written}")) };
         let grade = settle("part1", &[worth("t01"), worth("t02")], &run, spent);
         let tests: Vec<String> = grade

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-/// The end of a submission's time, if it is limited.
+/// The end of a submission's wall-clock time, if it is limited.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Deadline(Option<Instant>);
+pub(crate) struct Deadline(pub(crate) Option<Instant>);
 
 impl Deadline {
     /// The deadline in so many seconds.
@@ -13,7 +13,7 @@ impl Deadline {
     }
 
     /// Returns the part of a time that lies before the deadline, in whole seconds.
-    pub(crate) fn at_most(self, time: Duration) -> u64 {
+    fn at_most(self, time: Duration) -> u64 {
         let left = self.0.map(|end| end.saturating_duration_since(Instant::now()));
         left.map_or(time, |left| left.min(time)).as_secs()
     }
@@ -29,7 +29,7 @@ impl Deadline {
 pub(crate) struct Budget {
     whole: Duration,
     left: Duration,
-    deadline: Deadline,
+    pub(crate) deadline: Deadline,
     /// Whether something was compiled again already, because the machine was busy.
     repeated: bool,
 }
@@ -45,12 +45,8 @@ impl Budget {
         self.deadline.at_most(self.left)
     }
 
-    /// Runs something, and takes its time from the budget.
-    pub(crate) fn spend<T>(&mut self, run: impl FnOnce() -> T) -> T {
-        let began = Instant::now();
-        let done = run();
-        self.left = self.left.saturating_sub(began.elapsed());
-        done
+    pub(crate) fn spend(&mut self, time: Duration) {
+        self.left = self.left.saturating_sub(time);
     }
 
     /// Returns whether something may be compiled again: once for each budget.
@@ -72,7 +68,7 @@ mod tests {
     fn a_budget_is_spent_once_and_ends_with_the_deadline() {
         let budget = |seconds| Budget::seconds(seconds, Deadline::default());
         let mut long = budget(3600);
-        long.spend(|| std::thread::sleep(Duration::from_millis(5)));
+        long.spend(Duration::from_millis(5));
         assert_eq!((long.left(), long.repeat(), long.repeat()), (3599, true, false));
         let mut spent = budget(0);
         assert_eq!((spent.left(), spent.repeat()), (0, false));

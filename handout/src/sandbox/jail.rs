@@ -39,7 +39,7 @@ pub(crate) struct Limits {
     pub(crate) processes: u64,
     /// Memory of all processes together; the grader watches it.
     pub(crate) memory_mib: u64,
-    /// Wall clock; the grader watches it.
+    /// CPU time of all processes, plus the time in which all are blocked; the grader watches it.
     pub(crate) seconds: u64,
     /// The size of the standard outputs.
     pub(crate) output_mib: u64,

@@ -19,9 +19,12 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
 
+use crate::console::note;
+
 use channel::Channel;
 use group::Groups;
 use jail::{Limits, Mount, Spec, View};
+use usage::Meter;
 
 /// The kind of sandbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,6 +146,10 @@ pub(crate) struct Job {
     pub(crate) processors: Vec<usize>,
     /// Whether the program sends results to the grader.
     pub(crate) channel: bool,
+    /// The wall-clock time at which it is stopped, whatever its limits are.
+    pub(crate) deadline: Option<Instant>,
+    /// Whether to print the last line of its standard error now and then.
+    pub(crate) shows_progress: bool,
 }
 
 /// The end of a program.
@@ -170,10 +177,16 @@ pub(crate) struct Ended {
     pub(crate) stderr: String,
     /// The results that it sent to the grader, or the reason to reject them.
     pub(crate) told: Result<String, String>,
+    /// The time that counted against its limit.
+    pub(crate) spent: Duration,
 }
 
 /// The part of each output that is kept, at its end.
 const KEPT: usize = 1 << 20;
+
+/// The intervals between samples of a program's resources, and between lines about its progress.
+const SAMPLE: Duration = Duration::from_millis(100);
+const PROGRESS: Duration = Duration::from_secs(15);
 
 /// Runs programs with one backend, in one scratch folder.
 #[derive(Clone, Debug)]
@@ -221,10 +234,10 @@ impl Sandbox {
         let mut child = command.spawn().context("cannot start the sandbox")?;
         // It holds the other end of the channel.
         drop(command);
-        let watched = watch_over(&mut child, &channel, job.limits, tick);
+        let watched = watch_over(&mut child, &channel, job, tick);
         kill(&mut child, &channel);
-        let (end, [stdout, stderr]) = watched?;
-        let ended = Ended { end, stdout, stderr, told: channel.finish() };
+        let (end, spent, [stdout, stderr]) = watched?;
+        let ended = Ended { end, stdout, stderr, told: channel.finish(), spent };
         if ended.end == End::Exited(jail::BROKEN) {
             bail!("the sandbox could not be made: {}", ended.stderr.trim());
         }
@@ -283,14 +296,14 @@ fn bubblewrapped(spec: Spec, job: &Job) -> Spec {
     Spec { program: installed("bwrap"), arguments, folder: PathBuf::from("/"), ..spec }
 }
 
-/// Waits for a program and watches it; returns its end, and the end of its outputs.
+/// Waits for a program and watches it; returns its end, the time that it spent, and the end of its outputs.
 fn watch_over(
     child: &mut Child,
     channel: &Channel,
-    limits: Limits,
+    job: &Job,
     tick: &mut dyn FnMut() -> bool,
-) -> Result<(End, [String; 2])> {
-    let started = Instant::now();
+) -> Result<(End, Duration, [String; 2])> {
+    let (started, limits) = (Instant::now(), job.limits);
     let written = Arc::new(AtomicU64::new(0));
     let tails = [Tail::default(), Tail::default()];
     let streams: [Option<Box<dyn Read + Send>>; 2] = [
@@ -305,12 +318,14 @@ fn watch_over(
             Some(std::thread::spawn(move || keep_tail(stream, &written, &tail)))
         })
         .collect();
-    let mut looked = Instant::now();
+    let (mut meter, mut looked, mut shown) = (Meter::default(), started, started);
     let end = loop {
         if let Some(status) = child.try_wait().context("cannot wait for the sandbox")? {
             break End::Exited(status.code().unwrap_or(128 + 9));
         }
-        if started.elapsed() > Duration::from_secs(limits.seconds) {
+        if meter.spent() > Duration::from_secs(limits.seconds)
+            || job.deadline.is_some_and(|end| Instant::now() > end)
+        {
             break End::TimedOut;
         }
         if written.load(Ordering::Relaxed) > limits.output_mib << 20 {
@@ -319,9 +334,15 @@ fn watch_over(
         if !tick() {
             break End::Stopped;
         }
-        if looked.elapsed() > Duration::from_millis(50) {
+        if job.shows_progress && shown.elapsed() > PROGRESS {
+            shown = Instant::now();
+            let last = text(&tails[1]).lines().next_back().unwrap_or_default().trim().to_owned();
+            note(format!("    {} s: {last:.100}", started.elapsed().as_secs()));
+        }
+        if looked.elapsed() > SAMPLE {
             looked = Instant::now();
             let usage = usage::of(child.id());
+            meter.add(started.elapsed(), &usage);
             if usage.memory > limits.memory_mib << 20 {
                 break End::OutOfMemory;
             }
@@ -330,7 +351,8 @@ fn watch_over(
                 break End::TooManyProcesses;
             }
         }
-        std::thread::sleep(Duration::from_millis(5));
+        // Short programs end soon; long ones are not worth many wake-ups.
+        std::thread::sleep(Duration::from_millis(if started.elapsed().as_secs() == 0 { 5 } else { 25 }));
     };
     kill(child, channel);
     // A process that got away may keep the pipes open, so the wait is short.
@@ -340,11 +362,12 @@ fn watch_over(
     {
         std::thread::sleep(Duration::from_millis(2));
     }
-    let outputs = tails.map(|tail| {
-        let bytes: Vec<u8> = tail.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect();
-        String::from_utf8_lossy(&bytes).into_owned()
-    });
-    Ok((end, outputs))
+    Ok((end, meter.spent(), tails.each_ref().map(text)))
+}
+
+fn text(tail: &Tail) -> String {
+    String::from_utf8_lossy(tail.lock().unwrap_or_else(PoisonError::into_inner).make_contiguous())
+        .into_owned()
 }
 
 /// The last bytes of a stream.

@@ -46,7 +46,9 @@ fn a_download_becomes_a_gradebook() {
         page.split("<code>cargo handout ").nth(1).unwrap().split('<').next().unwrap().replace("&#39;", "'");
     let replay = format!(r#""$HANDOUT" {command} --out out"#);
     let (code, printed) = shell(here, &replay);
-    assert_eq!(code, 1, "{printed}");
+    assert!(code == 1 && printed.contains("compiling the submission"), "{printed}");
+    let (code, printed) = shell(here, &format!("{replay} -c 'go 3'"));
+    assert!(code == 1 && printed.contains("did go 3") && !printed.contains("compiling"), "{printed}");
     succeeds(
         here,
         &format!(

@@ -80,9 +80,7 @@ impl Slot {
             let first = budget.used();
             return Ok(Built::No(Refusal { why: first.clone(), first, library: false }));
         }
-        let target = ["--package", &suite.package, "--test", &suite.name];
-        let ended = self
-            .compile(&[&["test", "--locked", "--no-run", cargo::MESSAGES], &target[..]].concat(), budget)?;
+        let ended = self.compile(&["test", "--no-run", "--test", &suite.name], budget)?;
         let artifacts = cargo::artifacts(&ended.stdout);
         let labs = self.seen("work").join("labs");
         let of_labs = |artifact: &&Artifact| artifact.is_library && artifact.source.starts_with(&labs);
@@ -114,10 +112,10 @@ impl Slot {
             .with_context(|| format!("cargo built no program for the suite `{}`", suite.name))
     }
 
-    /// Compiles the handout's own `lab`, and copies it to a place where no submission writes.
-    pub(crate) fn build_lab(&self, to: &Path, budget: &mut Budget) -> Result<()> {
-        let target = ["--package", "visualizer", "--bin", "viewer"];
-        let ended = self.compile(&[&["build", "--locked", cargo::MESSAGES], &target[..]].concat(), budget)?;
+    /// Compiles the handout's own `lab`, and copies it to a place where no submission writes. It is built together with a suite,
+    /// since only then do the dependencies get the features that tests ask for.
+    pub(crate) fn build_lab(&self, suite: &Suite, to: &Path, budget: &mut Budget) -> Result<()> {
+        let ended = self.compile(&["build", "--bin", "viewer", "--test", &suite.name], budget)?;
         let program = cargo::artifacts(&ended.stdout)
             .into_iter()
             .find_map(|artifact| artifact.executable.filter(|_| artifact.name == "viewer"));
@@ -127,6 +125,19 @@ impl Slot {
         let host = self.on_host(&program);
         fs::copy(&host, to).with_context(|| format!("cannot copy `{}`", host.display()))?;
         Ok(())
+    }
+
+    /// Copies a suite's program into a folder.
+    pub(crate) fn save_program(&self, program: &Path, folder: &Path) -> Result<()> {
+        fs::copy(self.on_host(program), folder.join(program.file_name().unwrap_or_default()))?;
+        Ok(())
+    }
+
+    /// Puts back the program that was saved in a folder, if there is one. Returns its path in the sandbox.
+    pub(crate) fn restore_program(&self, folder: &Path) -> Result<Option<PathBuf>> {
+        let Some(saved) = children(folder)?.pop() else { return Ok(None) };
+        let program = self.seen("target").join("debug/deps").join(saved.file_name().unwrap_or_default());
+        Ok(fs::copy(&saved, self.on_host(&program)).is_ok().then_some(program))
     }
 
     /// Removes the test programs of earlier compilations, with the compiler's messages about them: sources could include them,
@@ -155,9 +166,10 @@ impl Slot {
 
     /// Runs cargo in the sandbox.
     fn compile(&self, arguments: &[&str], budget: &mut Budget) -> Result<Ended> {
+        let words = arguments.iter().chain(&["--locked", cargo::MESSAGES]).map(|word| (*word).to_owned());
         let mut job = Job {
             program: self.settings.tools.sysroot.join("bin/cargo"),
-            arguments: arguments.iter().map(|word| (*word).to_owned()).collect(),
+            arguments: words.chain(self.settings.selection.iter().cloned()).collect(),
             folder: self.seen("work"),
             variables: self.compiler_variables(),
             mounts: self.compiler_mounts(),
@@ -166,7 +178,7 @@ impl Slot {
                 // The compiler reserves much more than it uses.
                 process_mib: 16 << 10,
                 memory_mib: self.settings.compile_mib,
-                // The time of all threads; the wall clock is the real limit.
+                // A backstop for one process; `seconds` is the real limit.
                 processor_seconds: budget.left().saturating_mul(16),
                 file_mib: 2048,
                 processes: 1024,
@@ -176,13 +188,17 @@ impl Slot {
             user: self.compiler,
             processors: self.processors.clone(),
             channel: false,
+            deadline: budget.deadline.0,
+            shows_progress: self.shows_progress,
         };
-        let ended = budget.spend(|| self.sandbox.run(&job, &mut || true))?;
+        let mut ended = self.sandbox.run(&job, &mut || true)?;
+        budget.spend(ended.spent);
         // A busy machine is not the submission's fault: once more.
         let busy = BUSY.iter().any(|words| ended.stderr.contains(words));
         if matches!(ended.end, End::Exited(1..)) && busy && budget.repeat() {
             job.limits.seconds = budget.left();
-            return budget.spend(|| self.sandbox.run(&job, &mut || true));
+            ended = self.sandbox.run(&job, &mut || true)?;
+            budget.spend(ended.spent);
         }
         Ok(ended)
     }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Adding up sizes is slow, so only one of this number of calls does it.
-const CALLS: u32 = 40;
+const CALLS: u32 = 10;
 
 /// See the module.
 #[derive(Debug)]

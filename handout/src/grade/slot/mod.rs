@@ -31,12 +31,15 @@ pub(crate) struct Slot {
     compiler: Option<u32>,
     /// The processors of this slot; all if empty.
     processors: Vec<usize>,
+    shows_progress: bool,
 }
 
 /// The settings that all slots of a grading share.
 #[derive(Clone, Debug)]
 pub(crate) struct Settings {
     pub(crate) tools: Tools,
+    /// The packages that every build selects: see [`crate::cargo::selection`].
+    pub(crate) selection: Vec<String>,
     /// The limits of a suite.
     pub(crate) limits: Limits,
     /// The memory of a compilation.
@@ -83,12 +86,20 @@ impl Slot {
             give(&folder.join("target"), compiler)?;
         }
         let sandbox = Sandbox { backend: backend.clone(), private: folder.join("private") };
-        Ok(Self { folder, sandbox, settings: settings.clone(), user, compiler, processors })
+        Ok(Self {
+            folder,
+            sandbox,
+            settings: settings.clone(),
+            user,
+            compiler,
+            processors,
+            shows_progress: false,
+        })
     }
 
-    /// Returns the same slot on all processors, for a time when no other job runs.
-    pub(crate) fn on_all_processors(&self) -> Self {
-        Self { processors: Vec::new(), ..self.clone() }
+    /// Returns the same slot for a time when no other job runs: it uses all processors, and shows its progress.
+    pub(crate) fn alone(&self) -> Self {
+        Self { processors: Vec::new(), shows_progress: true, ..self.clone() }
     }
 
     /// Copies what was built in another slot. It fits, as both sandboxes see the same paths.

@@ -3,7 +3,6 @@
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Result;
 
@@ -46,7 +45,6 @@ impl Slot {
         let program_on_host = self.on_host(program);
         mounts.push(Mount { from: program_on_host, to: program.to_owned(), write: false, execute: true });
         let limits = self.settings.limits;
-        let seconds = deadline.at_most(Duration::from_secs(limits.seconds));
         let job = Job {
             program: program.to_owned(),
             arguments: only.to_vec(),
@@ -54,10 +52,12 @@ impl Slot {
             variables: self.test_variables(suite),
             mounts,
             scratch: vec![(PathBuf::from("/tmp"), 64)],
-            limits: Limits { seconds, ..limits },
+            limits,
             user: Some(self.user),
             processors: self.processors.clone(),
             channel: true,
+            deadline: deadline.0,
+            shows_progress: false,
         };
         let most = limits.file_mib << 20;
         let mut limit = FolderLimit::new(&out, most);
@@ -156,6 +156,8 @@ impl Slot {
             user: Some(self.user),
             processors: self.processors.clone(),
             channel: false,
+            deadline: None,
+            shows_progress: false,
         })
     }
 }
