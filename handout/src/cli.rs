@@ -18,7 +18,7 @@ use crate::new_lab;
 use crate::sandbox::jail;
 use crate::update;
 
-/// Makes handouts from the repository, proves them, keeps them current, and grades submissions.
+/// Generates, validates and updates handouts, and grades submissions.
 #[derive(Debug, Parser)]
 #[command(name = "cargo handout", bin_name = "cargo handout", version, max_term_width = 100)]
 struct Cli {
@@ -92,18 +92,18 @@ struct Generate {
     /// The folder to write; an older handout there is replaced [default: target/handout in the repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Put the sources of all dependencies in, so that students need no network
+    /// Vendor all dependencies, so that students need no network
     #[arg(long)]
     vendor: bool,
     /// Also write it as a `.tar.gz`, the same bytes each time
     #[arg(long, value_name = "FILE")]
     archive: Option<PathBuf>,
-    /// List the files that stay, with reasons
+    /// List the files that are left out, with reasons
     #[arg(long)]
     explain: bool,
 }
 
-/// Prove that a handout is complete and gives nothing away
+/// Validate that a handout is complete and leaks no solution
 ///
 /// It is generated twice and compared, searched for solutions, compiled without warnings, its tests must fail as
 /// listed in `handout/passes-on-skeleton.txt`, the reference must pass inside it, and the seeded bugs must be found.
@@ -118,15 +118,15 @@ struct Check {
     /// Run all suites, but on the skeleton only: neither the reference nor seeded bugs. Minutes for all labs
     #[arg(long, conflicts_with = "whole")]
     skeleton_only: bool,
-    /// The number of builds at a time, for the seeded bugs
+    /// The number of parallel builds, for the seeded bugs
     #[arg(long, default_value_t = 1)]
     jobs: usize,
 }
 
 /// Run the suites on the reference with one seeded bug each, and print which test finds which
 ///
-/// A bug is a patch in `handout/bugs/<lab>`. The matrix of each suite is saved as Markdown and JSON. Nothing runs twice on the
-/// same bytes, so a run that was interrupted continues where it was.
+/// A bug is a patch in `handout/bugs/<lab>`. The matrix of each suite is saved as Markdown and JSON. Results are cached by the
+/// hash of the sources, so an interrupted run resumes.
 #[derive(Debug, Args)]
 struct Bugs {
     /// The repository [default: the one this program was built in]
@@ -158,7 +158,7 @@ struct Bugs {
     /// Run only the tests that a bug names: faster, but the matrix lacks the other tests that find it
     #[arg(long, conflicts_with = "out")]
     named: bool,
-    /// Run again what ran on the same bytes before
+    /// Ignore cached results
     #[arg(long)]
     fresh: bool,
     /// The number of bugs at a time: one compiles while another runs
@@ -174,10 +174,12 @@ struct Bugs {
 }
 
 /// The options of `grade` that say how to grade.
-const NOT_WITH_MERGE: [&str; 20] = [
+const NOT_WITH_MERGE: [&str; 22] = [
     "labs",
     "parts",
     "single",
+    "platform",
+    "deadline",
     "visibility",
     "hidden_visibility",
     "shard",
@@ -197,12 +199,12 @@ const NOT_WITH_MERGE: [&str; 20] = [
     "budget",
 ];
 
-/// Grade submissions: a download of Canvas, Moodle, Gradescope or GitHub Classroom, or any folders and archives
+/// Grade submissions: a course platform's download, git repositories, or any folders and archives
 ///
 /// Each is compiled and run alone, on a clean handout, without network, with limits. Only files that students write are
 /// taken from it. Results are saved at once: after an interruption, run the same again with `--resume`.
 ///
-/// Several machines grade a class together with `--shard`, and `--merge` makes one result of theirs.
+/// Several machines grade a class together with `--shard`, and `--merge` combines their results.
 #[derive(Debug, Args)]
 #[command(after_help = grade::limits())]
 struct Grade {
@@ -211,12 +213,19 @@ struct Grade {
     /// Grade only this part of the submissions: `3/10` is the third of ten
     #[arg(long, value_name = "N/ALL")]
     shard: Option<Shard>,
-    /// Grade nothing, but make one result of several: the arguments are the folders of results of all shards
+    /// Merge instead of grading: the arguments are the result folders of all shards
     #[arg(long, conflicts_with_all = NOT_WITH_MERGE)]
     merge: bool,
     /// Take each path as one submission, whatever is in it
     #[arg(long)]
     single: bool,
+    /// The platform that named the uploads [default: detected for each download]
+    #[arg(long, value_name = "NAME", conflicts_with = "single", ignore_case = true)]
+    platform: Option<grade::Platform>,
+    /// Grade git repositories at their last commit before this time, such as `2026-03-01 23:59 America/New_York`. Extensions in
+    /// marks.toml move it. Students can forge the times of commits
+    #[arg(long, value_name = "TIME")]
+    deadline: Option<String>,
     #[command(flatten)]
     outcome: grade::Outcome,
     #[command(flatten)]
@@ -227,7 +236,7 @@ struct Grade {
     /// The folder for the results
     #[arg(long, value_name = "DIR", default_value = "target/grading")]
     out: PathBuf,
-    /// The number of submissions at a time
+    /// The number of submissions to grade in parallel
     #[arg(long, default_value_t = 1)]
     jobs: usize,
     /// Only these suites: `3` for `part3`, or its name
@@ -236,7 +245,7 @@ struct Grade {
     /// Only tests whose names contain one of these words
     #[arg(long, value_name = "WORD,…", value_delimiter = ',')]
     tests: Vec<String>,
-    /// Hidden tests: files that are laid over the handout when a submission is compiled already
+    /// Hidden tests: files that overlay the handout after a submission is compiled
     #[arg(long, value_name = "DIR")]
     hidden: Option<PathBuf>,
     /// The seed of all random choices in runs, in place of the seed of each test that students have. A correct solution passes
@@ -252,19 +261,19 @@ struct Grade {
     /// The kind of sandbox: auto, bubblewrap, namespaces, user-namespaces or limits
     #[arg(long, value_name = "HOW", default_value = "auto")]
     isolation: String,
-    /// The memory for the tests of a submission, all processes together
+    /// The memory limit of the tests of a submission, all processes together
     #[arg(long, value_name = "MIB", default_value_t = 3072)]
     memory: u64,
-    /// The memory for compiling a submission
+    /// The memory limit for compiling a submission
     #[arg(long, value_name = "MIB", default_value_t = 3072)]
     compile_memory: u64,
-    /// The time for a suite
+    /// The CPU time limit of a suite. Time in which it is blocked counts too; waiting for a CPU does not
     #[arg(long, value_name = "SECONDS", default_value_t = 900)]
     seconds: u64,
-    /// The time for compiling a submission, all its suites together
+    /// The CPU time limit for compiling a submission, all its suites together
     #[arg(long, value_name = "SECONDS", default_value_t = 1200)]
     compile_seconds: u64,
-    /// The time for a submission, compiling included: later suites are reported as not run
+    /// The wall-clock limit of a submission, compiling included: later suites are reported as not run
     #[arg(long, value_name = "SECONDS")]
     budget: Option<u64>,
     #[command(flatten)]
@@ -273,8 +282,8 @@ struct Grade {
 
 /// Waive tests, comment, apply a late policy and write the gradebook of a graded class; nothing is run again
 ///
-/// The decisions stand in `marks.toml` in the folder of results. The first time it is written, with the failures of the class
-/// and the numbers that name them; fill it in, and run the same again.
+/// The decisions are in `marks.toml` in the folder of results. The first run writes a template with the class's failure clusters
+/// and their IDs; fill it in, and run the command again.
 #[derive(Debug, Args)]
 struct Mark {
     /// The folder of results that `grade` wrote
@@ -307,10 +316,10 @@ struct Gradescope {
     /// The file to write
     #[arg(long, value_name = "FILE", default_value = "target/autograder.zip")]
     out: PathBuf,
-    /// Hidden tests: files that are laid over the handout when a submission is compiled already
+    /// Hidden tests: files that overlay the handout after a submission is compiled
     #[arg(long, value_name = "DIR")]
     hidden: Option<PathBuf>,
-    /// The seed of runs, as of `grade`
+    /// The seed of runs, as for `grade`
     #[arg(long, value_name = "N")]
     seed: Option<u64>,
     /// The memory for the tests; the container needs some more
@@ -338,7 +347,7 @@ struct Update {
     /// The new handout, in place of one made from the repository
     #[arg(long, value_name = "DIR")]
     handout: Option<PathBuf>,
-    /// Print what would be done, and do nothing
+    /// Print the changes without making them
     #[arg(long)]
     dry_run: bool,
 }
@@ -434,6 +443,8 @@ impl Grade {
             source: self.selected.source(),
             selection: self.selected.selection(),
             single: self.single,
+            platform: self.platform,
+            deadline: self.deadline,
             outcome: self.outcome,
             shown: self.shown,
             handout: self.handout,

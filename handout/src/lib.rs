@@ -16,7 +16,7 @@
 //! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/`; matrices in `bugs/matrix/` |
 //! | the template of a new lab | `new-lab/` |
 //! | downloads, archives and layouts of uploads | `src/grade/intake/` |
-//! | rosters, marks, the late policy | `src/grade/roster/`, `marks.rs`, `late.rs` |
+//! | rosters, marks, the late policy | `src/grade/roster/`, `marks/`, `late.rs`; `students.rs` combines them |
 //! | the sandbox | `src/sandbox/`; its view of the machine is in `src/grade/slot/` |
 //! | a course that compiles in a second, to test all this with | `fixture/course/` |
 

@@ -1,4 +1,4 @@
-//! Proves that a handout is complete and gives nothing away.
+//! Validates that a handout is complete and leaks no solution.
 
 mod leaks;
 mod shared;

@@ -8,14 +8,14 @@ use crate::grade::class::Class;
 use crate::grade::grades::{Graded, cause};
 use crate::results::Record;
 
-/// Submissions that fail in the same way, in one test or in several of a suite.
+/// Submissions that fail in the same way, in one test or in several.
 #[derive(Debug)]
 pub(crate) struct Cluster<'a> {
     /// The number by which instructors name it; the same as long as the failure is.
     pub(crate) id: String,
     pub(crate) suite: &'a str,
-    /// The tests in which some of them fail so.
-    pub(crate) tests: BTreeSet<&'a str>,
+    /// The tests in which some of them fail so, with their suites.
+    pub(crate) tests: BTreeSet<(&'a str, &'a str)>,
     pub(crate) cause: &'a str,
     pub(crate) detector: Option<&'a str>,
     /// The submissions that fail so.
@@ -36,7 +36,7 @@ pub(crate) fn clusters(class: &Class) -> Vec<Cluster<'_>> {
         .into_iter()
         .filter_map(|(key, members)| {
             let names = members.iter().map(|(_, graded, _)| graded.name.as_str()).collect();
-            let tests = members.iter().map(|(_, _, record)| record.test.as_str()).collect();
+            let tests = members.iter().map(|(suite, _, record)| (*suite, record.test.as_str())).collect();
             // Among equals the first test, and in it the first name.
             let (suite, graded, record) = members
                 .into_iter()
@@ -69,17 +69,26 @@ impl Cluster<'_> {
     }
 }
 
-/// Returns the identifier of a failure's cluster.
-pub(crate) fn id(suite: &str, record: &Record) -> String {
-    id_of(&key(suite, record))
+/// Returns whether a failure is in the cluster with this identifier. Older marks name the finer clusters of [`detailed_key`].
+pub(crate) fn has_id(suite: &str, record: &Record, id: &str) -> bool {
+    [key(suite, record), detailed_key(suite, record)].iter().any(|key| id_of(key) == id)
 }
 
 fn id_of(key: &[String; 4]) -> String {
     format::hash(key.join("\n").as_bytes())[..8].to_owned()
 }
 
-/// Returns the texts that equal failures of different submissions share.
+/// Returns the texts that equal failures of different submissions share. One bug violates its property in many tests, stages and orders
+/// of events, so these do not count, and neither does the part of a lab.
 fn key(suite: &str, record: &Record) -> [String; 4] {
+    let [suite, cause, detector, details] = detailed_key(suite, record);
+    if cause == "violated" && !detector.is_empty() {
+        return [suite.trim_end_matches(char::is_numeric).to_owned(), cause, detector, String::new()];
+    }
+    [suite, cause, detector, details]
+}
+
+fn detailed_key(suite: &str, record: &Record) -> [String; 4] {
     let common = match &record.cluster {
         // The harness writes the test's name before what is the same in other tests as well.
         Some(cluster) => cluster.strip_prefix(&record.test).unwrap_or(cluster).to_owned(),
@@ -181,12 +190,28 @@ mod tests {
             })
             .collect();
         insta::assert_snapshot!(found.join("\n"), @"
-        part2 t07, violated election-safety: ada, bob (see bob)
+        part2 t07, violated election-safety: ada, bob, joe (see bob)
         part2 t07 and another test, does-not-compile -: kim (see kim)
         part2 t07, panicked -: eve (see eve)
         part2 t09 and 2 other tests, timed-out -: zoe (see zoe)
-        part2 t07, violated election-safety: joe (see joe)
         ");
+    }
+
+    #[test]
+    fn one_violated_property_is_one_group_and_older_numbers_still_fit() {
+        let failure = |test: &str, rest: &str| {
+            format!(
+                r#""test":"{test}","verdict":"fail","cause":"violated","detector":"one leader","cluster":"{test}/{rest}""#
+            )
+        };
+        let mut ada =
+            submission("ada", &[&failure("t01", "run/violated"), &failure("t02", "split/violated/on_vote")]);
+        ada.suites.push(SuiteGrade { suite: "part3".to_owned(), ..ada.suites[0].clone() });
+        let class = Class { grading: Grading::example([]), graded: vec![ada], earlier: None };
+        assert_eq!(Vec::from_iter(clusters(&class).iter().map(|cluster| cluster.tests.len())), [4]);
+        let older = &format::hash(b"part2\nviolated\none leader\n/run/violated")[..8];
+        let fits = class.graded[0].tests().map(|(suite, record)| has_id(suite, record, older));
+        assert_eq!(Vec::from_iter(fits), [true, false, false, false]);
     }
 
     #[test]

@@ -1,77 +1,385 @@
-//! Points in time and delays as course platforms write them, in seconds.
+//! Times as people and course platforms write them. Every unambiguous English spelling is read, and no ambiguous one.
 
-use anyhow::{Context, Result};
-use toml_edit::{Datetime, Offset};
+use anyhow::{Context, Result, ensure};
+use jiff::civil::{Date, DateTime, Time};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Timestamp, Zoned};
 
 pub(crate) const DAY: i64 = 24 * 3600;
 
-/// Returns the minutes by which a time is ahead of UTC, if it says.
-pub(crate) fn offset(time: &Datetime) -> Option<i64> {
-    time.offset.map(|offset| match offset {
-        Offset::Z => 0,
-        Offset::Custom { minutes } => minutes.into(),
-    })
+const MONTHS: [&str; 12] = [
+    "january",
+    "february",
+    "march",
+    "april",
+    "may",
+    "june",
+    "july",
+    "august",
+    "september",
+    "october",
+    "november",
+    "december",
+];
+const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+
+/// Abbreviations with their hours ahead of UTC. Others, such as CST and IST, are read only if the course's zone uses them.
+const ABBREVIATIONS: [(&str, i8); 18] = [
+    ("z", 0),
+    ("utc", 0),
+    ("gmt", 0),
+    ("aoe", -12),
+    ("pst", -8),
+    ("pdt", -7),
+    ("mst", -7),
+    ("mdt", -6),
+    ("est", -5),
+    ("edt", -4),
+    ("cet", 1),
+    ("cest", 2),
+    ("eet", 2),
+    ("eest", 3),
+    ("jst", 9),
+    ("kst", 9),
+    ("aest", 10),
+    ("aedt", 11),
+];
+
+/// A time as it was written, which may lack a zone, seconds, or the time of day.
+#[derive(Clone, Debug)]
+pub(crate) struct Written {
+    text: String,
+    civil: DateTime,
+    /// The seconds by which the true time may be later.
+    slack: i64,
+    pub(crate) offset: Option<Offset>,
+    pub(crate) zone: Option<TimeZone>,
+    abbreviation: Option<String>,
 }
 
-/// Returns the Unix time of a date with a time of day. `zone` is its [`offset`] unless it has one.
-pub(crate) fn seconds(at: &Datetime, zone: i64) -> Option<i64> {
-    let (date, time) = at.date.zip(at.time)?;
-    // Years begin in March, so that a leap day is the last of its year.
-    let (year, month) = (i64::from(date.year) - i64::from(date.month < 3), (i64::from(date.month) + 9) % 12);
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + i64::from(date.day)
-        - 719_469;
-    let minutes = i64::from(time.hour) * 60 + i64::from(time.minute) - offset(at).unwrap_or(zone);
-    Some(days * DAY + minutes * 60 + i64::from(time.second.unwrap_or(0)))
-}
-
-/// Reads `2026-03-01 23:59`, with or without seconds and an offset. Other orders of day and month are ambiguous.
-pub(crate) fn parse(text: &str, zone: i64) -> Result<i64> {
-    let (date, time) = text.trim().split_once([' ', 'T']).unwrap_or_default();
-    let mut time = time.replace(' ', "").replace("UTC", "Z");
-    if time.is_ascii() && time.rfind(['+', '-']).is_some_and(|at| at + 5 == time.len()) {
-        time.insert(time.len() - 2, ':');
+impl Written {
+    pub(crate) fn parse(text: &str) -> Result<Self> {
+        let text = text.trim();
+        Parts::of(text)
+            .and_then(|parts| parts.finish(text))
+            .or_else(|| machine_readable(text))
+            .with_context(|| format!("`{text:.100}` is not an unambiguous time, such as `2026-03-01 23:59`"))
     }
-    let zero = if time.find(':') == Some(1) { "0" } else { "" };
-    let at = format!("{}T{zero}{time}", date.replace('/', "-")).parse().ok();
-    at.and_then(|at| seconds(&at, zone))
-        .with_context(|| format!("`{text}` is not a time such as `2026-03-01 23:59 -08:00`"))
+
+    /// Returns the earliest and the latest instant that it may mean. `zone` applies unless it has its own.
+    pub(crate) fn range(&self, zone: &TimeZone) -> Result<[Timestamp; 2]> {
+        let last = self.civil.checked_add(SignedDuration::from_secs(self.slack))?;
+        Ok([self.instants(self.civil, zone)?[0], self.instants(last, zone)?[1]])
+    }
+
+    /// Returns it as a deadline. In the hour that repeats when clocks go back, that is the later instant.
+    pub(crate) fn deadline(&self, zone: &TimeZone) -> Result<Zoned> {
+        ensure!(self.slack < 60, "`{}` needs a time of day", self.text);
+        Ok(self.instants(self.civil, zone)?[1].to_zoned(zone.clone()))
+    }
+
+    fn instants(&self, civil: DateTime, zone: &TimeZone) -> Result<[Timestamp; 2]> {
+        let zone = self.zone.as_ref().unwrap_or(zone);
+        if let Some(offset) = self.offset {
+            return Ok([offset.to_timestamp(civil)?; 2]);
+        }
+        let ambiguous = zone.to_ambiguous_timestamp(civil);
+        let both = [ambiguous.earlier()?, ambiguous.later()?];
+        let Some(abbreviation) = &self.abbreviation else { return Ok(both) };
+        let own = both
+            .into_iter()
+            .find(|at| zone.to_offset_info(*at).abbreviation().eq_ignore_ascii_case(abbreviation));
+        let known = ABBREVIATIONS.iter().find(|(name, _)| name == abbreviation);
+        let known = known.and_then(|(_, hours)| Offset::constant(*hours).to_timestamp(civil).ok());
+        let at = own
+            .or(known)
+            .with_context(|| format!("the time zone of `{}` is unknown or ambiguous", self.text))?;
+        Ok([at; 2])
+    }
+
+    /// Returns the offset that it states, as a number or by an abbreviation.
+    pub(crate) fn stated_offset(&self) -> Option<Offset> {
+        let known = ABBREVIATIONS.iter().find(|(name, _)| Some(*name) == self.abbreviation.as_deref());
+        self.offset.or(known.map(|(_, hours)| Offset::constant(*hours)))
+    }
 }
 
-/// Reads the delay in a status of Moodle: `Submitted for grading - 1 day 2 hours late`.
-pub(crate) fn moodle_delay(status: &str) -> Option<i64> {
-    let Some((before, _)) = status.split_once(" late") else {
-        return status.starts_with("Submitted").then_some(0);
+/// Formats an instant for reports.
+pub(crate) fn show(at: &Zoned) -> String {
+    at.strftime("%Y-%m-%d %H:%M:%S %:z").to_string()
+}
+
+/// Reads Unix times and the compact form of ISO 8601.
+fn machine_readable(text: &str) -> Option<Written> {
+    let unix = text
+        .parse()
+        .ok()
+        .filter(|_| text.len() == 10)
+        .and_then(|seconds| Timestamp::from_second(seconds).ok());
+    let (civil, offset) = match unix.or_else(|| text.parse().ok()) {
+        Some(at) => (Offset::UTC.to_datetime(at), Some(Offset::UTC)),
+        None => (text.parse().ok().filter(|_| text.contains('T'))?, None),
     };
-    let words: Vec<&str> = before.split_whitespace().collect();
-    let units = [("year", 365 * DAY), ("day", DAY), ("hour", 3600), ("min", 60), ("sec", 1)];
+    Some(Written { text: text.to_owned(), civil, slack: 0, offset, zone: None, abbreviation: None })
+}
+
+/// The words of a time, sorted by their meaning.
+#[derive(Default)]
+struct Parts {
+    /// The numbers of the date, in their order.
+    numbers: Vec<String>,
+    has_dots: bool,
+    month: Option<i8>,
+    weekday: Option<i8>,
+    /// Hours, and perhaps minutes and seconds.
+    clock: Vec<i8>,
+    is_pm: Option<bool>,
+    offset: Option<Offset>,
+    zone: Option<TimeZone>,
+    abbreviation: Option<String>,
+}
+
+/// Fills a part; a second, different value makes the text invalid.
+fn set<T: PartialEq>(part: &mut Option<T>, value: T) -> Option<()> {
+    part.as_ref().is_none_or(|old| *old == value).then(|| *part = Some(value))
+}
+
+/// Returns the number of a month or weekday, from 1. Three letters are enough.
+fn position(names: &[&str], word: &str) -> Option<i8> {
+    names
+        .iter()
+        .zip(1..)
+        .find(|(name, _)| word.len() >= 3 && name.starts_with(word))
+        .map(|(_, number)| number)
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+impl Parts {
+    fn of(text: &str) -> Option<Self> {
+        // JavaScript spells the zone out after the offset.
+        let text = text
+            .split_once(" (")
+            .filter(|(before, _)| before.contains("GMT"))
+            .map_or(text, |(before, _)| before);
+        let mut parts = Self::default();
+        for word in
+            text.split(|c: char| c.is_whitespace() || ",[]()".contains(c)).filter(|word| !word.is_empty())
+        {
+            if word.starts_with(char::is_alphabetic)
+                && word.contains('/')
+                && let Ok(zone) = TimeZone::get(word)
+            {
+                set(&mut parts.zone, zone)?;
+                continue;
+            }
+            let word = word.to_lowercase().replace('−', "-").replace(".m.", "m");
+            match word
+                .split_once('t')
+                .filter(|(date, time)| date.ends_with(char::is_numeric) && time.contains(':'))
+            {
+                Some((date, time)) => parts.add(date).and_then(|()| parts.add(time))?,
+                None => parts.add(&word)?,
+            }
+        }
+        Some(parts)
+    }
+
+    fn add(&mut self, word: &str) -> Option<()> {
+        let (digits, rest) = word
+            .split_at(word.find(|c: char| !c.is_ascii_digit() && !":.".contains(c)).unwrap_or(word.len()));
+        let signed = ["gmt", "utc"].iter().find_map(|name| word.strip_prefix(name)).unwrap_or(word);
+        match word {
+            "" | "at" | "of" | "on" | "the" | "-" | "@" => {}
+            "noon" => return self.add("12pm"),
+            "am" | "pm" => {
+                if self.clock.is_empty() {
+                    self.clock.push(self.numbers.pop()?.parse().ok()?);
+                }
+                set(&mut self.is_pm, word == "pm")?;
+            }
+            _ if signed.starts_with(['+', '-']) => set(&mut self.offset, offset(signed)?)?,
+            _ if digits.contains(':') || !digits.is_empty() && matches!(rest, "am" | "pm") => {
+                // Only seconds have a fraction.
+                let whole = digits
+                    .split_once('.')
+                    .filter(|_| digits.matches(':').count() == 2)
+                    .map_or(digits, |(whole, _)| whole);
+                let clock: Vec<i8> =
+                    whole.split(':').map(|number| number.parse().ok()).collect::<Option<_>>()?;
+                (self.clock.is_empty() && clock.len() <= 3).then(|| self.clock = clock)?;
+                return self.add(rest);
+            }
+            _ => {
+                self.has_dots |= word.matches('.').count() >= 2;
+                for piece in word.split(['-', '/', '.']).filter(|piece| !piece.is_empty()) {
+                    self.add_to_date(piece)?;
+                }
+            }
+        }
+        Some(())
+    }
+
+    fn add_to_date(&mut self, piece: &str) -> Option<()> {
+        let number =
+            ["st", "nd", "rd", "th"].iter().find_map(|ending| piece.strip_suffix(ending)).unwrap_or(piece);
+        if is_digits(number) {
+            self.numbers.push(number.to_owned());
+        } else if let Some(month) = position(&MONTHS, piece) {
+            set(&mut self.month, month)?;
+        } else if let Some(weekday) = position(&WEEKDAYS, piece) {
+            set(&mut self.weekday, weekday)?;
+        } else {
+            let is_zone = piece.len() <= 4
+                && !self.clock.is_empty()
+                && piece.bytes().all(|byte| byte.is_ascii_alphabetic());
+            is_zone.then(|| set(&mut self.abbreviation, piece.to_owned()))??;
+        }
+        Some(())
+    }
+
+    fn date(&self) -> Option<Date> {
+        let date = |year: &str, month: i8, day: &str| {
+            let date =
+                Date::new(year.parse().ok().filter(|_| year.len() == 4)?, month, day.parse().ok()?).ok()?;
+            self.weekday
+                .is_none_or(|weekday| weekday == date.weekday().to_monday_one_offset())
+                .then_some(date)
+        };
+        let numeric = |year, month: &str, day| date(year, month.parse().ok()?, day);
+        match (&Vec::from_iter(self.numbers.iter().map(String::as_str))[..], self.month) {
+            (&[a, b], Some(month)) => date(a, month, b).or_else(|| date(b, month, a)),
+            (&[year, month, day], None) if year.len() == 4 => numeric(year, month, day),
+            (&[day, month, year], None) if self.has_dots => numeric(year, month, day),
+            // Day and month come in either order, so only one reading may be a date.
+            (&[a, b, year], None) => match (numeric(year, a, b), numeric(year, b, a)) {
+                (Some(one), Some(other)) => (one == other).then_some(one),
+                (one, other) => one.or(other),
+            },
+            _ => None,
+        }
+    }
+
+    fn finish(self, text: &str) -> Option<Written> {
+        let [hour, minute, second] = [0, 1, 2].map(|at| self.clock.get(at).copied().unwrap_or(0));
+        let (date, hour) = match self.is_pm {
+            Some(is_pm) => {
+                (self.date()?, (1..=12).contains(&hour).then(|| hour % 12 + 12 * i8::from(is_pm))?)
+            }
+            None if [hour, minute, second] == [24, 0, 0] => (self.date()?.tomorrow().ok()?, 0),
+            None => (self.date()?, hour),
+        };
+        let civil = date.to_datetime(Time::new(hour, minute, second, 0).ok()?);
+        let slack = [DAY - 1, 59, 59, 0][self.clock.len()];
+        let Self { offset, zone, abbreviation, .. } = self;
+        Some(Written { text: text.to_owned(), civil, slack, offset, zone, abbreviation })
+    }
+}
+
+/// Reads `-8`, `-0800` or `-08:00`.
+fn offset(text: &str) -> Option<Offset> {
+    let (sign, rest) = (if text.starts_with('-') { -1 } else { 1 }, &text[1..]);
+    let compact = || rest.split_at_checked(2).filter(|_| rest.len() == 4);
+    let (hours, minutes) = rest.split_once(':').or_else(compact).unwrap_or((rest, "0"));
+    let number =
+        |text: &str, most: i32| text.parse::<i32>().ok().filter(|number| is_digits(text) && *number <= most);
+    Offset::from_seconds(sign * (number(hours, 14)? * 3600 + number(minutes, 59)? * 60)).ok()
+}
+
+/// Reads the delay in a status of Moodle, `Submitted for grading - 1 day 2 hours late`, as the least and the most seconds. Moodle
+/// truncates to the largest unit and the one after it.
+pub(crate) fn moodle_delay(status: &str) -> Option<[i64; 2]> {
+    const UNITS: [(&str, i64); 5] =
+        [("year", 365 * DAY), ("day", DAY), ("hour", 3600), ("min", 60), ("sec", 1)];
+    let words: Vec<&str> = status.split_once(" late")?.0.split_whitespace().collect();
     let amount = |pair: &[&str]| {
-        let (_, unit) = units.iter().find(|(name, _)| pair[1].starts_with(name))?;
-        Some(i64::from(pair[0].parse::<u16>().ok()?) * unit)
+        let unit = UNITS.iter().position(|(name, _)| pair[1].starts_with(name))?;
+        Some((unit, i64::from(pair[0].parse::<u16>().ok()?) * UNITS[unit].1))
     };
-    words.windows(2).filter_map(amount).reduce(|a, b| a + b)
+    let (unit, least) = words.windows(2).filter_map(amount).reduce(|(unit, a), (_, b)| (unit, a + b))?;
+    Some([least, least + UNITS.get(unit + 1).map_or(0, |(_, size)| size - 1)])
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn range(text: &str) -> Result<[Timestamp; 2]> {
+        Written::parse(text)?.range(&TimeZone::get("America/Chicago").unwrap())
+    }
+
     #[test]
-    fn times_are_read_as_platforms_write_them() {
+    fn unambiguous_spellings_are_read() {
         for text in [
-            "2024-03-01T07:59:00Z",
-            "2024-02-29 23:59:00 -0800",
-            "2024-03-01 07:59:00.123456000 Z",
-            "2024/03/01 8:59",
-            "2024-03-01 07:59:00 UTC",
+            "2024-03-14T02:00:00Z",
+            "2024-03-14t02:00z",
+            "20240314T020000Z",
+            "1710381600",
+            "2024-03-14 02:00:00.123456000 Z",
+            "2024-03-14 2:00 GMT",
+            "2024-03-13 18:00:00 -0800",
+            "2024-03-13T19:00:00-07:00[America/Los_Angeles]",
+            "2024-03-14 07:30 UTC+5:30",
+            "2024-03-14 03:00 Europe/Berlin",
+            "2024/03/13 21:00",
+            "2024-03-13 9:00\u{202f}PM",
+            "2024-03-13 9 p.m. CDT",
+            "2024-03-13 7pm PDT",
+            "2024-03-13 24:00 -02",
+            "2024-03-14 12:00 AM -02",
+            "13.3.2024 21:00",
+            "13/03/2024 21:00",
+            "3/13/2024 9:00:00 PM",
+            "13-Mar-2024 21:00",
+            "Wednesday, 13 March 2024, 9:00 PM",
+            "March 13th, 2024 at 9:00pm",
+            "Wed, 13 Mar 2024 21:00:00 -0500",
+            "Wed Mar 13 21:00:00 2024 -0500",
+            "Wed Mar 13 2024 21:00:00 GMT-0500 (Central Daylight Time)",
         ] {
-            assert_eq!(parse(text, 60).unwrap(), 1_709_279_940, "{text}");
+            assert_eq!(range(text).unwrap()[0].as_second(), 1_710_381_600, "{text}");
         }
-        for text in ["03/01/2024 08:59", "2024-03-01", "2024-03-01 8:59 PM", ""] {
-            assert!(parse(text, 0).is_err(), "{text}");
+    }
+
+    #[test]
+    fn ambiguous_and_impossible_times_are_refused() {
+        for text in [
+            "",
+            "yes",
+            "5",
+            "03/01/2024 08:59",
+            "3/3/26 23:30",
+            "Mar 1 23:59",
+            "2024-02-30 10:00",
+            "2024-03-01 13:00 AM",
+            "2024-03-01 10:00 IST",
+            "2024-03-01 10:00 +99",
+            "2024-03-01 10:00 Mars/Olympus",
+            "Monday, 13 March 2024, 9:00 PM",
+            "2024-03-01 midnight",
+        ] {
+            assert!(range(text).is_err(), "{text}");
         }
-        let delays =
-            ["Submitted for grading - 1 day 2 hours late - Graded", "Submitted for grading", "Draft"]
-                .map(moodle_delay);
-        assert_eq!(delays, [Some(DAY + 7200), Some(0), None]);
+    }
+
+    #[test]
+    fn a_time_is_as_exact_as_its_text() {
+        let width = |text| range(text).map(|[first, last]| last.as_second() - first.as_second()).unwrap();
+        let texts = [
+            "2024-03-01 10:00:00",
+            "2024-03-01 10:00",
+            "2024-03-10",
+            "2024-11-03 01:30:00",
+            "2024-11-03 01:30:00 CST",
+        ];
+        assert_eq!(texts.map(width), [0, 59, DAY - 3601, 3600, 0]);
+        let statuses =
+            ["Submitted for grading - 1 day 2 hours late - Graded", "1 day late", "3 secs late", "Draft"];
+        assert_eq!(
+            statuses.map(moodle_delay),
+            [Some([DAY + 7200, DAY + 10_799]), Some([DAY, DAY + 3599]), Some([3, 3]), None]
+        );
     }
 }

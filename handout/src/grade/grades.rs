@@ -40,6 +40,9 @@ pub(crate) struct Grading {
     pub(crate) regraded: Option<Regraded>,
     #[serde(default, skip_serializing_if = "is_default")]
     pub(crate) shown: Shown,
+    /// The time at which git repositories are graded, with its zone.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) deadline: Option<String>,
 }
 
 /// The times at which Gradescope shows tests to students.
@@ -187,7 +190,10 @@ pub(crate) struct Graded {
     pub(crate) doubts: Vec<String>,
     /// Points that instructors took off the sum of the tests.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) deductions: Vec<Deduction>,
+    pub(crate) deductions: Vec<Adjustment>,
+    /// Points that instructors added to it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) awards: Vec<Adjustment>,
     /// Remarks for its author and for teaching assistants.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) notes: Vec<String>,
@@ -197,9 +203,9 @@ pub(crate) struct Graded {
     pub(crate) suites: Vec<SuiteGrade>,
 }
 
-/// Points taken off a submission, such as a late penalty.
+/// Points besides those of the tests, such as a late penalty or a bonus.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Deduction {
+pub(crate) struct Adjustment {
     pub(crate) points: f64,
     pub(crate) why: String,
 }
@@ -252,6 +258,7 @@ impl Grading {
             suites,
             shown: Shown::default(),
             regraded: None,
+            deadline: None,
         }
     }
 
@@ -289,6 +296,10 @@ impl Grading {
             })
             .or_else(|| {
                 differs("the visibility", &old.shown.options().join(" "), &self.shown.options().join(" "))
+            })
+            .or_else(|| {
+                let [old, new] = [old, self].map(|grading| grading.deadline.as_deref().unwrap_or("none"));
+                differs("`--deadline`", old, new)
             })
             .or_else(|| self.other_conditions(old).into_iter().next())
     }
@@ -342,6 +353,7 @@ impl Graded {
             origin: Origin::default(),
             doubts: Vec::new(),
             deductions: Vec::new(),
+            awards: Vec::new(),
             notes: Vec::new(),
             comments: Vec::new(),
             suites: Vec::new(),
@@ -381,6 +393,7 @@ impl Graded {
     /// Returns whether instructors gave other points than the run.
     pub(crate) fn is_marked(&self) -> bool {
         !self.deductions.is_empty()
+            || !self.awards.is_empty()
             || self
                 .tests()
                 .any(|(_, record)| record.earned_in_run.is_some_and(|earned| earned != record.earned))
@@ -390,6 +403,7 @@ impl Graded {
         total(
             self.tests()
                 .map(|(_, record)| record.earned)
+                .chain(self.awards.iter().map(|one| one.points))
                 .chain(self.deductions.iter().map(|one| -one.points)),
         )
     }
@@ -397,7 +411,7 @@ impl Graded {
     /// Takes points off, down to 0.
     pub(crate) fn deduct(&mut self, points: f64, why: &str) {
         let points = points.min(self.earned());
-        self.deductions.extend((points > 0.0).then(|| Deduction { points, why: why.to_owned() }));
+        self.deductions.extend((points > 0.0).then(|| Adjustment { points, why: why.to_owned() }));
     }
 
     /// Takes off a share of the points of its tests.
@@ -410,7 +424,20 @@ impl Graded {
     pub(crate) fn remarks(&self) -> Vec<String> {
         let deductions = self.deductions.iter().map(|one| format!("{} points off: {}", one.points, one.why));
         let late = (self.origin.late && self.deductions.is_empty()).then(|| "late".to_owned());
-        self.refused.iter().chain(&self.notes).cloned().chain(late).chain(deductions).collect()
+        let awards = self.awards.iter().map(|one| format!("{} points added: {}", one.points, one.why));
+        let commit = self.origin.commit.as_ref().map(|commit| {
+            let later = if commit.next.is_some() { "; later ones are past the deadline" } else { "" };
+            format!("graded at commit {:.12}{later}", commit.id)
+        });
+        self.refused
+            .iter()
+            .chain(&self.notes)
+            .cloned()
+            .chain(commit)
+            .chain(late)
+            .chain(deductions)
+            .chain(awards)
+            .collect()
     }
 
     /// Returns the reasons for a person to look at it.
@@ -471,6 +498,7 @@ impl Grading {
             suites: suites.into(),
             shown: Shown::default(),
             regraded: None,
+            deadline: None,
         }
     }
 }

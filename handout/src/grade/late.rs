@@ -1,114 +1,371 @@
 //! The late policy in `marks.toml`: the share that a late submission loses.
+//!
+//! Each source of a submission's time allows a range of late days: an exact time allows one number, Moodle's truncated "1 day late"
+//! one or two, Canvas's `LATE` any above zero. The ranges are intersected. If the intersection is empty the sources disagree, and if
+//! it spans two penalties the time is not known well enough; both need a person. The same is computed for each extension, and for
+//! each zone that the deadline may be in. The least penalty applies, and a person is asked if another would differ.
 
-use anyhow::{Context, Result, bail, ensure};
+use std::collections::BTreeMap;
+
+use anyhow::{Context, Result, ensure};
+use jiff::tz::{Offset, TimeZone};
+use jiff::{SignedDuration, Span, Timestamp, Zoned};
 use serde::Deserialize;
-use toml_edit::Datetime;
 
 use crate::console::count;
-use crate::grade::dates::{self, DAY};
+use crate::grade::dates::{self, DAY, Written};
 use crate::grade::grades::Graded;
+use crate::grade::typed::Typed;
 
 /// The table `[late]`. Percentages are of the points that the submission earned.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Policy {
-    due: Option<Datetime>,
+    due: Option<Typed>,
+    /// The name of the course's time zone.
+    zone: Option<String>,
     grace_minutes: u32,
     /// Taken once.
     percent: f64,
-    /// Taken for each day or part of one.
+    /// Taken for each calendar day or part of one.
     percent_per_day: f64,
     max_percent: Option<f64>,
 }
 
-/// A later deadline for some submissions. With neither `days` nor `until`, they are never late.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct Extension {
-    pub(crate) submissions: Vec<String>,
-    days: Option<u32>,
-    until: Option<Datetime>,
-    #[serde(rename = "why")]
-    _for_the_record: Option<String>,
+/// A fact and its source, in words.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Clue<T> {
+    pub(crate) value: T,
+    pub(crate) source: String,
 }
 
-/// The time of a submission.
+impl<T> Clue<T> {
+    pub(crate) fn new(value: T, source: impl Into<String>) -> Self {
+        Self { value, source: source.into() }
+    }
+}
+
+/// The time of a submission, as far as one source knows it.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Time {
     /// A point in time, as it was written.
     At(String),
-    /// The seconds after the deadline.
-    Delay(i64),
+    /// The days after the deadline, as they were written.
+    Days(String),
+    /// The least and the most seconds after the deadline, or after the platform's extension.
+    Delay([i64; 2], Option<String>),
+    OnTime,
+    Late,
 }
+
+/// A later deadline for one submission.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum Extension {
+    Days(u32),
+    Until(String),
+    Unlimited,
+}
+
+impl Extension {
+    /// Returns the extended deadline, which is never earlier than `due`; `None` if there is no limit.
+    fn of(&self, due: &Zoned) -> Result<Option<Zoned>> {
+        Ok(match self {
+            Self::Days(days) => Some(days_after(due, i64::from(*days))?),
+            Self::Until(text) => Some(Written::parse(text)?.deadline(due.time_zone())?.max(due.clone())),
+            Self::Unlimited => None,
+        })
+    }
+}
+
+/// Returns a deadline after the longest of some extensions; `None` if there is no limit.
+pub(crate) fn extended(due: &Zoned, extensions: &[Clue<Extension>]) -> Result<Option<Zoned>> {
+    let all: Option<Vec<Zoned>> = extensions.iter().map(|clue| clue.value.of(due)).collect::<Result<_>>()?;
+    Ok(all.map(|all| all.into_iter().fold(due.clone(), Zoned::max)))
+}
+
+fn days_after(time: &Zoned, days: i64) -> Result<Zoned> {
+    Ok(time.checked_add(Span::new().try_days(days)?)?)
+}
+
+/// The sources for one submission.
+#[derive(Debug, Default)]
+pub(crate) struct Clues {
+    /// The first one prevails in a conflict.
+    pub(crate) times: Vec<Clue<Time>>,
+    pub(crate) extensions: Vec<Clue<Extension>>,
+    /// Whether it counts as on time if no source has a time.
+    pub(crate) is_on_time_by_default: bool,
+}
+
+/// The grounds of a submission's penalty, in words.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Ruling {
+    pub(crate) time: String,
+    pub(crate) deadline: String,
+    /// The conflicts that need a person.
+    pub(crate) doubts: Vec<String>,
+    /// The information that the policy lacks.
+    pub(crate) error: Option<String>,
+}
+
+/// A valid policy.
+#[derive(Debug)]
+pub(crate) struct Rules<'a> {
+    policy: &'a Policy,
+    /// The deadline in each zone that it may be in. Without one, only delays are known, and count from an arbitrary instant.
+    dues: Vec<Zoned>,
+}
+
+/// The late days of a submission under one deadline.
+#[derive(Clone, Debug)]
+struct Days {
+    least: u32,
+    most: u32,
+    /// Whether a source has the time to the minute.
+    is_exact: bool,
+    is_disputed: bool,
+    deadline: String,
+}
+
+const UNBOUNDED: u32 = u32::MAX;
 
 impl Policy {
     /// Checks the numbers and the deadline.
-    pub(crate) fn check(&self) -> Result<()> {
+    pub(crate) fn rules(&self) -> Result<Rules<'_>> {
         for percent in [self.percent, self.percent_per_day].into_iter().chain(self.max_percent) {
             ensure!((0.0..=100.0).contains(&percent), "{percent} is not a percentage from 0 to 100");
         }
-        self.due.map_or(Ok(()), |_| self.due().map(drop))
+        self.zone()?;
+        let Some(due) = &self.due else {
+            return Ok(Rules { policy: self, dues: vec![Timestamp::UNIX_EPOCH.to_zoned(TimeZone::UTC)] });
+        };
+        let due = self.deadline(due)?;
+        let is_named = due.time_zone().iana_name().is_some() || due.offset() == Offset::UTC;
+        Ok(Rules { policy: self, dues: if is_named { vec![due] } else { in_possible_zones(due) } })
     }
 
-    /// Returns the deadline and its time zone.
-    fn due(&self) -> Result<(i64, i64)> {
-        let due = self.due.as_ref().and_then(|due| dates::seconds(due, 0).zip(dates::offset(due)));
-        due.context("`[late]` needs a deadline with a time zone, such as `due = 2026-03-01T23:59:00-08:00`")
+    fn zone(&self) -> Result<Option<TimeZone>> {
+        let named = |name: &str| {
+            TimeZone::get(name.trim())
+                .ok()
+                .with_context(|| format!("`{name}` is not a time zone, such as `America/New_York`"))
+        };
+        self.zone.as_deref().map(named).transpose()
     }
 
-    /// Takes the penalty off a submission. `time` takes precedence over the platform's.
-    ///
-    /// # Errors
-    ///
-    /// The time is unknown. If the platform says that it is late, the least possible penalty has been taken.
-    pub(crate) fn apply(
+    /// Reads a deadline, in its own zone or in the course's.
+    pub(crate) fn deadline(&self, text: &str) -> Result<Zoned> {
+        let written = Written::parse(text)?;
+        let zone = written.zone.clone().or(self.zone()?).or(written.stated_offset().map(TimeZone::fixed));
+        let zone = zone.with_context(|| {
+            format!("the deadline `{text}` needs a time zone, such as `America/New_York`")
+        })?;
+        let due = written.deadline(&zone)?;
+        ensure!(
+            written.offset.is_none_or(|offset| offset == due.offset() || offset == Offset::UTC),
+            "the offset of `{text}` contradicts its time zone, in which that is {}",
+            dates::show(&due)
+        );
+        Ok(due)
+    }
+}
+
+/// Returns a deadline with a bare offset, and the same in each zone that has this offset then and changes it within a term.
+fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
+    const TERM: SignedDuration = SignedDuration::from_hours(24 * 120);
+    let (at, database) = (due.timestamp(), jiff::tz::db());
+    let zones = database.available().filter_map(|name| database.get(name.as_str()).ok());
+    let mut by_changes = BTreeMap::new();
+    for zone in zones.filter(|zone| zone.to_offset(at) == due.offset()) {
+        let changes = zone.preceding(at).take(1).chain(zone.following(at).take(1));
+        let changes = changes.map(|change| (change.timestamp(), change.offset().seconds()));
+        let near: Vec<_> = changes.filter(|(when, _)| when.duration_since(at).abs() < TERM).collect();
+        by_changes.insert(near, at.to_zoned(zone.clone()));
+    }
+    by_changes.insert(Vec::new(), due);
+    by_changes.into_values().collect()
+}
+
+impl Rules<'_> {
+    /// Takes the penalty off a submission.
+    pub(crate) fn apply(&self, graded: &mut Graded, clues: &Clues) -> Ruling {
+        let has_due = self.policy.due.is_some();
+        let is_relative = |clue: &&Clue<Time>| !matches!(clue.value, Time::At(_));
+        let keeps_all = has_due || !clues.times.iter().any(|clue| is_relative(&clue));
+        let default = Clue::new(Time::OnTime, "a blank `days late`");
+        let mut times: Vec<&Clue<Time>> =
+            clues.times.iter().filter(|clue| keeps_all || is_relative(clue)).collect();
+        if times.is_empty() && clues.is_on_time_by_default {
+            times.push(&default);
+        }
+        let mut ruling = Ruling {
+            time: Vec::from_iter(times.iter().map(|clue| describe(clue))).join("; "),
+            ..Ruling::default()
+        };
+        if let Err(error) = self.judge(graded, &times, &clues.extensions, &mut ruling) {
+            ruling.error = Some(format!("{error:#}"));
+        }
+        // No penalty could change anything.
+        if graded.tests().all(|(_, record)| record.earned == 0.0) {
+            (ruling.doubts, ruling.error) = (Vec::new(), None);
+        }
+        ruling
+    }
+
+    fn judge(
         &self,
         graded: &mut Graded,
-        time: Option<&Time>,
-        extension: Option<&Extension>,
+        times: &[&Clue<Time>],
+        extensions: &[Clue<Extension>],
+        ruling: &mut Ruling,
     ) -> Result<()> {
-        let extra = match extension.map(|extension| (extension.days, extension.until)) {
-            None => 0,
-            Some((Some(days), None)) => i64::from(days) * DAY,
-            Some((None, Some(until))) => {
-                let (due, zone) = self.due()?;
-                dates::seconds(&until, zone).context("`until` needs a date and a time of day")? - due
-            }
-            Some((Some(_), Some(_))) => bail!("an extension has `days` or `until`, not both"),
-            Some((None, None)) => {
-                graded.origin.late = false;
-                return Ok(());
-            }
-        };
-        let allowed = extra + i64::from(self.grace_minutes) * 60;
-        let delay = match time.cloned().or_else(|| graded.origin.at.clone().map(Time::At)) {
-            Some(Time::Delay(delay)) => delay,
-            Some(Time::At(text)) => {
-                self.due().and_then(|(due, zone)| Ok(dates::parse(&text, zone)? - due))?
-            }
-            None if graded.origin.late => {
-                if allowed == 0 {
-                    graded.deduct_percent(self.penalty(1), "late");
-                }
-                ensure!(
-                    allowed == 0 && self.percent_per_day == 0.0,
-                    "late by an unknown time, so the least penalty applies; add `[[submitted]]`"
-                );
-                return Ok(());
-            }
-            // Canvas marks every late upload.
-            None if graded.origin.attachment.is_some() || graded.earned() == 0.0 => 0,
-            None => bail!("the time is unknown; add `[[submitted]]`, or a column `submitted` to the roster"),
-        };
-        graded.origin.late = delay > allowed;
-        if graded.origin.late {
-            let days = (delay - allowed).unsigned_abs().div_ceil(DAY.unsigned_abs()) as usize;
-            graded.deduct_percent(self.penalty(days), &format!("{} late", count(days, "day")));
+        let none = [Clue::new(Extension::Days(0), "`due`")];
+        let extensions = if extensions.is_empty() { &none } else { extensions };
+        let mut by_zone = Vec::new();
+        for due in &self.dues {
+            let each = extensions.iter().map(|extension| self.days(due, extension, times));
+            by_zone.push(self.least(each.collect::<Result<_>>()?));
+        }
+        let are_extensions_in_conflict = by_zone.iter().any(|(_, differs)| *differs);
+        let (days, needs_zone) = self.least(by_zone.into_iter().map(|(days, _)| days).collect());
+        ruling.deadline = days.deadline;
+        if days.is_disputed {
+            ruling.doubts.push(format!(
+                "its times disagree ({}), so the first applies; add `[[submitted]]`",
+                ruling.time
+            ));
+        }
+        if are_extensions_in_conflict {
+            let sources = Vec::from_iter(extensions.iter().map(|clue| clue.source.as_str())).join("; ");
+            ruling.doubts.push(format!("its extensions disagree ({sources}), so the longest applies"));
+        }
+        if needs_zone {
+            let advice = "so the least penalty applies; name the `zone` in `[late]`";
+            ruling.doubts.push(format!("a change of the clocks may decide its penalty, {advice}"));
+        }
+        graded.origin.late = days.least > 0 || graded.origin.late && days.most > 0;
+        let is_known = days.is_exact || days.least == days.most;
+        if days.least > 0 {
+            let why = if is_known {
+                format!("{} late", count(days.least as usize, "day"))
+            } else {
+                "late".to_owned()
+            };
+            graded.deduct_percent(self.penalty(days.least), &why);
+        }
+        if !is_known && self.penalty(days.least) != self.penalty(days.most) {
+            ensure!(
+                !times.is_empty(),
+                "the time is unknown; add `[[submitted]]`, or a column `submitted` to the roster"
+            );
+            anyhow::bail!("late by an unknown time, so the least penalty applies; add `[[submitted]]`");
         }
         Ok(())
     }
 
-    fn penalty(&self, days: usize) -> f64 {
-        (self.percent + self.percent_per_day * days as f64).min(self.max_percent.unwrap_or(100.0))
+    /// Returns the most lenient of some outcomes, and whether another has a different penalty.
+    fn least(&self, mut all: Vec<Days>) -> (Days, bool) {
+        all.sort_by_key(|days| (days.least, days.is_disputed, days.most));
+        let differs = all.iter().any(|days| self.penalty(days.least) != self.penalty(all[0].least));
+        (all.swap_remove(0), differs)
     }
+
+    /// Intersects the ranges of all sources.
+    fn days(&self, due: &Zoned, extension: &Clue<Extension>, times: &[&Clue<Time>]) -> Result<Days> {
+        let is_relative = |clue: &&Clue<Time>| matches!(clue.value, Time::Delay(_, Some(_)) | Time::OnTime);
+        let deadline = match &extension.value {
+            // The platform has already counted from the extension.
+            Extension::Until(_) if self.policy.due.is_none() && times.iter().any(is_relative) => {
+                Some(due.clone())
+            }
+            Extension::Until(_) => self.needs_due().and_then(|()| extension.value.of(due))?,
+            other => other.of(due)?,
+        };
+        let shown = match &deadline {
+            None => format!("none ({})", extension.source),
+            Some(deadline) if self.policy.due.is_none() && deadline == due => "the platform's".to_owned(),
+            Some(_) if self.policy.due.is_none() => format!("the platform's, and {}", extension.source),
+            Some(deadline) if deadline == due => format!("{} (`due`)", dates::show(due)),
+            Some(deadline) => format!("{} ({})", dates::show(deadline), extension.source),
+        };
+        let mut days =
+            Days { least: 0, most: UNBOUNDED, is_exact: false, is_disputed: false, deadline: shown };
+        let Some(deadline) = deadline else { return Ok(Days { most: 0, ..days }) };
+        for clue in times {
+            let instants = self.instants(&clue.value, due)?;
+            let least = instants[0].map_or(Ok(0), |at| self.late_days(at, &deadline))?;
+            let most = instants[1].map_or(Ok(UNBOUNDED), |at| self.late_days(at, &deadline))?;
+            if least > days.most || most < days.least {
+                let (before, after) = if least > days.most { (days.most, least) } else { (most, days.least) };
+                days.is_disputed |= self.penalty(before) != self.penalty(after);
+                continue;
+            }
+            (days.least, days.most) = (days.least.max(least), days.most.min(most));
+            days.is_exact |=
+                matches!(instants, [Some(first), Some(last)] if last.duration_since(first).as_secs() < 60);
+        }
+        Ok(days)
+    }
+
+    fn needs_due(&self) -> Result<()> {
+        ensure!(
+            self.policy.due.is_some(),
+            "`[late]` needs a deadline, such as `due = \"2026-03-01 23:59 America/New_York\"`"
+        );
+        Ok(())
+    }
+
+    /// Returns the earliest and the latest instant that a source allows, where there is a bound.
+    fn instants(&self, time: &Time, due: &Zoned) -> Result<[Option<Timestamp>; 2]> {
+        let after =
+            |start: &Zoned, seconds| start.timestamp().checked_add(SignedDuration::from_secs(seconds)).ok();
+        Ok(match time {
+            Time::At(text) => {
+                self.needs_due().and_then(|()| Written::parse(text)?.range(due.time_zone()))?.map(Some)
+            }
+            Time::Days(text) => {
+                let days = text.replace(',', ".").parse().ok().filter(|days: &f64| *days < 1e5);
+                let days = days.with_context(|| format!("`{text}` is not a number of days"))?.max(0.0);
+                [after(&days_after(due, days as i64)?, (days.fract() * DAY as f64) as i64); 2]
+            }
+            Time::Delay(delay, Some(until)) if self.policy.due.is_some() => {
+                let start = Written::parse(until)?.deadline(due.time_zone())?;
+                delay.map(|seconds| after(&start, seconds))
+            }
+            Time::Delay(delay, _) => delay.map(|seconds| after(due, seconds)),
+            Time::OnTime => [None, after(due, 0)],
+            Time::Late => [after(due, 1), None],
+        })
+    }
+
+    /// Counts the calendar days, or parts of one, from a deadline and its grace period to an instant.
+    fn late_days(&self, at: Timestamp, deadline: &Zoned) -> Result<u32> {
+        let at = at.checked_sub(SignedDuration::from_mins(self.policy.grace_minutes.into()))?;
+        let mut days = (at.duration_since(deadline.timestamp()).as_secs() / DAY - 1).max(0);
+        while at > days_after(deadline, days)?.timestamp() {
+            days += 1;
+        }
+        Ok(u32::try_from(days)?)
+    }
+
+    fn penalty(&self, days: u32) -> f64 {
+        let Policy { percent, percent_per_day, max_percent, .. } = self.policy;
+        if days == 0 {
+            0.0
+        } else {
+            (percent + percent_per_day * f64::from(days)).min(max_percent.unwrap_or(100.0))
+        }
+    }
+}
+
+/// Returns a time with its source.
+pub(crate) fn describe(clue: &Clue<Time>) -> String {
+    let value = match &clue.value {
+        Time::At(text) => text.clone(),
+        Time::Days(days) => format!("{days} days late"),
+        Time::Delay([least, _], _) => format!("{:#} late", SignedDuration::from_secs(*least)),
+        Time::OnTime => "on time".to_owned(),
+        Time::Late => "late".to_owned(),
+    };
+    format!("{value} by {}", clue.source)
 }

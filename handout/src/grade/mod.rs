@@ -1,7 +1,7 @@
 //! Grades a class: each submission alone, on a clean handout, in a sandbox.
 //!
-//! The way of a class is a pipe. The exam and the submissions are read, slots are prepared, each submission is graded in one, and
-//! its grade is appended to the log. The class is read from the log, completed by an earlier grading and by marks, and reported.
+//! Grading is a pipeline. The exam and the submissions are read, slots are prepared, each submission is graded in one, and its
+//! grade is appended to the log. The class is read from the log, completed by an earlier grading and by marks, and reported.
 
 mod build;
 mod class;
@@ -15,6 +15,7 @@ mod late;
 mod log;
 mod marks;
 mod merge;
+mod names;
 mod one;
 mod options;
 mod origin;
@@ -26,8 +27,12 @@ mod roster;
 mod settle;
 mod shard;
 mod slot;
+mod students;
+#[cfg(test)]
+mod tests;
 mod time;
 mod traces;
+mod typed;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -35,7 +40,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use jiff::Zoned;
 
 use crate::console::{count, listed, note, say};
 use crate::sandbox::Backend;
@@ -58,6 +64,7 @@ pub(crate) use grades::Shown;
 pub(crate) use intake::limits;
 pub(crate) use merge::run as merge;
 pub(crate) use options::{Options, Outcome};
+pub(crate) use origin::Platform;
 pub(crate) use replay::Replay;
 pub(crate) use shard::Shard;
 
@@ -71,7 +78,9 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     if let Some(earlier) = &earlier {
         marks::take_along(&earlier.folder, &options.out)?;
     }
-    Marks::read(&options.out)?;
+    let marks = Marks::read(&options.out)?.unwrap_or_default();
+    let deadline =
+        options.deadline.as_deref().map(|text| marks.deadline(text).context("`--deadline`")).transpose()?;
     let folders: Vec<&Path> =
         [&*options.out].into_iter().chain(earlier.as_ref().map(|earlier| &*earlier.folder)).collect();
     let roster = Roster::read(&options.outcome.gradebook, &folders)?;
@@ -80,11 +89,30 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     let course = exam.course()?;
     let given = [&options.outcome.gradebook.roster, &options.handout, &options.hidden];
     let own: Vec<&Path> = folders.into_iter().chain(given.into_iter().filter_map(Option::as_deref)).collect();
-    let intake = if options.single {
+    let mut intake = if options.single {
         intake::single(&options.submissions, &course)?
     } else {
-        intake::find(&options.submissions, &own, &course)?
+        intake::find(&options.submissions, &own, options.platform, &course)?
     };
+    let platforms = intake.platforms.iter().map(|(platform, uploads)| match platform {
+        Platform::Plain => format!("plain names ({})", count(*uploads, "upload")),
+        _ => format!("{platform:?} ({})", count(*uploads, "upload")),
+    });
+    note(format!("platform: {}", listed(platforms)));
+    if let Some(chosen) = options.platform.filter(|chosen| !intake.platforms.contains_key(chosen)) {
+        note(format!("warning: no upload is named as in a download of {chosen:?}"));
+    }
+    if let Some(deadline) = &deadline {
+        note(format!(
+            "grading the last commits until {}; students can forge the times of commits",
+            dates::show(deadline)
+        ));
+        rewind(&mut intake.submissions, deadline, &marks, roster.as_ref())?;
+    } else if intake.submissions.iter().any(Submission::is_repository) {
+        note(
+            "git repositories are graded as they are checked out; `--deadline` takes the last commit before a time",
+        );
+    }
     let class = &intake.submissions;
     let is_here = |one: &&Submission| options.shard.is_none_or(|shard| shard.has(&one.name));
     let submissions: Vec<Submission> = class.iter().filter(is_here).cloned().collect();
@@ -101,16 +129,17 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     let Prepared { slots, tests, lab } = prepare(options, &exam, &backend, jobs)?;
     let conditions = conditions(options, &backend);
     let grading = Grading::new(&exam.handout.edition, exam.hidden_hash(), &options.only, conditions, tests);
-    let grading = Grading { shard: options.shard, shown: options.shown, ..grading };
+    let deadline = deadline.map(|deadline| deadline.to_string());
+    let grading = Grading { shard: options.shard, shown: options.shown, deadline, ..grading };
     let mut log = Log::open(&options.out, &grading, options.resume)?;
-    withdraw_the_gone(&mut log, &intake)?;
+    drop_removed_submissions(&mut log, &intake)?;
     shard::keep_class(class.iter().map(|one| one.name.as_str()), &options.out)?;
     replay::keep_exam(options, &exam)?;
     Earlier::keep(earlier.as_ref(), &options.out)?;
     let grader = Grader { options, exam: &exam, course: &course, grading: &grading, lab: lab.as_deref() };
     let failures = grade_all(grader, &slots, &submissions, log);
-    let is_settled =
-        publish(&options.out, roster.as_ref(), &intake.strays)?.summarize(started, options.outcome.strict);
+    let is_settled = publish(&options.out, roster.as_ref(), &intake.attention())?
+        .summarize(started, options.outcome.strict);
     for (name, error) in &failures {
         say(format!("not graded: {name}: {error}"));
     }
@@ -119,6 +148,25 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         say(format!("{failures} not graded; fix the cause and run the same with --resume"));
     }
     Ok(is_settled && failures.is_empty())
+}
+
+/// Moves each repository to its last commit before the deadline, or before the end of its authors' longest extension.
+fn rewind(
+    submissions: &mut [Submission],
+    deadline: &Zoned,
+    marks: &Marks,
+    roster: Option<&Roster>,
+) -> Result<()> {
+    let ungraded =
+        |one: &Submission| Graded { origin: one.origin.clone(), ..Graded::new(&one.name, one.name.clone()) };
+    let mut clues =
+        students::extensions(&mut Vec::from_iter(submissions.iter().map(ungraded)), marks, roster);
+    for (at, submission) in submissions.iter_mut().enumerate() {
+        let own = late::extended(deadline, &clues.remove(&at).unwrap_or_default().extensions)
+            .context(marks::FILE)?;
+        submission.rewind(own.map(|own| own.timestamp()));
+    }
+    Ok(())
 }
 
 /// Warns, before anything is compiled, if the students seem to have had another handout.
@@ -148,7 +196,7 @@ fn warn_of_other_handouts(submissions: &[Submission], course: &Course) {
 }
 
 /// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name.
-fn withdraw_the_gone(log: &mut Log, intake: &Intake) -> Result<()> {
+fn drop_removed_submissions(log: &mut Log, intake: &Intake) -> Result<()> {
     let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
     let uploads: BTreeSet<&String> = intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
     let gone = log.withdraw(|old| {

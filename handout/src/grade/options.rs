@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use format::Selection;
 
 use crate::grade::grades::Shown;
+use crate::grade::origin::Platform;
 use crate::grade::roster::GradebookOptions;
 use crate::grade::shard::Shard;
 
@@ -28,6 +29,10 @@ pub(crate) struct Options {
     pub(crate) submissions: Vec<PathBuf>,
     /// Whether each of these paths is one submission.
     pub(crate) single: bool,
+    /// The platform of all downloads; recognized unless given.
+    pub(crate) platform: Option<Platform>,
+    /// The time at which git repositories are graded; as they are checked out unless given.
+    pub(crate) deadline: Option<String>,
     pub(crate) outcome: Outcome,
     pub(crate) shown: Shown,
     /// The part of the submissions to grade; all unless given.

@@ -1,8 +1,22 @@
 //! The origin of a submission, as far as its download tells: the authors, the time, and the uploads.
 
+use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
-use crate::grade::dates;
+use crate::grade::dates::Written;
+
+/// The source of a download, which decides how the names in it are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
+pub(crate) enum Platform {
+    Canvas,
+    Moodle,
+    Gradescope,
+    Brightspace,
+    Blackboard,
+    #[value(alias = "classroom", alias = "github")]
+    Git,
+    Plain,
+}
 
 /// See the module.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +39,24 @@ pub(crate) struct Origin {
     /// Canvas's number of the file; later files have higher ones.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) attachment: Option<u64>,
+    /// The name that the student gave to Canvas's file.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) file: String,
+    /// Canvas's user and attachment, if the name of the upload can be read in a second way.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) other_reading: Option<(u64, u64)>,
+    /// The commit that is graded, if `--deadline` chose one.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) commit: Option<Commit>,
+}
+
+/// The last commit before a deadline. Times are Unix times.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Commit {
+    pub(crate) id: String,
+    pub(crate) time: i64,
+    /// The earliest time of a later commit.
+    pub(crate) next: Option<i64>,
 }
 
 /// An author, or a team that the platform treats as one.
@@ -41,6 +73,9 @@ pub(crate) struct Person {
     /// Moodle's participant number, which differs from assignment to assignment.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) moodle: Option<u64>,
+    /// Brightspace's internal user ID, which no export has.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) brightspace: Option<u64>,
 }
 
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -54,7 +89,8 @@ impl Origin {
 
     /// Returns a key that is larger for a later upload, if the platform tells.
     pub(crate) fn order(&self) -> (Option<i64>, Option<u64>) {
-        (self.at.as_deref().and_then(|at| dates::parse(at, 0).ok()), self.attachment)
+        let at = self.at.as_deref().and_then(|at| Written::parse(at).ok()?.range(&TimeZone::UTC).ok());
+        (at.map(|[first, _]| first.as_second()), self.attachment)
     }
 
     /// Returns the other names by which instructors may refer to the submission.

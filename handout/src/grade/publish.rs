@@ -1,15 +1,15 @@
 //! Writes all reports of a folder of results. They are a function of its log, its earlier grading, its marks and its roster.
 
-use std::fs;
 use std::path::Path;
 use std::time::Instant;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
 use crate::console::{count, listed, say};
 use crate::grade::class::Class;
 use crate::grade::marks::{self, Applied, Marks};
 use crate::grade::roster::{GRADEBOOK, Gradebook, Roster};
+use crate::grade::students::{self, Decided, Student};
 use crate::grade::{report, shard};
 
 /// A class whose reports are written.
@@ -18,27 +18,21 @@ pub(super) struct Published<'a> {
     out: &'a Path,
     pub(super) class: Class,
     pub(super) marks: Applied,
+    students: Vec<Student>,
     gradebook: Option<Gradebook>,
     /// The things that need a person, one a line.
     attention: Vec<String>,
 }
 
-/// Writes the reports. `strays` are the entries of the download that belong to no submission.
+/// Writes the reports. `of_download` are the things in the download that need a person.
 pub(super) fn publish<'a>(
     out: &'a Path,
     roster: Option<&Roster>,
-    strays: &[String],
+    of_download: &[String],
 ) -> Result<Published<'a>> {
     let mut class = Class::read(out)?;
     let decisions = Marks::read(out)?.unwrap_or_default();
-    let mut marks = decisions.apply(&mut class);
     roster.map(|roster| roster.keep(out)).transpose()?;
-    // The roster and the marks fit once all shards are merged.
-    let is_whole = class.grading.shard.is_none();
-    let teams = decisions.teams(&class, &mut marks);
-    let mut matched = roster.filter(|_| is_whole).map(|roster| (roster, roster.matches(&class, &teams)));
-    let times = matched.as_mut().map(|(roster, matches)| roster.times(matches));
-    decisions.deduct(&mut class, times.unwrap_or_default(), &mut marks);
 
     // Older folders do not list their class. A regrade may cover only some students.
     let mut waiting = shard::read_class(out).unwrap_or_default();
@@ -48,32 +42,21 @@ pub(super) fn publish<'a>(
     for name in class.graded.iter().flat_map(|graded| graded.origin.uploads.iter().chain([&graded.name])) {
         waiting.remove(name);
     }
-    let gradebook =
-        matched.map(|(roster, matches)| roster.fill(&class, matches, waiting.is_empty())).transpose()?;
-
-    let open = class.graded.iter().enumerate().filter(|(at, _)| !marks.reviewed.contains(at));
-    let concerns = open
-        .map(|(_, graded)| {
-            (
-                &graded.name,
-                Vec::from_iter(graded.concerns().into_iter().filter(|concern| !decisions.settles(concern))),
-            )
-        })
-        .filter(|(_, concerns)| !concerns.is_empty());
-    let mut attention: Vec<String> =
-        concerns.map(|(name, concerns)| format!("{name}: {}", concerns.join("; "))).collect();
-    attention.extend(strays.iter().map(|name| format!("{name}: not graded, as it belongs to no submission")));
+    // The roster and the marks fit once all shards are merged.
+    let is_whole = class.grading.shard.is_none();
+    let Decided { students, marks, gradebook, mut attention } =
+        students::decide(&mut class, &decisions, roster.filter(|_| is_whole), waiting.is_empty())?;
+    attention.extend_from_slice(of_download);
     if is_whole {
         attention
             .extend(waiting.iter().map(|name| format!("{name}: has no result here; grade it with --resume")));
         attention.extend(marks.problems.iter().map(|problem| format!("{}: {problem}", marks::FILE)));
     }
     if let Some(book) = &gradebook {
-        attention.extend(book.matches.problems.iter().cloned());
-        fs::write(out.join(GRADEBOOK), &book.csv).with_context(|| format!("cannot write `{GRADEBOOK}`"))?;
+        report::save_csv(&out.join(GRADEBOOK), &book.csv)?;
     }
-    report::write(&class, gradebook.as_ref().map_or(&[], |book| &book.absent), &attention, out)?;
-    Ok(Published { out, class, marks, gradebook, attention })
+    report::write(&class, &students, &attention, out)?;
+    Ok(Published { out, class, marks, students, gradebook, attention })
 }
 
 impl Published<'_> {
@@ -89,14 +72,18 @@ impl Published<'_> {
         for line in &self.attention {
             say(format!("  {}", line.replace('\n', "\\n")));
         }
-        if let Some(Gradebook { column, absent, matches, .. }) = &self.gradebook {
-            if !matches.partial.is_empty() {
-                say(format!("matched by a part of the name: {}", matches.partial.join(", ")));
-            }
+        if let Some(Gradebook { column, read, .. }) = &self.gradebook {
+            say(format!("columns read from the roster: {}", listed(read)));
+            let absent: Vec<&str> =
+                self.students.iter().filter(|one| one.is_absent).map(|one| one.name.as_str()).collect();
             if !absent.is_empty() {
                 say(format!("{} without a submission: {}", count(absent.len(), "student"), listed(absent)));
             }
             say(format!("the gradebook: {} ({column})", self.out.join(GRADEBOOK).display()));
+        }
+        let feedback = self.out.join(report::FEEDBACK);
+        if feedback.exists() {
+            say(format!("the feedback to upload: {}", feedback.display()));
         }
         say(format!("the class: {}", self.out.join("index.html").display()));
         !strict || self.attention.is_empty()

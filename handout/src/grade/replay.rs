@@ -47,7 +47,7 @@ pub(crate) struct Replay {
     /// The hidden tests, for merged results [default: those of the grading]
     #[arg(long, value_name = "DIR")]
     hidden: Option<PathBuf>,
-    /// The kind of sandbox, as of `grade`
+    /// The kind of sandbox, as for `grade`
     #[arg(long, value_name = "HOW", default_value = "auto")]
     isolation: String,
 }

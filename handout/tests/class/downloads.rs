@@ -8,7 +8,7 @@ use crate::submissions::{Class, shell, succeeds};
 const DOWNLOAD: &str = r#"
 mv class/solved/labs . && rmdir class/solved && rm labs/echo/src/*.stub.rs
 n=0; for file in labs/echo/src/*; do cp "$file" "class/ada_1_$((++n))_${file##*/}"; done
-mkdir 'class/Bob B_72_assignsubmission_file' && tar -cJf 'class/Bob B_72_assignsubmission_file/work' labs
+mkdir 'class/Bob B' && tar -cJf 'class/Bob B/work' labs
 tar -cf class/cyd_3_20_work.tar labs/echo/src/tally.rs
 tar -cf class/cyd_LATE_3_21_work-1.tar -C labs echo
 mkdir labs/echo/src/server && mv labs/echo/src/server{,/mod}.rs && mv labs/echo/src/{t,T}ally.rs
@@ -111,4 +111,43 @@ fn a_new_lab_is_checked_and_graded_as_it_is() {
         let (code, printed) = shell(dir.path(), &format!(r#""$HANDOUT" new-lab {name} --source course"#));
         assert!(code == 2 && printed.contains("name") && !printed.contains("created"), "{printed}");
     }
+}
+
+/// Three clones. Each has a correct commit before the deadline, except Cyd's, and a wrong one after it.
+const CLONES: &str = r#"
+export GIT_{AUTHOR,COMMITTER}_{NAME=student,EMAIL=student@example.org}
+commit() { git -C "$1" add -A && GIT_AUTHOR_DATE=$2 GIT_COMMITTER_DATE=$2 git -C "$1" commit -qm work; }
+for login in ada bo cyd; do
+    clone=clones/cs-1-$login && mkdir -p $clone && cp -r class/solved/labs $clone && git -C $clone init -q
+    [ $login = cyd ] || commit $clone 2026-03-01T22:59:00+01:00
+    sed -i 's/add(1)/add(2)/' $clone/labs/echo/src/server.rs && commit $clone 2026-03-01T23:01:00+01:00
+done
+printf 'username,name\nada,Ada A\nbo,Bo B\ncyd,Cyd C\n' > roster.csv
+"#;
+
+#[test]
+fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
+    let class = Class::new();
+    class.reference("solved");
+    let (here, read) = (class.dir.path(), |path: &str| fs::read_to_string(class.path(path)).unwrap());
+    succeeds(here, CLONES);
+    let resume = r#""$HANDOUT" grade clones --source "$COURSE" --out out --roster roster.csv --resume"#;
+    let grade = format!("{resume} --deadline '2026-03-01 23:00 Europe/Berlin'");
+    let printed = succeeds(here, &grade);
+    for text in
+        ["platform: Git (3 uploads)", "can forge", "needs a person: 1", "no commit before the deadline"]
+    {
+        assert!(printed.contains(text), "{text}\n{printed}");
+    }
+    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,41\nbo,Bo B,41\ncyd,Cyd C,0\n");
+    assert!(read("out/submissions/cs-1-ada/feedback.txt").contains("later ones are past the deadline"));
+
+    let marks = "[[extension]]\nsubmissions = ['Bo B', 'cyd']\ndays = 1\n[[award]]\nsubmissions = ['ada']\npoints = 2\nwhy = 'design'\n";
+    fs::write(class.path("out/marks.toml"), marks).unwrap();
+    let printed = succeeds(here, r#""$HANDOUT" mark out"#);
+    assert!(printed.contains("cs-1-bo: another commit is the last before its deadline"), "{printed}");
+    succeeds(here, &format!("{grade} --strict"));
+    assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\nbo,Bo B,31\ncyd,Cyd C,31\n");
+    let (code, printed) = shell(here, resume);
+    assert!(code == 2 && printed.contains("`--deadline` was"), "{printed}");
 }

@@ -3,16 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use format::Handout;
 use unicode_normalization::UnicodeNormalization;
 
+use super::label::{Label, Labels, is_number};
 use super::layout::Course;
 use super::node::{self, Entries, Node};
-use super::platform::{self, GRADESCOPE, Label};
 use super::submission::{Submission, Upload};
 use super::unpack::{Kind, Unpacker};
-use crate::grade::origin::{Origin, Person};
+use super::{gradescope, platform};
+use crate::console::{listed, note};
+use crate::grade::origin::{Origin, Platform};
 
 /// Endings of files that are meant as submissions, whatever is in them.
 const ENDINGS: [&str; 13] = [
@@ -23,9 +25,6 @@ const ENDINGS: [&str; 13] = [
 /// Endings of documents that happen to be zip archives.
 const DOCUMENTS: [&str; 5] = [".docx", ".xlsx", ".pptx", ".odt", ".ods"];
 
-/// The ending of the folder that `gh classroom clone student-repos` makes, after the assignment's slug.
-const CLASSROOM: &str = "-submissions";
-
 /// The contents of some downloads.
 #[derive(Debug, Default)]
 pub(crate) struct Intake {
@@ -35,54 +34,98 @@ pub(crate) struct Intake {
     pub(crate) strays: Vec<String>,
     /// The downloads, as [`Origin::download`] names them.
     pub(crate) downloads: BTreeSet<String>,
+    /// The platforms of the downloads, each with the number of entries that are read by its rules.
+    pub(crate) platforms: BTreeMap<Platform, usize>,
+    /// The names that several submissions had.
+    namesakes: BTreeSet<String>,
 }
 
-/// Finds the submissions in some folders and archives. `except` are the grader's own files, which may lie among them.
+impl Intake {
+    /// Returns the things that need a person, one a line.
+    pub(crate) fn attention(&self) -> Vec<String> {
+        let strays =
+            self.strays.iter().map(|name| format!("{name}: not graded, as it belongs to no submission"));
+        let namesakes = self
+            .namesakes
+            .iter()
+            .map(|name| format!("{name}: several downloads have this name, so they are numbered"));
+        strays.chain(namesakes).collect()
+    }
+}
+
+/// Finds the submissions in some folders and archives. `except` are the grader's own files, which may lie among them. The platform
+/// of each download is recognized, unless one is `chosen`.
 ///
 /// # Errors
 ///
-/// A path is missing or has no submissions, or two paths have submissions of one name that may be of different students.
-pub(crate) fn find(paths: &[PathBuf], except: &[&Path], course: &Course) -> Result<Intake> {
+/// A path is missing, or there is no submission at all.
+pub(crate) fn find(
+    paths: &[PathBuf],
+    except: &[&Path],
+    chosen: Option<Platform>,
+    course: &Course,
+) -> Result<Intake> {
     let except = except.iter().filter_map(|path| path.canonicalize().ok()).collect();
-    let mut finder =
-        Finder { course, except, download: String::new(), found: Vec::new(), strays: Vec::new() };
+    let mut finder = Finder { except, chosen, ..Finder::new(course) };
+    let mut uploads = Vec::new();
     for path in paths {
         let (name, node) = finder.begin(path)?;
         let before = finder.found.len();
-        match finder.class(&name, &node, paths.len() == 1)? {
-            Some((name, entries)) => finder.split(&name, entries, true)?,
-            None => finder.add(&name, node, Label::of(&name)),
+        match finder.class(&name, &node, paths.len() == 1) {
+            Ok(Some((name, entries))) => finder.split(&name, entries, true),
+            Ok(None) => {
+                uploads.push((finder.download.clone(), name, node));
+                continue;
+            }
+            Err(error) => note(format!("warning: {error:#}")),
         }
-        ensure!(
-            finder.found.len() > before,
-            "`{}` has no submissions in it: no folder, archive or .rs file",
-            path.display()
-        );
+        finder.intake.strays.extend((finder.found.len() == before).then(|| path.display().to_string()));
     }
-    finder.finish()
+    // Paths that are one upload each, as from `download/*`, are one download together.
+    let around = uploads.first().and_then(|(path, ..)| Path::new(path).parent()?.file_name()).map(node::text);
+    let entries = uploads.iter().map(|(_, name, node)| (name.clone(), node.clone())).collect();
+    let (platform, labels) = finder.recognize(&around.unwrap_or_default(), &entries);
+    for (download, name, node) in uploads {
+        finder.download = download;
+        finder.add(&name, node, labels.get(&name).map(|label| (platform, label.clone())));
+    }
+    let all = listed(paths.iter().map(|path| path.display().to_string()));
+    ensure!(!finder.found.is_empty(), "`{all}` has no submissions in it: no folder, archive or .rs file");
+    Ok(finder.finish())
 }
 
 /// Takes each path as one submission, whatever is in it.
 pub(crate) fn single(paths: &[PathBuf], course: &Course) -> Result<Intake> {
-    let mut finder =
-        Finder { course, except: Vec::new(), download: String::new(), found: Vec::new(), strays: Vec::new() };
+    let mut finder = Finder::new(course);
     for path in paths {
         let (name, node) = finder.begin(path)?;
         finder.add(&name, node, None);
     }
-    finder.finish()
+    Ok(finder.finish())
 }
 
 struct Finder<'a> {
     course: &'a Course,
     except: Vec<PathBuf>,
+    chosen: Option<Platform>,
     /// The download that is being read.
     download: String,
     found: Vec<Upload>,
-    strays: Vec<String>,
+    intake: Intake,
 }
 
-impl Finder<'_> {
+impl<'a> Finder<'a> {
+    fn new(course: &'a Course) -> Self {
+        Self {
+            course,
+            except: Vec::new(),
+            chosen: None,
+            download: String::new(),
+            found: Vec::new(),
+            intake: Intake::default(),
+        }
+    }
+
     fn begin(&mut self, path: &Path) -> Result<(String, Node)> {
         let node = Node::at(path).with_context(|| format!("there is no `{}`", path.display()))?;
         let real = path.canonicalize()?;
@@ -94,20 +137,22 @@ impl Finder<'_> {
     fn class(&self, name: &str, node: &Node, is_alone: bool) -> Result<Option<(String, Entries)>> {
         let Node::Folder(folder) = node else {
             let is_class = |(inner, entries): &(String, Entries)| {
-                let is_plain_class = || self.projects(entries) > 1 && !self.is_project(entries);
                 self.is_download(inner, entries, is_alone)
-                    || is_alone && Label::of(name).is_none() && is_plain_class()
+                    || is_alone && !platform::is_marked(name) && self.is_plain_class(entries)
             };
             return Ok(self.unwrapped(name, node).filter(is_class));
         };
         let mut entries = node.entries().with_context(|| format!("cannot read `{}`", folder.display()))?;
-        let has_labels = entries.iter().any(|(name, node)| Label::of(name).is_some() && is_meant(name, node));
+        let has_labels = self.recognize(name, &entries).1.keys().any(|name| is_meant(name, &entries[name]));
         // A student's own copy may hold a backup.
         let backups = usize::from(!is_alone || entries.contains_key(Handout::FILE));
         // `grade class/*` names students' folders, also those with only an archive in them.
         let is_students = !is_alone && entries.keys().any(|name| name == "submission.zip");
         let is_one = is_students
-            || Label::of(name).is_some()
+            || platform::is_marked(name)
+            || !is_alone
+                && self.projects(&entries) <= 1
+                && !self.recognize("", &[(name.to_owned(), node.clone())].into()).1.is_empty()
             || self.is_project(&entries) && self.projects(&entries) <= backups;
         if is_one && !has_labels {
             return Ok(None);
@@ -139,7 +184,7 @@ impl Finder<'_> {
                 if entries.len() == 1
                     && node.is_folder()
                     && !self.is_project(&entries)
-                    && !self.is_download(name, &entries, true) =>
+                    && !self.is_named_by_platform(name, &entries) =>
             {
                 self.unwrapped(inner, node)
             }
@@ -147,15 +192,33 @@ impl Finder<'_> {
         }
     }
 
+    /// Returns whether a platform named the only folder among some entries. Canvas makes no folders.
+    fn is_named_by_platform(&self, around: &str, entries: &Entries) -> bool {
+        let (platform, labels) = self.recognize(around, entries);
+        platform != Platform::Canvas && !labels.is_empty()
+    }
+
+    /// Decides the platform of a folder by the names in it, other than those of a project's own files.
+    fn recognize(&self, name: &str, entries: &Entries) -> (Platform, Labels) {
+        let mut entries = entries.clone();
+        if self.is_project(&entries) {
+            entries.retain(|name, node| !self.belongs_to_project(name, node));
+        }
+        let uploads = entries.iter().filter(|(name, node)| is_meant(name, node)).count();
+        platform::recognize(name, &entries, uploads, self.chosen)
+    }
+
     /// Returns whether a folder is laid out by a platform. Among other submissions, one student's name in it does not prove that.
     fn is_download(&self, name: &str, entries: &Entries, is_alone: bool) -> bool {
-        let owners: BTreeSet<String> = entries
-            .keys()
-            .filter_map(|entry| Label::of(entry).or_else(|| classroom(name, entry)))
-            .map(|label| label.owner)
-            .collect();
+        let owners: BTreeSet<String> =
+            self.recognize(name, entries).1.into_values().map(|label| label.owner).collect();
         !self.is_project(entries)
-            && (entries.contains_key(GRADESCOPE) || owners.len() > usize::from(!is_alone))
+            && (entries.contains_key(gradescope::METADATA) || owners.len() > usize::from(!is_alone))
+    }
+
+    /// Returns whether a folder holds the uploads of several students, whatever their names are.
+    fn is_plain_class(&self, entries: &Entries) -> bool {
+        !self.is_project(entries) && self.projects(entries) > 1
     }
 
     /// Returns whether an entry shows that the folder around it is a project.
@@ -180,110 +243,115 @@ impl Finder<'_> {
         self.is_piece(name, node)
             || ["submission.zip", "target", "vendor"].contains(&name)
             || name.starts_with("handout")
-            || name.ends_with(".rs") && Label::of(name).is_none()
+            || name.ends_with(".rs") && !platform::is_marked(name) && !name.split('_').any(is_number)
             || self.course.files.keys().any(|path| path.split('/').next() == Some(name))
     }
 
     /// Counts, up to two, the entries that look like projects of their own.
     fn projects(&self, entries: &Entries) -> usize {
+        // A project may keep any archives in its folders.
+        let is_in_project = self.is_project(entries);
+        let is_archive = |(name, node): (&String, &Node)| {
+            name == "submission.zip" || !is_in_project && !node.is_folder() && is_meant(name, node)
+        };
         let is_project = |(name, node): &(&String, &Node)| {
-            let holds_one = |(_, inside): (String, Entries)| {
-                self.is_project(&inside) || inside.contains_key("submission.zip")
-            };
+            let holds_one =
+                |(_, inside): (String, Entries)| self.is_project(&inside) || inside.iter().any(is_archive);
             !self.belongs_to_project(name, node) && self.unwrapped(name, node).is_some_and(holds_one)
         };
         entries.iter().filter(is_project).take(2).count()
     }
 
     /// Adds the entries of a class. At the top, an entry may be a whole download itself.
-    fn split(&mut self, class: &str, mut entries: Entries, is_top: bool) -> Result<()> {
-        let metadata =
-            entries.remove(GRADESCOPE).map(|node| platform::gradescope(&portable::read_all(node.open()?)?));
-        let metadata = metadata
-            .transpose()
-            .with_context(|| format!("cannot read `{GRADESCOPE}` in `{class}`"))?
-            .unwrap_or_default();
-        for folder in metadata.keys() {
+    fn split(&mut self, class: &str, mut entries: Entries, is_top: bool) {
+        let may_be_gradescope = self.chosen.is_none_or(|chosen| chosen == Platform::Gradescope);
+        let metadata = may_be_gradescope.then(|| entries.remove(gradescope::METADATA)).flatten();
+        let (platform, mut labels) = match metadata.map(|node| gradescope::labels(node.open()?)) {
+            Some(Ok(labels)) => (Platform::Gradescope, labels),
+            Some(Err(error)) => {
+                self.intake
+                    .strays
+                    .push(format!("{} in {class} (unreadable: {error:#})", gradescope::METADATA));
+                (Platform::Plain, Labels::new())
+            }
+            None => self.recognize(class, &entries),
+        };
+        for folder in labels.keys() {
             entries.entry(folder.clone()).or_insert_with(|| Node::listing([]));
         }
+        entries.retain(|name, _| !platform::is_index(platform, name));
         if self.is_project(&entries) {
             let pieces: Vec<String> = entries
                 .extract_if(.., |name, node| self.belongs_to_project(name, node))
                 .map(|(name, _)| name)
                 .collect();
-            self.strays.push(format!(
+            self.intake.strays.push(format!(
                 "{} in {class} (an unpacked project; `--single` grades it)",
                 pieces.join(", ")
             ));
         }
         let is_alone = entries.iter().filter(|(name, node)| is_meant(name, node)).take(2).count() == 1;
         for (name, node) in entries {
-            let label = metadata.get(&name).map(|origin| submitters(&name, origin));
-            let label = label
-                .or_else(|| classroom(class, &name).filter(|_| node.is_folder()))
-                .or_else(|| Label::of(&name));
+            let label = labels.remove(&name).map(|label| (platform, label));
             if label.is_none() && !is_meant(&name, &node) {
-                self.strays.push(if let Node::Hostile(why) = node { why } else { name });
+                self.intake.strays.push(if let Node::Hostile(why) = node { why } else { name });
                 continue;
             }
-            // Platforms pack zip archives only, and these are quick to open.
+            // Platforms pack zip archives only, and these are quick to open. A class named after a date resembles Canvas's uploads.
+            let is_unproven = label.is_none() || is_alone && platform == Platform::Canvas;
             let may_be_download =
-                is_top && label.is_none() && (node.is_folder() || Kind::of(&node) == Some(Kind::Zip));
-            match may_be_download.then(|| self.unwrapped(&name, &node)).flatten() {
-                Some((inner, entries)) if self.is_download(&inner, &entries, is_alone) => {
-                    if let Err(error) = self.split(&inner, entries, false) {
-                        self.strays.push(format!("{name} ({error:#})"));
-                    }
-                }
-                _ => self.add(&name, node, label),
+                is_top && is_unproven && (node.is_folder() || Kind::of(&node) == Some(Kind::Zip));
+            let is_class = |(inner, entries): &(String, Entries)| {
+                self.is_download(inner, entries, is_alone && label.is_none())
+                    || is_alone && node.is_folder() && self.is_plain_class(entries)
+            };
+            match may_be_download.then(|| self.unwrapped(&name, &node)).flatten().filter(is_class) {
+                Some((inner, entries)) => self.split(&inner, entries, false),
+                None => self.add(&name, node, label),
             }
         }
-        Ok(())
     }
 
-    fn add(&mut self, name: &str, node: Node, label: Option<Label>) {
-        let mut label = label.unwrap_or_else(|| unlabelled(name, &node));
+    /// Adds an upload. One that its platform did not name, such as a late one by e-mail, has a plain name.
+    fn add(&mut self, name: &str, node: Node, label: Option<(Platform, Label)>) {
+        let (platform, mut label) = label.unwrap_or_else(|| (Platform::Plain, unlabelled(name, &node)));
+        *self.intake.platforms.entry(platform).or_default() += 1;
         label.origin.download.clone_from(&self.download);
         self.found.push(Upload { entry: name.to_owned(), label, node });
     }
 
-    /// Drops the labels of names that only resemble Canvas's, such as `lab_1_2026_ada.zip`: Canvas numbers each file once.
-    fn drop_false_labels(&mut self) {
-        let mut files: BTreeMap<(String, u64), BTreeSet<String>> = BTreeMap::new();
-        for Upload { label, node, .. } in self.found.iter().filter(|upload| !upload.is_loose()) {
-            if let Some(attachment) = label.origin.attachment {
-                files
-                    .entry((label.owner.clone(), attachment))
-                    .or_default()
-                    .insert(stem(&label.file, node).to_owned());
+    /// Groups the uploads by their owners. Equal plain names in different downloads may be of different students.
+    fn by_owner(&mut self) -> BTreeMap<String, Vec<Upload>> {
+        let mut downloads: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        for Upload { label, .. } in self.found.iter().filter(|upload| upload.label.origin.people.is_empty()) {
+            let known = downloads.entry(label.owner.nfc().collect()).or_default();
+            known.extend((!known.contains(&label.origin.download)).then(|| label.origin.download.clone()));
+        }
+        let mut by_owner: BTreeMap<String, Vec<Upload>> = BTreeMap::new();
+        for upload in self.found.drain(..) {
+            let (mut owner, download) =
+                (upload.label.owner.nfc().collect::<String>(), &upload.label.origin.download);
+            self.intake.downloads.insert(download.clone());
+            let several = downloads.get(&owner).filter(|downloads| downloads.len() > 1);
+            if let Some(at) =
+                several.and_then(|downloads| downloads.iter().position(|other| other == download))
+            {
+                self.intake.namesakes.insert(owner.clone());
+                owner = format!("{owner} (copy {})", at + 1);
             }
+            by_owner.entry(owner).or_default().push(upload);
         }
-        let owners: BTreeSet<String> =
-            files.into_iter().filter(|(_, files)| files.len() > 1).map(|((owner, _), _)| owner).collect();
-        for upload in self.found.iter_mut().filter(|upload| owners.contains(&upload.label.owner)) {
-            let origin = Origin { download: upload.label.origin.download.clone(), ..Origin::default() };
-            upload.label = Label { origin, ..unlabelled(&upload.entry, &upload.node) };
+        // A receipt is kept only to show that a student submitted nothing else.
+        let is_receipt = |upload: &Upload| upload.label.file == platform::RECEIPT;
+        for uploads in by_owner.values_mut().filter(|uploads| !uploads.iter().all(is_receipt)) {
+            uploads.retain(|upload| !is_receipt(upload));
         }
+        by_owner
     }
 
-    fn finish(mut self) -> Result<Intake> {
-        self.drop_false_labels();
-        let mut intake = Intake { strays: self.strays, ..Intake::default() };
-        let mut by_owner: BTreeMap<String, Vec<Upload>> = BTreeMap::new();
-        for upload in self.found {
-            let Label { owner, origin, .. } = &upload.label;
-            intake.downloads.insert(origin.download.clone());
-            let uploads = by_owner.entry(owner.nfc().collect()).or_default();
-            let other = uploads.first().map(|other| &other.label.origin.download);
-            if let Some(other) = other.filter(|other| origin.people.is_empty() && **other != origin.download)
-            {
-                bail!(
-                    "two submissions are called `{owner}`: in `{other}` and in `{}`; rename one",
-                    origin.download
-                );
-            }
-            uploads.push(upload);
-        }
+    fn finish(mut self) -> Intake {
+        let by_owner = self.by_owner();
+        let mut intake = self.intake;
         let mut names: BTreeSet<String> = by_owner.keys().cloned().collect();
         for (owner, uploads) in by_owner {
             let mut name = plain(&owner);
@@ -295,7 +363,7 @@ impl Finder<'_> {
             intake.submissions.push(Submission::new(name, aliases, uploads));
         }
         intake.submissions.sort_by(|a, b| a.name.cmp(&b.name));
-        Ok(intake)
+        intake
     }
 }
 
@@ -307,25 +375,6 @@ fn is_meant(name: &str, node: &Node) -> bool {
 
 fn unlabelled(name: &str, node: &Node) -> Label {
     Label { owner: stem(name, node).to_owned(), file: name.to_owned(), origin: Origin::default() }
-}
-
-/// Labels a repository `SLUG-LOGIN` in the folder `SLUG-submissions`. For a team, the login is its name.
-fn classroom(folder: &str, name: &str) -> Option<Label> {
-    let login = name.strip_prefix(folder.strip_suffix(CLASSROOM)?)?.strip_prefix('-')?;
-    let person = Person { name: login.to_owned(), ids: vec![login.to_owned()], ..Person::default() };
-    (name != folder).then(|| Label {
-        owner: name.to_owned(),
-        file: name.to_owned(),
-        origin: Origin::of(person),
-    })
-}
-
-/// Labels a folder of Gradescope by its submitters. Its own number changes with each resubmission.
-fn submitters(folder: &str, origin: &Origin) -> Label {
-    let name =
-        |person: &Person| format!("{}_{}", person.name, person.ids.first().map_or(folder, String::as_str));
-    let names: BTreeSet<String> = origin.people.iter().map(name).collect();
-    Label { owner: Vec::from_iter(names).join(" + "), file: folder.to_owned(), origin: origin.clone() }
 }
 
 /// Returns the name of a file without the ending of an archive.

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::{Result, bail, ensure};
 use format::{Edition, Files, Handout, SubmissionInfo, declared_modules, is_graded, lab_of, other_layout};
 
+use super::label::without_counter;
 use super::node::{Node, is_clutter};
-use super::platform::without_counter;
 use super::unpack::{Kind, Unpacker};
 use crate::console::listed;
 

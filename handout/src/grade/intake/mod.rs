@@ -1,15 +1,19 @@
 //! Turns a course platform's download into submissions, and each submission into its graded tree.
 //!
-//! `find` splits the download by student, with the names that `platform` knows. `layout` finds the project in an upload. Both see
+//! `find` splits the download by student, by the rules of the platform that `platform` recognizes. `layout` finds the project in an upload. Both see
 //! folders and archives alike, as the nodes of `node`.
 
+mod canvas;
 mod find;
+mod git;
+mod gradescope;
+mod label;
 mod layout;
 mod node;
 mod platform;
 mod submission;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 mod unpack;
 
 pub(crate) use find::{Intake, find, single};

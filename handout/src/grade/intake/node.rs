@@ -13,6 +13,9 @@ use anyhow::{Context, Result, bail, ensure};
 /// The largest source file. A correct solution has some ten files of some ten thousand bytes.
 pub(super) const MOST_FILE: u64 = 1 << 20;
 
+/// The marker in the names of Moodle's uploads.
+pub(super) const MOODLE: &str = "_assignsubmission_";
+
 /// The entries of a folder, by name.
 pub(super) type Entries = BTreeMap<String, Node>;
 
@@ -103,9 +106,12 @@ pub(super) fn text(name: &OsStr) -> String {
     portable::decode(name.as_encoded_bytes()).into_owned()
 }
 
-/// Returns whether an editor or the system made a file: macOS packs `._server.rs` beside `server.rs`.
+/// Returns whether an editor or the system made a file: macOS packs `._server.rs` beside `server.rs`. An upload is not hidden by a
+/// dot that begins its author's name, as registrars write it for a student with one name.
 fn is_hidden(name: &str) -> bool {
-    name.starts_with('.')
+    let is_upload = name.starts_with(". ") || name.contains(MOODLE) || name.ends_with(".zip");
+    name.starts_with("._")
+        || name.starts_with('.') && !is_upload
         || name.ends_with(":Zone.Identifier")
         || matches!(name, "__MACOSX" | "Thumbs.db" | "desktop.ini")
 }

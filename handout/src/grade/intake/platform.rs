@@ -1,112 +1,148 @@
-//! The names that course platforms give to uploads, and Gradescope's list of submitters.
+//! Decides which platform a download is from, and reads the names of its entries by that platform's rules alone.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Result;
-use saphyr_parser::{Event, Parser};
+use super::label::{Label, Labels, is_number};
+use super::node::{Entries, MOODLE};
+use super::{canvas, git};
+use crate::grade::dates::Written;
+use crate::grade::origin::{Origin, Person, Platform};
 
-use crate::grade::origin::{Origin, Person};
-
-/// The file beside the folders of a Gradescope export.
-pub(super) const GRADESCOPE: &str = "submission_metadata.yml";
-
-/// The meaning of an entry's name in a download.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Label {
-    /// The name of the submission: the same for all uploads of a student.
-    pub(super) owner: String,
-    /// The name that the student gave to the file.
-    pub(super) file: String,
-    pub(super) origin: Origin,
-}
-
-impl Label {
-    /// Reads a name of Moodle or Canvas.
-    pub(super) fn of(name: &str) -> Option<Self> {
-        moodle(name).or_else(|| canvas(name))
+/// Returns the platform of the entries in a folder, with the labels of those that it named. `uploads` counts the entries that are
+/// meant as submissions. Gradescope is recognized by its metadata instead.
+pub(super) fn recognize(
+    folder: &str,
+    entries: &Entries,
+    uploads: usize,
+    chosen: Option<Platform>,
+) -> (Platform, Labels) {
+    let read = |platform| match platform {
+        Platform::Canvas => canvas::labels(entries),
+        Platform::Moodle => each(entries, moodle),
+        Platform::Brightspace => each(entries, brightspace),
+        Platform::Blackboard => blackboard(entries),
+        Platform::Git => repositories(folder, entries, chosen.is_some()),
+        Platform::Gradescope | Platform::Plain => Labels::new(),
+    };
+    if let Some(platform) = chosen {
+        return (platform, read(platform));
     }
+    // Any name with two numbers in it resembles Canvas's, so Canvas needs half of the uploads, and loses a tie.
+    let all =
+        [Platform::Canvas, Platform::Git, Platform::Blackboard, Platform::Brightspace, Platform::Moodle];
+    all.into_iter()
+        .map(|platform| (platform, read(platform)))
+        .filter(|(platform, labels)| {
+            !labels.is_empty() && (*platform != Platform::Canvas || 2 * labels.len() >= uploads)
+        })
+        .max_by_key(|(_, labels)| labels.len())
+        .unwrap_or((Platform::Plain, Labels::new()))
 }
 
-fn is_number(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+/// Returns whether a platform wrote a file beside the uploads for its own purposes.
+pub(super) fn is_index(platform: Platform, name: &str) -> bool {
+    matches!((platform, name), (Platform::Brightspace, "index.html") | (Platform::Git, "scores.csv"))
+}
+
+/// Returns whether a name has a marker that only a platform writes, so that it is one student's upload even on its own.
+pub(super) fn is_marked(name: &str) -> bool {
+    moodle(name).is_some() || brightspace(name).is_some() || attempt(name).is_some()
+}
+
+fn each(entries: &Entries, read: fn(&str) -> Option<Label>) -> Labels {
+    entries.keys().filter_map(|name| Some((name.clone(), read(name)?))).collect()
 }
 
 /// Reads `NAME_ID_assignsubmission_PLUGIN`, with `_FILE` behind it in a download without folders. For a team, name and ID are the group's.
 fn moodle(name: &str) -> Option<Label> {
-    let (owner, rest) = name.split_once("_assignsubmission_")?;
+    let (owner, rest) = name.split_once(MOODLE)?;
     let (name, id) = owner.rsplit_once('_').unwrap_or((owner, ""));
     let person = Person { name: name.to_owned(), moodle: id.parse().ok(), ..Person::default() };
     let file = rest.split_once('_').map(|(_, file)| file).filter(|file| !file.is_empty()).unwrap_or(rest);
     Some(Label { owner: owner.to_owned(), file: file.to_owned(), origin: Origin::of(person) })
 }
 
-/// Reads `NAME[_LATE]_USER_ATTACHMENT_FILE`. Anonymous grading has `[LATE_]anon_CODE` for name and user, and a text or a link has no
-/// attachment.
-fn canvas(name: &str) -> Option<Label> {
-    let mut pieces: Vec<&str> = name.split('_').collect();
-    let late = pieces.iter().take_while(|piece| !is_number(piece)).position(|piece| *piece == "LATE");
-    let late = late.map(|at| pieces.remove(at)).is_some();
-    let user = (1..pieces.len()).find(|at| is_number(pieces[*at]) || pieces[..*at] == ["anon"])?;
-    let (attachment, file) = match &pieces[user + 1..] {
-        [file @ ("text.html" | "link.html")] => (None, (*file).to_owned()),
-        [attachment, file @ ..] if is_number(attachment) && !file.is_empty() => {
-            (attachment.parse().ok(), file.join("_"))
-        }
-        _ => return None,
+/// Reads `USER-ASSIGNMENT - NAME - Mar 1, 2026 800 PM`, with ` - FILE` behind it in a download without folders.
+fn brightspace(entry: &str) -> Option<Label> {
+    let pieces: Vec<&str> = entry.split(" - ").collect();
+    let (user, _) =
+        pieces[0].split_once('-').filter(|(user, assignment)| is_number(user) && is_number(assignment))?;
+    let with_colon = |text: &str| {
+        let (date, half) = text.rsplit_once(' ')?;
+        let (hour, minutes) = date.split_at_checked(date.len().checked_sub(2)?)?;
+        [format!("{hour}:{minutes} {half}"), text.to_owned()]
+            .into_iter()
+            .find(|time| Written::parse(time).is_ok())
     };
-    let person =
-        Person { name: pieces[..user].join("_"), canvas: pieces[user].parse().ok(), ..Person::default() };
-    let origin = Origin { late, attachment, ..Origin::of(person) };
-    Some(Label { owner: pieces[..=user].join("_"), file: without_counter(&file), origin })
+    let (end, at) = (2..pieces.len()).find_map(|end| Some((end, with_colon(pieces[end])?)))?;
+    let name = pieces[1..end].join(" - ");
+    let owner = format!("{name}_{user}");
+    let person = Person { name, brightspace: user.parse().ok(), ..Person::default() };
+    Some(Label {
+        owner,
+        file: pieces[end + 1..].join(" - "),
+        origin: Origin { at: Some(at), ..Origin::of(person) },
+    })
 }
 
-/// Removes the counter that platforms and browsers add to a repeated name: `server-1.rs`, `server (1).rs`.
-pub(super) fn without_counter(file: &str) -> String {
-    let (stem, ending) = file.split_at(file.find('.').unwrap_or(file.len()));
-    let counted =
-        stem.strip_suffix(')').and_then(|stem| stem.rsplit_once('(')).or_else(|| stem.rsplit_once('-'));
-    counted.filter(|(_, counter)| is_number(counter)).map_or(stem, |(stem, _)| stem.trim_end()).to_owned()
-        + ending
+/// Splits Blackboard's `TITLE_LOGIN_attempt_2026-03-01-20-00-00_FILE` into the part up to the login, the time and the file. The
+/// receipt of an attempt has `.txt` in place of `_FILE`.
+fn attempt(name: &str) -> Option<(&str, String, &str)> {
+    let (before, rest) = name.split_once("_attempt_")?;
+    let (time, file) = rest.split_at_checked(19)?;
+    let (date, clock) = time.split_at_checked(10)?;
+    let time = format!("{date} {}", clock.strip_prefix('-')?.replace('-', ":"));
+    (before.contains('_') && Written::parse(&time).is_ok()).then_some((before, time, file))
 }
 
-/// Reads Gradescope's metadata: the submitters and the time of each folder.
-pub(super) fn gradescope(yaml: &str) -> Result<BTreeMap<String, Origin>> {
-    let mut origins: BTreeMap<String, Origin> = BTreeMap::new();
-    // The open collections: whether each is a mapping, and the key whose value is being read.
-    let mut open: Vec<(bool, Option<String>)> = Vec::new();
-    for event in Parser::new_from_str(yaml) {
-        let (event, _) = event?;
-        if let (Event::Scalar(key, ..), Some((true, waiting @ None))) = (&event, open.last_mut()) {
-            *waiting = Some(key.trim_start_matches(':').to_owned());
-            continue;
-        }
-        let keys: Vec<&str> = open.iter().filter_map(|(_, key)| key.as_deref()).collect();
-        if let [folder, keys @ ..] = keys.as_slice() {
-            let origin = origins.entry((*folder).to_owned()).or_default();
-            match (keys, &event, origin.people.last_mut()) {
-                (["created_at"], Event::Scalar(time, ..), _) => origin.at = Some(time.to_string()),
-                (["submitters"], Event::MappingStart(..), _) => origin.people.push(Person::default()),
-                (["submitters", "name"], Event::Scalar(name, ..), Some(person)) => {
-                    person.name = name.to_string()
-                }
-                (["submitters", "sid" | "email"], Event::Scalar(id, ..), Some(person))
-                    if !matches!(&**id, "" | "~" | "null") =>
-                {
-                    person.ids.push(id.to_string());
-                }
-                _ => {}
-            }
-        }
-        match event {
-            Event::MappingStart(..) => open.push((true, None)),
-            Event::SequenceStart(..) => open.push((false, None)),
-            Event::MappingEnd | Event::SequenceEnd => drop(open.pop()),
-            _ => {}
-        }
-        if let Some((_, key)) = open.last_mut() {
-            *key = None;
-        }
+fn blackboard(entries: &Entries) -> Labels {
+    let attempts: BTreeMap<&String, _> =
+        entries.keys().filter_map(|name| Some((name, attempt(name)?))).collect();
+    let shared = shared_prefix(attempts.values().map(|(before, ..)| *before), '_');
+    let label = |(name, (before, at, file)): (&String, (&str, String, &str))| {
+        let person = login(before, shared, '_');
+        let (owner, file) = (person.name.clone(), file.strip_prefix('_').unwrap_or(RECEIPT).to_owned());
+        (name.clone(), Label { owner, file, origin: Origin { at: Some(at), ..Origin::of(person) } })
+    };
+    attempts.into_iter().map(label).collect()
+}
+
+/// The file in the label of Blackboard's receipt.
+pub(super) const RECEIPT: &str = "the receipt";
+
+/// Labels repositories `SLUG-LOGIN`, where the login may be a team's name. The slug is in the name of the folder that GitHub
+/// Classroom or Classroom 50 makes; in any other folder, it is a beginning that all clones share.
+fn repositories(folder: &str, entries: &Entries, is_chosen: bool) -> Labels {
+    let slug = folder.strip_suffix("-submissions").or_else(|| Some(folder.split_once("_submissions_")?.0));
+    let folders = || entries.iter().filter(|(name, node)| node.is_folder() && *name != folder);
+    let label = |name: &String, person| {
+        (name.clone(), Label { owner: name.clone(), file: name.clone(), origin: Origin::of(person) })
+    };
+    let by_slug =
+        folders().filter_map(|(name, _)| Some((name, name.strip_prefix(slug?)?.strip_prefix('-')?)));
+    let by_slug: Labels = by_slug.map(|(name, own)| label(name, login(own, 0, '-'))).collect();
+    let clones: BTreeSet<&String> = folders()
+        .filter(|(_, node)| is_chosen || git::folder(node).is_some())
+        .map(|(name, _)| name)
+        .collect();
+    let shared = shared_prefix(clones.iter().map(|name| name.as_str()), '-');
+    if !by_slug.is_empty() || shared == 0 || clones.len() < 2 && !is_chosen {
+        return by_slug;
     }
-    origins.retain(|_, origin| !origin.people.is_empty());
-    Ok(origins)
+    clones.into_iter().map(|name| label(name, login(name, shared, '-'))).collect()
+}
+
+/// Returns the length of the longest beginning that all names share and that ends with a separator.
+fn shared_prefix<'a>(mut names: impl Iterator<Item = &'a str> + Clone, separator: char) -> usize {
+    let first = names.next().unwrap_or_default();
+    let mut ends = first.rmatch_indices(separator).map(|(at, _)| at + 1);
+    ends.find(|end| names.clone().all(|name| name.starts_with(&first[..*end]))).unwrap_or(0)
+}
+
+/// Returns the person whose login follows a shared beginning. The logins may share a beginning too, so each place where this one
+/// can start gives an ID, and the roster decides.
+fn login(name: &str, shared: usize, separator: char) -> Person {
+    let starts = name[..shared].match_indices(separator).map(|(at, _)| at + 1);
+    let ids = [0].into_iter().chain(starts).map(|start| name[start..].to_owned()).collect();
+    Person { name: name[shared..].to_owned(), ids, ..Person::default() }
 }

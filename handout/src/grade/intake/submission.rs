@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, bail};
 use format::{Edition, GradedTree, LastRun, lab_of, stubs};
+use jiff::Timestamp;
 
+use super::git;
+use super::label::Label;
 use super::layout::{self, Course, Project};
 use super::node::Node;
-use super::platform::Label;
 use super::unpack::Kind;
 use crate::console::listed;
 use crate::grade::origin::Origin;
@@ -38,6 +40,8 @@ pub(crate) struct Submission {
     pub(crate) origin: Origin,
     /// The oldest first.
     uploads: Vec<Upload>,
+    /// The doubts that arose before it was read.
+    doubts: Vec<String>,
 }
 
 /// The part of a submission that is graded.
@@ -60,7 +64,36 @@ impl Submission {
     pub(super) fn new(name: String, aliases: BTreeSet<String>, mut uploads: Vec<Upload>) -> Self {
         uploads.sort_by_key(|upload| upload.label.origin.order());
         let latest = uploads.last().map(|upload| upload.label.origin.clone()).unwrap_or_default();
-        Self { name, origin: Origin { uploads: Vec::from_iter(aliases), ..latest }, uploads }
+        Self {
+            name,
+            origin: Origin { uploads: Vec::from_iter(aliases), ..latest },
+            uploads,
+            doubts: Vec::new(),
+        }
+    }
+
+    /// Returns whether it is a git repository.
+    pub(crate) fn is_repository(&self) -> bool {
+        self.uploads.iter().any(|upload| git::folder(&upload.node).is_some())
+    }
+
+    /// Replaces the working tree by the last commit before a deadline; without one, by the last commit.
+    pub(crate) fn rewind(&mut self, deadline: Option<Timestamp>) {
+        for upload in &mut self.uploads {
+            let Some(folder) = git::folder(&upload.node) else {
+                self.doubts
+                    .push(format!("not a git repository, so `--deadline` does not apply: {}", upload.entry));
+                continue;
+            };
+            match git::last_commit(&folder, deadline) {
+                Ok((commit, is_rewritten)) => {
+                    let doubt = "a commit was authored before the deadline and committed after it, so it is not graded";
+                    self.doubts.extend(is_rewritten.then(|| doubt.to_owned()));
+                    upload.label.origin.commit = Some(commit);
+                }
+                Err(error) => upload.node = Node::Unreadable(format!("{error:#}")),
+            }
+        }
     }
 
     /// Reads it and builds its graded tree.
@@ -118,11 +151,15 @@ impl Submission {
     /// Lays the uploads over each other. A later project replaces the labs that it has work in; a later file replaces its namesake.
     fn project(&self, course: &Course) -> (Project, Origin) {
         let (mut all, mut latest) = (Project::default(), None::<&Upload>);
+        all.doubts.clone_from(&self.doubts);
         for uploads in self.uploads.chunk_by(|a, b| a.is_loose() && b.is_loose()) {
             let last = uploads.iter().rfind(|upload| upload.entry.ends_with(".rs")).unwrap_or(&uploads[0]);
             let files = uploads.iter().map(|upload| (upload.label.file.clone(), upload.node.clone()));
-            let folder = if last.node.is_folder() { last.node.clone() } else { Node::listing(files) };
-            let mut next = match layout::locate(&folder, course) {
+            let folder = match git::folder(&last.node).zip(last.label.origin.commit.as_ref()) {
+                Some((repository, commit)) => git::tree(&repository, &commit.id),
+                None => Ok(if last.node.is_folder() { last.node.clone() } else { Node::listing(files) }),
+            };
+            let mut next = match folder.and_then(|folder| layout::locate(&folder, course)) {
                 Ok(next) => next,
                 Err(error) => {
                     all.doubts.push(format!("{error:#}"));

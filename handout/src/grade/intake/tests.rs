@@ -12,6 +12,7 @@ use tar::EntryType;
 
 use super::node::MOST_FILE;
 use super::{Content, Course, find};
+use crate::grade::Platform;
 use crate::{fixture, generate};
 
 type Entry = (String, Vec<u8>);
@@ -19,7 +20,7 @@ type Entry = (String, Vec<u8>);
 const SERVER: &str = "labs/echo/src/server.rs";
 const TALLY: &str = "labs/echo/src/tally.rs";
 
-static COURSE: LazyLock<Course> = LazyLock::new(|| {
+pub(in crate::grade) static COURSE: LazyLock<Course> = LazyLock::new(|| {
     let made = generate::build(fixture::course().path(), &Selection::default()).unwrap();
     let files = made.tree.0.into_iter().map(|(path, file)| (path, file.bytes)).collect();
     Course {
@@ -51,7 +52,7 @@ fn with(more: &[Entry]) -> Vec<Entry> {
     Files::from_iter([&solution(), more].concat()).into_iter().collect()
 }
 
-fn zip(entries: &[Entry]) -> Vec<u8> {
+pub(in crate::grade) fn zip(entries: &[Entry]) -> Vec<u8> {
     let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
     for (path, bytes) in entries {
         let method =
@@ -104,7 +105,7 @@ fn packed(kind: &str, entries: &[Entry]) -> Vec<u8> {
     bytes
 }
 
-fn folder(entries: &[Entry]) -> tempfile::TempDir {
+pub(in crate::grade) fn folder(entries: &[Entry]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     for (path, bytes) in entries {
         fs::create_dir_all(dir.path().join(path).parent().unwrap()).unwrap();
@@ -116,14 +117,14 @@ fn folder(entries: &[Entry]) -> tempfile::TempDir {
 /// Reads a class of one submission.
 fn read(entries: &[Entry]) -> Result<Content, String> {
     let dir = folder(entries);
-    let intake = find(&[dir.path().to_owned()], &[], &COURSE).unwrap();
+    let intake = find(&[dir.path().to_owned()], &[], None, &COURSE).unwrap();
     assert_eq!((intake.submissions.len(), intake.strays.len()), (1, 0), "{intake:?}");
     intake.submissions[0].read(&COURSE).map_err(|error| format!("{error:#}"))
 }
 
 /// Returns the names of the submissions and of the strays at a path.
 fn names(dir: &tempfile::TempDir, path: &str) -> String {
-    let intake = find(&[dir.path().join(path)], &[], &COURSE).unwrap();
+    let intake = find(&[dir.path().join(path)], &[], None, &COURSE).unwrap();
     let names = intake.submissions.into_iter().map(|one| one.name);
     names.chain(intake.strays.iter().map(|stray| format!("stray {stray}"))).collect::<Vec<_>>().join(" | ")
 }
@@ -197,14 +198,18 @@ fn every_entry_of_a_class_is_a_submission_or_is_named() {
         "LATE_anon_x7Yz_9_a.zip",
         "de_vries_12_5_a.zip",
         "de_vries_LATE_12_6_a-1.zip",
-        "Team 1_4_assignsubmission_file_a.zip",
+        "3_LATE_13_7_a.zip",
+        "team_1_900_800_a.zip",
+        "zoe_14_801_2_final.zip",
+        "anon_15_802_a.zip",
+        "ida_16_803_a.zip",
         "__MACOSX/x",
         "grades.xlsx",
     ];
     let mut class = Vec::from(uploads.map(|name| file(name, &packed)));
     class.extend(["eve.pdf", "joe.rar", "max_3_text.html"].map(|name| file(name, "")));
     class.extend(below("ada/", &solution()));
-    let expected = "Team 1_4 | Zoë | a_b | a_b_4e012385 | ada | anon_x7Yz | bob | de_vries_12 | joe | lab_1_2026_kim | lab_1_2026_lee | max_3";
+    let expected = "3_13 | Zoë | a_b | a_b_4e012385 | ada | anon_15 | anon_x7Yz | bob | de_vries_12 | ida_16 | joe | lab_1_2026_kim | lab_1_2026_lee | max_3 | team_1_900 | zoe_14";
     let dir = folder(
         &[below("class/", &class), below("messy/", &with(&class)), vec![file("all.zip", zip(&class))]]
             .concat(),
@@ -214,8 +219,33 @@ fn every_entry_of_a_class_is_a_submission_or_is_named() {
     }
     assert!(names(&dir, "messy").starts_with(&format!("{expected} | stray labs in messy")));
     assert_eq!([names(&dir, "class/ada"), names(&dir, "class/ada.zip")], ["ada", "ada"]);
-    let twice = find(&["class", "messy"].map(|path| dir.path().join(path)), &[], &COURSE).unwrap_err();
-    assert!(twice.to_string().starts_with("two submissions are called"), "{twice}");
+    let twice = find(&["class", "messy"].map(|path| dir.path().join(path)), &[], None, &COURSE).unwrap();
+    assert!(
+        twice.attention().contains(&"ada: several downloads have this name, so they are numbered".to_owned())
+    );
+    assert_eq!(twice.submissions.iter().filter(|one| one.name.starts_with("ada")).count(), 2);
+}
+
+#[test]
+fn the_platform_is_decided_for_the_whole_download() {
+    let decided = |names: &[&str], path: &str, chosen| {
+        let class = Vec::from_iter(names.iter().map(|name| file(name, zip(&solution()))));
+        let dir = folder(&[below("dir/", &class), vec![file("all.zip", zip(&class))]].concat());
+        let intake = find(&[dir.path().join(path)], &[], chosen, &COURSE).unwrap();
+        let names = Vec::from_iter(intake.submissions.into_iter().map(|one| one.name));
+        format!("{:?}: {}", Vec::from_iter(intake.platforms.keys()), names.join(" "))
+    };
+    for (names, chosen, expected) in [
+        (&["a_2026_11_12/1.zip", "a_2026_11_12/2.zip"][..], None, "[Plain]: 1 2"),
+        (&["ada.zip", "bob.zip", "cy_1_2_v.zip"], None, "[Plain]: ada bob cy_1_2_v"),
+        (&["ada.zip", "bob.zip", "cy_1_2_v.zip"], Some(Platform::Canvas), "[Canvas, Plain]: ada bob cy_1"),
+        (&["ada_1_2_v.zip", "bob_3_4_v.zip"], Some(Platform::Plain), "[Plain]: ada_1_2_v bob_3_4_v"),
+        (&["ada_2026_11_12.zip", "bob_2026_11_13.zip"], None, "[Plain]: ada_2026_11_12 bob_2026_11_13"),
+        (&["hw_3_7_v.zip", "hw_3_8_v.zip", "hw_3_9_v.zip"], None, "[Plain]: hw_3_7_v hw_3_8_v hw_3_9_v"),
+        (&["cs-submissions/cs-ada/a.zip", "cs-submissions/cs-b/a.zip"], None, "[Git]: cs-ada cs-b"),
+    ] {
+        assert_eq!(["dir", "all.zip"].map(|path| decided(names, path, chosen)), [expected; 2]);
+    }
 }
 
 #[test]
@@ -233,7 +263,7 @@ fn a_link_in_the_class_is_followed_and_a_link_in_a_submission_is_not() {
         std::os::unix::fs::symlink(dir.path().join(target), dir.path().join(link)).unwrap();
     }
     assert_eq!(names(&dir, "class"), "ada | bob");
-    let class = find(&[dir.path().join("class")], &[], &COURSE).unwrap().submissions;
+    let class = find(&[dir.path().join("class")], &[], None, &COURSE).unwrap().submissions;
     assert_eq!(class[0].read(&COURSE).unwrap().notes, [""; 0]);
     assert!(class[1].read(&COURSE).unwrap_err().to_string().contains("x.rs` is a link"));
 }
@@ -244,6 +274,9 @@ fn gradescope_names_submitters_and_time() {
         [below("submission_7/", &solution()), vec![file("submission_metadata.yml", METADATA)]].concat();
     assert_eq!(names(&folder(&class), ""), "Bob_b@example.org + Zoë A_01");
     assert_eq!(read(&class).unwrap().origin.order().0, Some(1_772_438_400));
+    let results = "  :results:\n    output: |-\n      :history:\n\n      x\n  :score: 1\n";
+    let abridged = super::gradescope::abridge(format!("{METADATA}{results}").as_bytes()).unwrap();
+    assert!(abridged.ends_with(b"08:00:00.5 Z\n  :score: 1\n"));
 }
 
 #[test]
@@ -252,6 +285,7 @@ fn the_latest_upload_counts() {
     for (second, tally, late, doubts) in [
         (file("ada_LATE_1_10_work-1.zip", zip(&with(&[file(TALLY, "new")]))), "new", true, 0),
         (file("ada_LATE_1_10_tally-2.rs", "new"), "new", true, 0),
+        (file("ada_1_10_tally-0a1b2c3d-1111-4222-8333-444444444444.rs", "new"), "new", false, 0),
         (file("ada_1_10_backup.zip", zip(&with(&[file(TALLY, "new")]))), "new", false, 1),
         (file("ada_LATE_1_10_design.pdf", ""), "struct Tally;\n", false, 0),
         (file("ada_LATE_1_10_work-1.zip", "cut"), "struct Tally;\n", false, 1),

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 
+use super::gradescope;
 use super::node::{Entries, MOST_FILE, Node, Slice, is_clutter};
-use super::platform::GRADESCOPE;
 
 /// The largest unpacked size of tar archives, which have to be read past a stray `target/`.
 pub(super) const MOST_STREAMED: u64 = 4 << 30;
@@ -74,7 +74,7 @@ pub(super) struct Unpacker {
     disk: u64,
     /// The bytes left for entries and their names.
     memory: u64,
-    /// The bytes left to decompress from tar archives.
+    /// The bytes left to decompress from tar archives and Gradescope's metadata.
     streamed: u64,
 }
 
@@ -142,7 +142,7 @@ impl Unpacker {
     }
 
     /// Adds an entry to the tree. `read` is called only for a file that can matter.
-    fn add(
+    pub(super) fn add(
         &mut self,
         root: &mut Entries,
         name: &str,
@@ -191,10 +191,15 @@ impl Unpacker {
     }
 
     /// Spools a source, a description or an archive. It never gets more than the size that its entry claims.
-    fn keep(&mut self, name: &str, size: u64, mut stream: impl Read) -> Result<Node> {
+    pub(super) fn keep(&mut self, name: &str, size: u64, mut stream: impl Read) -> Result<Node> {
+        if name.ends_with(gradescope::METADATA) {
+            spend(&mut self.streamed, size)?;
+            let abridged = gradescope::abridge(stream.take(size.saturating_add(1)))?;
+            return self.spool(abridged.len() as u64, abridged.len() as u64, &abridged[..]);
+        }
         let head = head(&mut stream)?;
         let name = name.to_lowercase();
-        let most = if Kind::starting(&head).is_some() || name.ends_with(GRADESCOPE) {
+        let most = if Kind::starting(&head).is_some() {
             size
         } else if [".rs", ".rs.txt", ".toml", "submission.json", "handout.json"]
             .iter()
@@ -204,10 +209,14 @@ impl Unpacker {
         } else {
             return Ok(Node::Skipped);
         };
+        self.spool(size, most, head.chain(stream))
+    }
+
+    fn spool(&mut self, size: u64, most: u64, stream: impl Read) -> Result<Node> {
         spend(&mut self.disk, most)?;
         let start = self.spool.stream_position()?;
         // One more byte shows that a source is too large, and lets a zip entry verify its checksum.
-        let len = io::copy(&mut head.chain(stream).take(most + 1), &mut self.spool)?;
+        let len = io::copy(&mut stream.take(most + 1), &mut self.spool)?;
         if len > size {
             bail!("it is larger than its entry claims");
         }

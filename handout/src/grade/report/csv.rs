@@ -1,12 +1,17 @@
-//! `grades.csv`: one row per submission, one column per test.
+//! `grades.csv`: one row per submission, one column per test. `students.csv`: one row per student, with the sources.
 
 use format::csv::row;
 
 use crate::grade::class::Class;
 use crate::grade::grades::total;
+use crate::grade::students::Student;
 
-/// Returns the table. `absent` are the students without a submission.
-pub(super) fn report(class: &Class, absent: &[String]) -> String {
+pub(super) fn students(students: &[Student]) -> String {
+    [row(Student::HEADINGS)].into_iter().chain(students.iter().map(|student| row(student.cells()))).collect()
+}
+
+/// Returns the table of submissions, followed by the students without one.
+pub(super) fn report(class: &Class, students: &[Student]) -> String {
     let tests = class.tests();
     let hides = class.grading.hides();
     let mut head = vec!["submission".to_owned(), "points".to_owned(), "of".to_owned(), "status".to_owned()];
@@ -18,6 +23,8 @@ pub(super) fn report(class: &Class, absent: &[String]) -> String {
     if deducts {
         head.extend(["late", "deducted"].map(str::to_owned));
     }
+    let awards = class.graded.iter().any(|graded| !graded.awards.is_empty());
+    head.extend(awards.then(|| "awarded".to_owned()));
     let mut table = row(&head);
     for graded in &class.graded {
         let mut cells = vec![
@@ -40,10 +47,16 @@ pub(super) fn report(class: &Class, absent: &[String]) -> String {
             cells.push(if graded.origin.late { "late" } else { "" }.to_owned());
             cells.push(total(graded.deductions.iter().map(|one| one.points)).to_string());
         }
+        cells.extend(awards.then(|| total(graded.awards.iter().map(|one| one.points)).to_string()));
         table.push_str(&row(cells));
     }
-    for student in absent {
-        let cells = [student.clone(), "0".to_owned(), class.points().to_string(), "no submission".to_owned()];
+    for student in students.iter().filter(|student| student.is_absent) {
+        let cells = [
+            student.name.clone(),
+            total(student.points).to_string(),
+            class.points().to_string(),
+            "no submission".to_owned(),
+        ];
         table.push_str(&row(cells.into_iter().chain(std::iter::repeat(String::new())).take(head.len())));
     }
     table

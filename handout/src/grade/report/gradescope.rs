@@ -52,7 +52,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
     output.extend(graded.comments.iter().map(|comment| format!("\n{comment}")));
     let extra = json!({ "handout": grading.version, "hash": grading.hash, "submission": graded.hash });
     let file = gradescope::file(&output.join("\n"), seconds, tests, extra)?;
-    if graded.deductions.is_empty() {
+    if graded.deductions.is_empty() && graded.awards.is_empty() {
         return Ok(file);
     }
     // This overrides the sum of the tests.
@@ -99,7 +99,7 @@ fn short(hash: &str) -> &str {
 }
 
 /// Returns the message about a whole suite.
-fn problem(suite: &SuiteGrade, beside_hidden: bool) -> Option<String> {
+pub(super) fn problem(suite: &SuiteGrade, beside_hidden: bool) -> Option<String> {
     let problem = suite.problem.as_deref()?;
     Some(if beside_hidden { without_hidden(problem) } else { problem.to_owned() })
 }
@@ -126,7 +126,7 @@ fn without_hidden(problem: &str) -> String {
 }
 
 /// Returns the text for the author: the remarks of instructors, then the text of the harness.
-fn output(suite: &SuiteGrade, record: &Record, beside_hidden: bool, folder: &Path) -> String {
+pub(super) fn output(suite: &SuiteGrade, record: &Record, beside_hidden: bool, folder: &Path) -> String {
     let waived = record.waived.as_deref().map(|why| {
         let before = record.earned_in_run.unwrap_or_default();
         format!("{} points, where the run earned {before}: {why}", record.earned)

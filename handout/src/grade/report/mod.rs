@@ -1,6 +1,7 @@
 //! The reports of a graded class, for people and for other programs.
 
 mod csv;
+mod feedback;
 mod gradescope;
 mod html;
 
@@ -15,6 +16,9 @@ use crate::console::count;
 use crate::grade::class::{self, Class};
 use crate::grade::cluster;
 use crate::grade::grades::{Graded, Grading};
+use crate::grade::students::Student;
+
+pub(super) use feedback::ZIP as FEEDBACK;
 
 fn save(path: &Path, text: &str) -> Result<()> {
     if let Some(folder) = path.parent() {
@@ -23,9 +27,13 @@ fn save(path: &Path, text: &str) -> Result<()> {
     fs::write(path, text).with_context(|| format!("cannot write `{}`", path.display()))
 }
 
-/// Writes the reports of a class: those of each submission, and those of all together. `absent` are the students without a
-/// submission, `attention` the things that need a person.
-pub(super) fn write(class: &Class, absent: &[String], attention: &[String], out: &Path) -> Result<()> {
+/// Saves a table. Excel needs a byte order mark to read it as UTF-8.
+pub(super) fn save_csv(path: &Path, text: &str) -> Result<()> {
+    save(path, &format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
+}
+
+/// Writes the reports of a class: those of each submission, and those of all together. `attention` has the things that need a person.
+pub(super) fn write(class: &Class, students: &[Student], attention: &[String], out: &Path) -> Result<()> {
     for graded in &class.graded {
         write_one(graded, &class.grading, out)?;
     }
@@ -39,8 +47,10 @@ pub(super) fn write(class: &Class, absent: &[String], attention: &[String], out:
         let _never_fails = writeln!(text, "{line}");
     }
     save(&out.join("results.jsonl"), &text)?;
-    save(&out.join("grades.csv"), &csv::report(class, absent))?;
-    save(&out.join("index.html"), &html::page(class, attention))
+    save_csv(&out.join("grades.csv"), &csv::report(class, students))?;
+    save_csv(&out.join("students.csv"), &csv::students(students))?;
+    feedback::write(class, out)?;
+    save(&out.join("index.html"), &html::page(class, students, attention))
 }
 
 /// Writes the reports of one submission, which may still be running.

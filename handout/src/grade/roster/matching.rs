@@ -1,212 +1,265 @@
-//! Finds the students of each submission in a roster. An ambiguous match is reported, never guessed.
+//! Decides which submission counts for each student of a roster. An ambiguity or a conflict is reported, never settled in silence.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::table::{Role, Table, folded};
+use super::identity::People;
+use super::index::{Hit, Key, Rows};
+use super::table::Role;
 use crate::console::listed;
 use crate::grade::grades::Graded;
-use crate::grade::origin::Person;
-
-type Rows = BTreeSet<usize>;
+use crate::grade::names::Target;
+use crate::grade::typed::Typed;
 
 /// The submissions of the students in a roster.
 #[derive(Debug, Default)]
 pub(crate) struct Matches {
-    /// The submission that counts, by row.
-    pub(super) chosen: BTreeMap<usize, usize>,
-    /// The rows that a person has to decide.
-    pub(super) unclear: Rows,
+    /// An entry for each student, by row.
+    pub(crate) entries: BTreeMap<usize, Entry>,
+    /// The submission that counts in place of another.
+    pub(crate) superseded: BTreeMap<usize, usize>,
+    /// The things that only a change of the roster or of `[[team]]` resolves.
     pub(crate) problems: Vec<String>,
-    /// The matches that rest on a part of a file's name.
-    pub(crate) partial: Vec<String>,
 }
 
-/// The kind of a key by which rows are found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
-    Canvas,
-    Moodle,
-    Id,
-    /// The part of an e-mail address before the `@`.
-    Mailbox,
-    Name,
-    Team,
-    Group,
+/// The submission of one student, with the grounds.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Entry {
+    /// The submission that counts.
+    pub(crate) submission: Option<usize>,
+    /// The submissions that name this student, each with the identifier.
+    pub(crate) own: BTreeMap<usize, String>,
+    /// These and the submissions of teammates.
+    pub(crate) candidates: BTreeSet<usize>,
+    /// The team and its source.
+    pub(crate) team: String,
+    /// The conflicts that a person has to review.
+    pub(crate) doubts: Vec<String>,
+    /// One of [`Matches::problems`], because of which the row stays unchanged.
+    pub(crate) problem: Option<String>,
 }
 
-impl Key {
-    fn normal(self, text: &str) -> String {
-        match self {
-            Self::Name | Self::Team | Self::Group => folded(text),
-            // Spreadsheets drop leading zeros, add decimals, or wrap a number to keep it a text.
-            _ => {
-                let id = text.trim().trim_matches(['=', '"', '\'']);
-                let whole = id
-                    .split_once(['.', ','])
-                    .filter(|(_, zeros)| matches!(*zeros, "0" | "00"))
-                    .map_or(id, |(whole, _)| whole);
-                whole.parse::<u64>().map_or_else(|_| id.to_lowercase(), |number| number.to_string())
-            }
-        }
+impl Matches {
+    pub(crate) fn target(&self, row: usize) -> Target {
+        self.entries
+            .get(&row)
+            .and_then(|entry| entry.submission)
+            .map_or(Target::Absent(row), Target::Submission)
     }
 }
 
-struct Index<'a> {
-    table: &'a Table,
-    is_canvas: bool,
-    rows: BTreeMap<(Key, String), Rows>,
-}
-
-/// Returns a name with its words in each rotation, since platforms differ on whether the family name comes first.
-fn rotations(name: &str) -> impl Iterator<Item = String> {
-    let words: Vec<&str> =
-        name.split([' ', ',', '\u{a0}']).filter(|word| !word.is_empty()).take(12).collect();
-    (0..words.len()).map(move |at| [&words[at..], &words[..at]].concat().concat())
-}
-
-impl<'a> Index<'a> {
-    fn new(table: &'a Table) -> Self {
-        let mut index = Self { table, is_canvas: table.is_canvas(), rows: BTreeMap::new() };
-        let canvas = table.column(if index.is_canvas { "ID" } else { "Canvas ID" });
-        let group = if table.is_worksheet() { Key::Team } else { Key::Group };
-        for row in table.students() {
-            let mut add = |key: Key, text: &str| {
-                index.rows.entry((key, key.normal(text))).or_default().insert(row);
-            };
-            canvas.into_iter().for_each(|column| add(Key::Canvas, &table.rows[row][column]));
-            for id in table.cells(row, Role::Id) {
-                add(Key::Id, id);
-                add(Key::Mailbox, id.split_once('@').unwrap_or_default().0);
-                add(Key::Moodle, id.strip_prefix("Participant").unwrap_or_default());
-            }
-            rotations(&table.student(row)).for_each(|name| add(Key::Name, &name));
-            let is_team =
-                |name: &&str| !["defaultgroup", "na", "none", "null", "0"].contains(&folded(name).as_str());
-            table.cells(row, Role::Team).filter(is_team).for_each(|name| add(Key::Team, name));
-            table.cells(row, Role::Group).filter(is_team).for_each(|name| add(group, name));
-        }
-        index.rows.retain(|(_, text), _| !text.is_empty());
-        index
-    }
-
-    /// Returns the rows of the first key that has some, and whether they are a team.
-    fn first(&self, keys: &[Key], text: &str) -> Option<(Rows, bool)> {
-        keys.iter().find_map(|key| {
-            Some((self.rows.get(&(*key, key.normal(text)))?.clone(), matches!(key, Key::Team | Key::Group)))
-        })
-    }
-
-    fn any(&self, text: &str) -> Option<(Rows, bool)> {
-        self.first(&[Key::Id, Key::Mailbox, Key::Team, Key::Group, Key::Name], text)
-    }
-
-    fn person(&self, person: &Person) -> Option<(Rows, bool)> {
-        let numbered = |keys: &[Key], number: Option<u64>| self.first(keys, &number?.to_string());
-        // A student who is missing in Canvas's own export must not get the row of a namesake.
-        if self.is_canvas && person.canvas.is_some() {
-            return numbered(&[Key::Canvas], person.canvas);
-        }
-        let ids = person.ids.iter().filter_map(|id| self.first(&[Key::Id, Key::Mailbox], id));
-        let by_id = numbered(&[Key::Canvas], person.canvas).or_else(|| ids.reduce(agreed));
-        by_id.or_else(|| {
-            // The number may be that of a group, or of another system, so the name has a say.
-            let by_number = numbered(&[Key::Moodle, Key::Id], person.moodle)
-                .or_else(|| numbered(&[Key::Id], person.canvas));
-            match self.any(&person.name) {
-                team @ Some((_, true)) => team,
-                by_name => by_number.into_iter().chain(by_name).reduce(agreed),
-            }
-        })
-    }
-
-    /// Returns the rows that parts of a name stand for, the longest parts first: `lab1-ada-final`.
-    fn within(&self, name: &str) -> Option<(Rows, bool)> {
-        let is_gap = |c: char| "-_ +".contains(c);
-        let words: Vec<&str> = name.split_inclusive(is_gap).collect();
-        (1..words.len()).rev().find_map(|length| {
-            let parts = words.windows(length).map(|part| part.concat().trim_end_matches(is_gap).to_owned());
-            parts.filter(|part| part.len() > 2).filter_map(|part| self.any(&part)).reduce(agreed)
-        })
-    }
-
-    fn names(&self, rows: &Rows) -> String {
-        listed(rows.iter().map(|row| self.table.student(*row)))
-    }
-
-    /// Returns the rows of a match, unless it is missing or ambiguous.
-    fn settle(&self, what: &str, found: Option<(Rows, bool)>, matches: &mut Matches) -> Rows {
-        const ADVICE: &str = "name its students with `[[team]]` in marks.toml";
-        match found {
-            Some((rows, is_team)) if is_team || rows.len() == 1 => return rows,
-            Some((rows, _)) => {
-                matches.problems.push(format!(
-                    "{what}: fits several rows of the roster ({}); {ADVICE}",
-                    self.names(&rows)
-                ));
-                matches.unclear.extend(rows);
-            }
-            None => matches.problems.push(format!("{what}: not in the roster; {ADVICE}")),
-        }
-        Rows::new()
-    }
-
-    fn authors(&self, graded: &Graded, matches: &mut Matches) -> Rows {
-        let (name, people) = (&graded.name, &graded.origin.people);
-        let whole = if people.is_empty() { self.any(name) } else { self.first(&[Key::Id], name) };
-        if whole.is_some() {
-            return self.settle(name, whole, matches);
-        }
-        if people.is_empty() {
-            let rows = self.settle(name, self.within(name), matches);
-            matches.partial.extend((!rows.is_empty()).then(|| format!("{name} → {}", self.names(&rows))));
-            return rows;
-        }
-        let what = |person: &Person| {
-            if people.len() > 1 { format!("{name}, {}", person.name) } else { name.clone() }
-        };
-        people.iter().flat_map(|person| self.settle(&what(person), self.person(person), matches)).collect()
-    }
-}
-
-/// Returns the rows that two clues share. If they contradict each other, it returns all of theirs, as an ambiguous match.
-fn agreed((a, is_team): (Rows, bool), (b, _): (Rows, bool)) -> (Rows, bool) {
-    if a.is_disjoint(&b) { (&a | &b, false) } else { (&a & &b, is_team) }
+struct Matcher<'a> {
+    people: People<'a>,
+    class: &'a [Graded],
+    matches: Matches,
+    /// The rows that `[[team]]` names.
+    named: BTreeMap<usize, BTreeMap<usize, String>>,
+    /// Doubts for all students of a submission.
+    disputed: BTreeMap<usize, String>,
+    /// A reason to doubt that the students without a submission have none.
+    absence: Option<&'static str>,
 }
 
 /// Matches a class with a roster. `teams` has the students that instructors have named for some submissions.
-pub(super) fn matches(table: &Table, class: &[Graded], teams: &BTreeMap<usize, &[String]>) -> Matches {
-    let (index, mut matches) = (Index::new(table), Matches::default());
-    let (mut found, mut named) = (BTreeMap::<usize, BTreeSet<usize>>::new(), BTreeMap::new());
-    for (at, graded) in class.iter().enumerate() {
-        let (to, rows) = match teams.get(&at) {
-            Some(members) => {
-                let rows = members.iter().flat_map(|member| {
-                    index.settle(&format!("{}, {member}", graded.name), index.any(member), &mut matches)
-                });
-                (&mut named, rows.collect())
+pub(super) fn matches(people: People<'_>, class: &[Graded], teams: &BTreeMap<usize, &[Typed]>) -> Matches {
+    let entries = people.table.students().map(|row| (row, Entry::default())).collect();
+    let matches = Matches { entries, problems: people.table.problems.clone(), ..Matches::default() };
+    let mut matcher =
+        Matcher { people, class, matches, named: BTreeMap::new(), disputed: BTreeMap::new(), absence: None };
+    for at in 0..class.len() {
+        match teams.get(&at) {
+            Some(members) => matcher.add_named(at, members),
+            None => matcher.add_authors(at),
+        }
+    }
+    matcher.share_in_teams();
+    for row in people.table.students() {
+        matcher.choose(row);
+    }
+    matcher.check_teams();
+    let Matcher { mut matches, absence, .. } = matcher;
+    for entry in
+        matches.entries.values_mut().filter(|entry| entry.submission.is_none() && entry.problem.is_none())
+    {
+        entry.doubts.extend(absence.map(str::to_owned));
+    }
+    let counted: BTreeSet<usize> = matches.entries.values().filter_map(|entry| entry.submission).collect();
+    matches.superseded.retain(|old, _| !counted.contains(old));
+    matches
+}
+
+impl Matcher<'_> {
+    fn entry(&mut self, row: usize) -> &mut Entry {
+        self.matches.entries.entry(row).or_default()
+    }
+
+    fn names(&self, rows: &Rows) -> String {
+        listed(rows.iter().map(|row| self.people.table.student(*row)))
+    }
+
+    /// Returns the rows with their teammates.
+    fn with_teams(&self, rows: &Rows) -> Rows {
+        let index = self.people.index;
+        let teams = rows.iter().flat_map(|row| index.teams_of(*row, Key::Team));
+        teams
+            .filter_map(|team| index.get(Key::Team, team))
+            .flat_map(|hit| hit.rows)
+            .chain(rows.iter().copied())
+            .collect()
+    }
+
+    fn report(&mut self, rows: &Rows, problem: String) {
+        for row in self.with_teams(rows) {
+            self.entry(row).problem.get_or_insert_with(|| problem.clone());
+        }
+        if !self.matches.problems.contains(&problem) {
+            self.matches.problems.push(problem);
+        }
+    }
+
+    /// Returns a match, unless it is missing or ambiguous. A missing one may come with a suggestion, unless the roster `is_complete`.
+    fn accept(&mut self, what: &str, hit: Option<Hit>, is_complete: bool) -> Option<Hit> {
+        const ADVICE: &str = "name its students with `[[team]]` in marks.toml";
+        match hit {
+            Some(hit) if hit.is_team || hit.rows.len() == 1 => return Some(hit),
+            Some(hit) => {
+                let problem =
+                    format!("{what}: fits several rows of the roster ({}); {ADVICE}", self.names(&hit.rows));
+                self.report(&hit.rows, problem);
             }
-            None => (&mut found, index.authors(graded, &mut matches)),
-        };
-        for row in rows {
-            to.entry(row).or_default().insert(at);
+            None => {
+                let rows = if is_complete { Rows::new() } else { self.people.index.suggest(what) };
+                let perhaps =
+                    if rows.is_empty() { String::new() } else { format!(" (perhaps {})", self.names(&rows)) };
+                self.report(&rows, format!("{what}: not in the roster{perhaps}; {ADVICE}"));
+                if !is_complete {
+                    self.absence = Some("no submission, but one is not in the roster");
+                }
+            }
+        }
+        None
+    }
+
+    fn add_named(&mut self, at: usize, members: &[Typed]) {
+        let index = self.people.index;
+        for member in members {
+            let hit = index.student(member).or_else(|| index.any(member));
+            if let Some(hit) = self.accept(&format!("{}, {}", self.class[at].name, &**member), hit, false) {
+                for row in hit.rows {
+                    self.named.entry(row).or_default().insert(at, format!("{} in `[[team]]`", hit.source));
+                }
+            }
         }
     }
-    for (_, team) in index.rows.iter().filter(|((key, _), _)| *key == Key::Team) {
-        let shared: BTreeSet<usize> =
-            team.iter().filter_map(|row| found.get(row)).flatten().copied().collect();
-        found.extend(team.iter().filter(|_| !shared.is_empty()).map(|row| (*row, shared.clone())));
+
+    fn add_authors(&mut self, at: usize) {
+        let (people, Graded { name, origin, .. }) = (self.people, &self.class[at]);
+        let whole =
+            if origin.people.is_empty() { people.index.any(name) } else { people.index.get(Key::Id, name) };
+        let mut hits: Vec<Hit> = Vec::new();
+        if whole.is_some() || origin.people.is_empty() {
+            hits.extend(self.accept(name, whole, false));
+        } else {
+            for person in &origin.people {
+                let what =
+                    if origin.people.len() > 1 { format!("{name}, {}", person.name) } else { name.clone() };
+                let other = origin.other_reading.and_then(|(user, _)| {
+                    let user = user.to_string();
+                    people.index.get(Key::Canvas, &user).or_else(|| people.index.get(Key::Id, &user))
+                });
+                let hit = people.find(person).into_iter().chain(other).reduce(Hit::or);
+                // A Canvas user who is not in Canvas's export has left the course, but may have uploaded for a team.
+                let is_complete = person.canvas.is_some()
+                    && people.index.has(Key::Canvas)
+                    && people.table.is_canvas()
+                    && !people.index.has(Key::Team);
+                let hit = self.accept(&what, hit, is_complete);
+                hits.extend(hit.map(|hit| {
+                    if person.canvas.is_some() { self.group_of(at, &person.name, hit) } else { hit }
+                }));
+            }
+        }
+        let teams: BTreeSet<_> =
+            hits.iter().flat_map(|hit| &hit.rows).map(|row| people.index.teams_of(*row, Key::Team)).collect();
+        if teams.len() > 1 {
+            self.disputed.insert(at, format!("the teams disagree: the roster splits the authors of {name}"));
+        }
+        let is_shared = hits.len() > 1;
+        for hit in hits {
+            for row in hit.rows {
+                let entry = self.entry(row);
+                entry.own.insert(at, hit.source.clone());
+                if is_shared || hit.is_team {
+                    entry.team = format!("the authors of {name}");
+                }
+            }
+        }
     }
-    found.extend(named);
-    for (row, candidates) in found {
-        let mut candidates = Vec::from_iter(candidates);
+
+    /// Checks the name of a Canvas upload, which is the group's in a group assignment. The download lacks the other members.
+    fn group_of(&mut self, at: usize, name: &str, hit: Hit) -> Hit {
+        let (people, Some(&row)) = (self.people, hit.rows.first()) else { return hit };
+        if let Some(team) = people.team_called(row, name) {
+            return if people.index.teams_of(row, Key::Team).is_empty() {
+                Hit { is_team: true, ..hit.or(team) }
+            } else {
+                hit
+            };
+        }
+        if people.may_be_called(row, name) {
+            return hit;
+        }
+        if let Some(other) = people.index.get(Key::SimilarTeam, name) {
+            let doubt = format!(
+                "the teams disagree: {} is named after a team without its uploader",
+                self.class[at].name
+            );
+            other.rows.iter().for_each(|row| self.entry(*row).doubts.push(doubt.clone()));
+            self.disputed.insert(at, doubt);
+        } else if people.index.teams_of(row, Key::Team).is_empty() {
+            self.absence.get_or_insert(
+                "no submission, but uploads are named after groups; add a column `team` to the roster",
+            );
+        }
+        hit
+    }
+
+    fn share_in_teams(&mut self) {
+        let index = self.people.index;
+        for team in index.all(Key::Team) {
+            let shared: BTreeSet<usize> =
+                team.iter().flat_map(|row| self.matches.entries[row].own.keys()).copied().collect();
+            team.iter().for_each(|row| self.entry(*row).candidates.extend(&shared));
+        }
+        for (row, entry) in &mut self.matches.entries {
+            entry.candidates.extend(entry.own.keys());
+            if let teams @ [_, ..] = index.teams_of(*row, Key::Team) {
+                entry.team = format!("{} in the roster", teams.join(", "));
+            }
+            if let Some(named) = self.named.get(row) {
+                let (candidates, team) = (named.keys().copied().collect(), "`[[team]]`".to_owned());
+                *entry = Entry { own: named.clone(), candidates, team, ..Entry::default() };
+            }
+        }
+    }
+
+    /// Chooses the latest submission of a student and the teammates.
+    fn choose(&mut self, row: usize) {
+        let (class, table) = (self.class, self.people.table);
+        let mut candidates = Vec::from_iter(self.entry(row).candidates.clone());
+        let mut doubts: Vec<String> =
+            candidates.iter().filter_map(|at| self.disputed.get(at).cloned()).collect();
         if candidates.iter().any(|at| class[*at].refused.is_none()) {
-            candidates.retain(|at| class[*at].refused.is_none());
+            let refused = candidates.extract_if(.., |at| class[*at].refused.is_some());
+            doubts.extend(refused.map(|at| format!("another submission is refused: {}", class[at].name)));
         }
+        if candidates.len() > 2 {
+            doubts.push("the team has more than two submissions, so it may not be a team".to_owned());
+        }
+        self.entry(row).doubts.extend(doubts);
         candidates.sort_by_key(|at| class[*at].origin.order());
-        let Some((latest, others)) = candidates.split_last() else { continue };
+        let Some((latest, others)) = candidates.split_last() else { return };
         // Equal names prove nothing: two of the platform's users in a row of no team are namesakes.
-        let is_team =
-            [Role::Team, Role::Group].into_iter().any(|role| table.cells(row, role).next().is_some());
+        let is_team = !self.people.index.teams_of(row, Key::Team).is_empty();
         let is_superseded = |at: &usize| {
             let (old, new) = (&class[*at], &class[*latest]);
             let is_older = old.origin.order() != (None, None) && old.origin.order() < new.origin.order();
@@ -214,16 +267,55 @@ pub(super) fn matches(table: &Table, class: &[Graded], teams: &BTreeMap<usize, &
                 || is_older
                     && (is_team || old.origin.people.iter().any(|person| new.origin.people.contains(person)))
         };
-        if others.iter().all(is_superseded) {
-            matches.chosen.insert(row, *latest);
-        } else {
+        if !others.iter().all(is_superseded) {
             let names = listed(candidates.iter().map(|at| &class[*at].name));
-            matches.problems.push(format!(
+            let problem = format!(
                 "{}: has several submissions ({names}); choose one with `[[team]]` in marks.toml",
                 table.student(row)
-            ));
-            matches.unclear.insert(row);
+            );
+            self.entry(row).problem = Some(problem.clone());
+            self.matches.problems.push(problem);
+        } else if self.entry(row).problem.is_none() {
+            self.entry(row).submission = Some(*latest);
+            self.matches.superseded.extend(others.iter().map(|old| (*old, *latest)));
         }
     }
-    matches
+
+    /// Notices teams that the roster may have split by accident.
+    fn check_teams(&mut self) {
+        let People { table, index } = self.people;
+        for rows in index.all(Key::SimilarTeam) {
+            let cells = || rows.iter().flat_map(|row| table.cells(*row, Role::Team));
+            let spellings: BTreeSet<&str> = cells().collect();
+            let plain: BTreeSet<String> =
+                cells().map(|name| name.to_lowercase().replace(char::is_whitespace, "")).collect();
+            let chosen: BTreeSet<Option<usize>> =
+                rows.iter().map(|row| self.matches.entries[row].submission).collect();
+            let doubt = format!(
+                "the teams disagree: the members of {} do not share a submission",
+                listed(&spellings)
+            );
+            for row in rows
+                .iter()
+                .filter(|row| chosen.len() > 1 && !self.named.contains_key(row))
+                .collect::<Vec<_>>()
+            {
+                let entry = self.entry(*row);
+                if entry.submission.is_none() || plain.len() < spellings.len() {
+                    entry.doubts.push(doubt.clone());
+                }
+            }
+        }
+        for row in table.students().filter(|row| !self.named.contains_key(row)).collect::<Vec<_>>() {
+            let members = index
+                .teams_of(row, Key::Team)
+                .iter()
+                .filter_map(|team| Some(index.get(Key::Team, team)?.rows));
+            if members.collect::<BTreeSet<_>>().len() > 1 {
+                self.entry(row).doubts.push(
+                    "the teams disagree: two columns of the roster give different teammates".to_owned(),
+                );
+            }
+        }
+    }
 }

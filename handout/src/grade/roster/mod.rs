@@ -1,25 +1,32 @@
 //! The roster of a class, and the gradebook: the same table with one column filled, ready for import.
 
+mod column;
+mod identity;
+mod index;
 mod matching;
 mod table;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
-use crate::grade::class::Class;
-use crate::grade::dates::{self, DAY};
-use crate::grade::grades::cents;
-use crate::grade::late::Time;
+use crate::grade::dates::{self, Written};
+use crate::grade::grades::{Graded, cents};
+use crate::grade::late::{Clue, Clues, Extension, Time};
+use crate::grade::typed::Typed;
 
-use matching::Matches;
-use table::{Role, Table, folded, number};
+use column::Column;
+use identity::People;
+use index::Index;
+use table::{Role, Table, number};
+
+pub(crate) use matching::{Entry, Matches};
 
 /// The file that keeps the roster in a folder of results.
 const KEPT: &str = "roster.json";
@@ -59,20 +66,23 @@ struct Kept {
 pub(crate) struct Roster {
     kept: Kept,
     table: Table,
+    index: Index,
     /// The column for the points.
     column: usize,
     is_new_column: bool,
+    /// The reason to doubt that a new column is meant.
+    question: Option<String>,
 }
 
 /// A filled roster.
 #[derive(Debug)]
 pub(crate) struct Gradebook {
-    pub(crate) csv: Vec<u8>,
+    pub(crate) csv: String,
     /// The filled column, in words.
     pub(crate) column: String,
-    /// The students without a submission.
-    pub(crate) absent: Vec<String>,
-    pub(crate) matches: Matches,
+    /// The headings of the other columns that have a meaning.
+    pub(crate) read: Vec<String>,
+    pub(crate) problems: Vec<String>,
 }
 
 impl Roster {
@@ -118,7 +128,10 @@ impl Roster {
     fn new(kept: Kept) -> Result<Self> {
         ensure!(kept.out_of.is_none_or(|most| most > 0.0 && most.is_finite()), "`--out-of` must be above 0");
         let mut table = Table::parse(&kept.text)?;
-        let found = grade_column(&table, kept.column.as_deref())?;
+        let (found, question) = match column::find(&table, kept.column.as_deref())? {
+            Column::At(at) => (Some(at), None),
+            Column::New(question) => (None, question),
+        };
         let column = found.unwrap_or(table.header.len());
         if found.is_none() {
             table.header.push(kept.column.clone().unwrap_or_else(|| "Points".to_owned()));
@@ -129,7 +142,7 @@ impl Roster {
         if table.is_canvas() || table.is_worksheet() {
             table.delimiter = b',';
         }
-        Ok(Self { kept, table, column, is_new_column: found.is_none() })
+        Ok(Self { kept, index: Index::new(&table), table, column, is_new_column: found.is_none(), question })
     }
 
     /// Keeps it in a folder of results, for later runs of `mark` and `grade`.
@@ -139,106 +152,116 @@ impl Roster {
     }
 
     /// Finds the students of each submission. `teams` has those that instructors have named.
-    pub(crate) fn matches(&self, class: &Class, teams: &BTreeMap<usize, &[String]>) -> Matches {
-        matching::matches(&self.table, &class.graded, teams)
+    pub(crate) fn matches(&self, class: &mut [Graded], teams: &BTreeMap<usize, &[Typed]>) -> Matches {
+        let people = People { table: &self.table, index: &self.index };
+        class.iter_mut().for_each(|graded| people.choose_reading(&mut graded.origin));
+        matching::matches(people, class, teams)
     }
 
-    /// Returns the times of the submissions for which the roster has one.
-    pub(crate) fn times(&self, matches: &mut Matches) -> BTreeMap<usize, Time> {
-        let mut times = BTreeMap::new();
-        for (row, at) in &matches.chosen {
-            let cell = |role| self.table.cells(*row, role).next();
-            let days = cell(Role::DaysLate).map(|days| number(days).ok_or(days));
-            let time = match (days, cell(Role::Submitted), cell(Role::Status).and_then(dates::moodle_delay)) {
-                (Some(Ok(days)), ..) => Time::Delay((days.clamp(0.0, 1e6) * DAY as f64) as i64),
-                (Some(Err(days)), ..) => {
-                    matches
-                        .problems
-                        .push(format!("{}: `{days}` is not a number of days", self.table.student(*row)));
-                    continue;
-                }
-                (None, Some(at), _) => Time::At(at.to_owned()),
-                (None, None, Some(delay)) if self.table.is_worksheet() => Time::Delay(delay),
-                _ => continue,
-            };
-            times.insert(*at, time);
+    /// Returns the rows that a name in the marks fits, and whether they are one team.
+    pub(crate) fn rows_named(&self, name: &str) -> (BTreeSet<usize>, bool) {
+        self.index.any(name).map(|hit| (hit.rows, hit.is_team)).unwrap_or_default()
+    }
+
+    pub(crate) fn student(&self, row: usize) -> String {
+        self.table.student(row)
+    }
+
+    pub(crate) fn is_excused(&self, row: usize) -> bool {
+        column::is_excused(&self.table.rows[row][self.column])
+    }
+
+    pub(crate) fn is_ungraded(&self, row: usize) -> bool {
+        column::is_blank(&self.table.rows[row][self.column])
+    }
+
+    fn status(&self, row: usize) -> &str {
+        self.table.cells(row, Role::Status).next().unwrap_or_default()
+    }
+
+    /// Returns the end of an extension that was granted in Moodle.
+    pub(crate) fn extension(&self, row: usize) -> Option<String> {
+        let (_, until) = self.status(row).split_once("Extension granted until:")?;
+        until.split(" - ").next().map(|until| until.trim().to_owned())
+    }
+
+    /// Returns a doubt if the row contradicts the download about whether there is a submission.
+    pub(crate) fn contradiction(&self, row: usize, entry: &Entry) -> Option<String> {
+        let status = self.status(row).split(" - ").next().unwrap_or_default();
+        let is_uploaded = status.starts_with("Submitted")
+            || status.starts_with("Draft")
+            || self.table.cells(row, Role::Submitted).any(|cell| Written::parse(cell).is_ok())
+            || column::awaits_grade(&self.table.rows[row][self.column]);
+        match entry.submission {
+            None => is_uploaded.then(|| "no submission in the download, but the roster shows one".to_owned()),
+            Some(at) => {
+                (entry.own.contains_key(&at) && !status.is_empty() && !status.starts_with("Submitted"))
+                    .then(|| format!("the upload is graded, but its status is `{status}`"))
+            }
         }
-        times
     }
 
-    /// Fills in the points. Students without a submission get 0, unless their cell is filled or the grading is not `complete`.
-    pub(crate) fn fill(&self, class: &Class, mut matches: Matches, complete: bool) -> Result<Gradebook> {
-        let (mut table, column, all) = (self.table.clone(), self.column, class.points());
+    /// Returns the roster's times and extensions, by submission.
+    pub(crate) fn clues(&self, matches: &Matches) -> BTreeMap<usize, Clues> {
+        let mut all: BTreeMap<usize, Clues> = BTreeMap::new();
+        for (row, entry) in &matches.entries {
+            let Some(at) = entry.submission else { continue };
+            let (clues, until) = (all.entry(at).or_default(), self.extension(*row));
+            clues.is_on_time_by_default = self.table.roles.contains(&Role::DaysLate);
+            let granted = |until: &String| {
+                Clue::new(Extension::Until(until.clone()), format!("Moodle's extension until {until}"))
+            };
+            clues.extensions.extend(until.as_ref().map(granted));
+            // The row of a teammate with an earlier upload has the time of that one.
+            if !entry.own.is_empty() && !entry.own.contains_key(&at) {
+                continue;
+            }
+            let (status, cells) = (self.status(*row), |role| self.table.cells(*row, role).map(str::to_owned));
+            let delay = dates::moodle_delay(status).map(|delay| Time::Delay(delay, until));
+            let delay = delay.or(status.starts_with("Submitted").then_some(Time::OnTime));
+            let times =
+                cells(Role::DaysLate).map(|days| Clue::new(Time::Days(days), "the column `days late`"));
+            let times = times
+                .chain(cells(Role::Submitted).map(|at| Clue::new(Time::At(at), "the column `submitted`")))
+                .chain(delay.map(|delay| Clue::new(delay, "Moodle's status")))
+                .chain(cells(Role::Modified).map(|at| Clue::new(Time::At(at), "Moodle's last modification")));
+            for clue in times {
+                clues.times.extend((!clues.times.contains(&clue)).then_some(clue));
+            }
+        }
+        all
+    }
+
+    /// Fills in the points of some rows. `all` is the maximum of the tests.
+    pub(crate) fn fill(&self, points: &BTreeMap<usize, f64>, all: f64) -> Result<Gradebook> {
+        let (mut table, column) = (self.table.clone(), self.column);
         let most = self.kept.out_of.unwrap_or(all);
         let scale = if all > 0.0 { most / all } else { 1.0 };
         let decimal = if table.delimiter == b';' { "," } else { "." };
         let cell = |points: f64| cents(points).to_string().replace('.', decimal);
-        let mut stated = table.cells(0, Role::Maximum).next().and_then(number);
+        let in_heading = column::assignment(&table.header[column]).and_then(|(_, most)| most);
+        let mut stated = table.cells(0, Role::Maximum).next().and_then(number).or(in_heading);
         if let Some(row) = (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
             stated = number(&table.rows[row][column]);
             if stated.is_none() {
                 table.rows[row][column] = cell(most);
             }
         }
+        let mut problems = Vec::from_iter(self.question.clone());
         if let Some(stated) = stated.filter(|stated| *stated != most && self.kept.out_of.is_none()) {
-            matches.problems.push(format!("the roster's maximum is {stated} and the tests have {all} points; `--out-of {stated}` scales them, `--out-of {all}` keeps them"));
+            problems.push(format!("the roster's maximum is {stated} and the tests have {all} points; `--out-of {stated}` scales them, `--out-of {all}` keeps them"));
         }
-        let mut absent = Vec::new();
-        for row in self.table.students() {
-            let old = &mut table.rows[row][column];
-            match matches.chosen.get(&row) {
-                // Canvas's mark for an excused student.
-                _ if old.trim().eq_ignore_ascii_case("EX") => {}
-                Some(at) => *old = cell(class.graded[*at].earned() * scale),
-                None if !complete || matches.unclear.contains(&row) => {}
-                None => {
-                    absent.push(self.table.student(row));
-                    if is_blank(old) {
-                        *old = cell(0.0);
-                    }
-                }
-            }
+        for (row, points) in points {
+            table.rows[*row][column] = cell(points * scale);
         }
+        let read = table
+            .header
+            .iter()
+            .zip(&table.roles)
+            .filter(|(_, role)| !matches!(role, Role::Other | Role::Grade));
+        let read = read.map(|(heading, _)| heading.clone()).collect();
         let column =
             format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
-        Ok(Gradebook { csv: table.to_csv()?, column, absent, matches })
-    }
-}
-
-fn is_blank(cell: &str) -> bool {
-    matches!(cell.trim(), "" | "-")
-}
-
-/// Returns the title in the heading of an assignment: `Lab 1 (4711)` in Canvas, `Assignment: Lab 1 (Real)` in Moodle.
-fn assignment(heading: &str) -> Option<&str> {
-    match heading.strip_suffix(')')?.rsplit_once(" (")? {
-        (title, "Real") => title.split_once(": ").map(|(_, title)| title),
-        (title, id) => id.parse::<u64>().ok().map(|_| title),
-    }
-}
-
-/// Returns the column for the points, if the roster has it.
-fn grade_column(table: &Table, name: Option<&str>) -> Result<Option<usize>> {
-    let assignments =
-        table.header.iter().enumerate().filter_map(|(at, heading)| Some((at, assignment(heading)?)));
-    let fitting: Vec<usize> = assignments
-        .filter(|(_, title)| name.is_none_or(|name| folded(name) == folded(title)))
-        .map(|(at, _)| at)
-        .collect();
-    let Some(name) = name else {
-        let only = fitting
-            .first()
-            .filter(|at| fitting.len() == 1 && table.students().all(|row| is_blank(&table.rows[row][**at])));
-        return Ok(table.roles.iter().position(|role| *role == Role::Grade).or(only.copied()));
-    };
-    let exact = table.header.iter().position(|heading| heading.eq_ignore_ascii_case(name.trim()));
-    match (exact, fitting.as_slice()) {
-        (Some(at), _) if table.roles[at].identifies() => {
-            bail!("the column `{name}` identifies students; name another one")
-        }
-        (None, [a, b, ..]) => {
-            bail!("`--column {name}` may be `{}` or `{}`", table.header[*a], table.header[*b])
-        }
-        _ => Ok(exact.or(fitting.first().copied())),
+        Ok(Gradebook { csv: table.to_csv()?, column, read, problems })
     }
 }

@@ -20,7 +20,9 @@ pub(super) enum Role {
     Group,
     Submitted,
     DaysLate,
+    /// Moodle's status and time of a submission.
     Status,
+    Modified,
     Grade,
     Maximum,
     Other,
@@ -31,18 +33,17 @@ impl Role {
         match folded(heading).as_str() {
             "id" | "sid" | "uid" | "netid" | "userid" | "studentid" | "studentnumber" | "idnumber"
             | "sisuserid" | "sisloginid" | "canvasid" | "identifier" | "rosteridentifier" | "login"
-            | "loginid" | "user" | "username" | "github" | "githubusername" | "submission" => Self::Id,
-            heading if heading.starts_with("email") || heading.ends_with("email") || heading == "mail" => {
-                Self::Id
-            }
+            | "loginid" | "user" | "username" | "github" | "githubusername" | "submission"
+            | "orgdefinedid" | "email" | "emailaddress" | "mail" | "studentemail" => Self::Id,
             "student" | "name" | "fullname" | "studentname" => Self::Name,
             "firstname" | "givenname" | "first" => Self::FirstName,
             "lastname" | "surname" | "familyname" | "last" => Self::LastName,
             "team" | "teamname" | "groupname" => Self::Team,
             "group" => Self::Group,
             "submitted" | "submittedat" | "submissiontime" | "submissiontimestamp" => Self::Submitted,
-            "dayslate" | "latedays" => Self::DaysLate,
+            "dayslate" => Self::DaysLate,
             "status" => Self::Status,
+            "lastmodifiedsubmission" => Self::Modified,
             "grade" | "points" | "score" => Self::Grade,
             "maximumgrade" | "maxpoints" => Self::Maximum,
             _ => Self::Other,
@@ -59,6 +60,12 @@ pub(super) fn folded(text: &str) -> String {
     text.nfkd().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
+/// Returns the words of a text in lower case.
+pub(super) fn words(text: &str) -> Vec<String> {
+    let text: String = text.to_lowercase().nfc().collect();
+    text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
+}
+
 /// Reads a number with a decimal point or comma.
 pub(super) fn number(cell: &str) -> Option<f64> {
     cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
@@ -71,6 +78,8 @@ pub(super) struct Table {
     pub(super) roles: Vec<Role>,
     pub(super) rows: Vec<Vec<String>>,
     pub(super) delimiter: u8,
+    /// The rows that could not be read, in words.
+    pub(super) problems: Vec<String>,
 }
 
 fn records(text: &str, delimiter: u8) -> impl Iterator<Item = Vec<String>> {
@@ -102,26 +111,38 @@ impl Table {
         let mut rows: Vec<Vec<String>> = records(text, delimiter).skip(at).collect();
         let mut header: Vec<String> =
             rows.remove(0).iter().map(|heading| heading.trim().to_owned()).collect();
-        rows.retain(|row| *row != header && !row[0].starts_with('#'));
-        for row in &mut rows {
-            let fits = row.iter().skip(header.len()).all(|cell| cell.trim().is_empty());
-            ensure!(
-                fits,
-                "the row of `{}` has more cells than the header; put quotes directly around a cell with a `{}` in it",
+        let is_blank = |cells: &[String]| cells.iter().all(|cell| cell.trim().is_empty());
+        // IDs and teams may begin with `#` too.
+        let is_comment = |row: &[String]| {
+            row[0].starts_with('#')
+                && row[0].trim_end().contains(' ')
+                && (row.len() != header.len() || is_blank(&row[1..]))
+        };
+        rows.retain(|row| *row != header && !is_comment(row));
+        let overlong = rows.extract_if(.., |row| !is_blank(row.get(header.len()..).unwrap_or_default()));
+        let problems = Vec::from_iter(overlong.map(|row| {
+            format!(
+                "the roster's row of `{}` has more cells than the header and is left out; put quotes directly around a cell with a `{}` in it",
                 row[0],
                 char::from(delimiter)
-            );
-            row.resize(header.len(), String::new());
-        }
+            )
+        }));
+        rows.iter_mut().for_each(|row| row.resize(header.len(), String::new()));
         // Spreadsheets leave empty columns at the edges.
         for at in (0..header.len()).rev() {
             if header[at].is_empty() && rows.iter().all(|row| row[at].trim().is_empty()) {
                 rows.iter_mut().chain([&mut header]).for_each(|row| drop(row.remove(at)));
             }
         }
-        let table =
-            Self { roles: header.iter().map(|heading| Role::of(heading)).collect(), header, rows, delimiter };
-        ensure!(table.students().next().is_some(), "it has no student below its header");
+        let roles = header.iter().map(|heading| Role::of(heading)).collect();
+        let mut table = Self { roles, header, rows, delimiter, problems };
+        if !table.is_worksheet() {
+            let of_moodle =
+                table.roles.iter_mut().filter(|role| matches!(role, Role::Status | Role::Modified));
+            of_moodle.for_each(|role| *role = Role::Other);
+        }
+        let problem = table.problems.first().map_or("it has no student below its header", String::as_str);
+        ensure!(table.students().next().is_some(), "{problem}");
         Ok(table)
     }
 
@@ -142,21 +163,28 @@ impl Table {
 
     /// Returns the rows that are students.
     pub(super) fn students(&self) -> impl Iterator<Item = usize> {
-        let is_footer =
-            |row: usize| ["", "total", "totals", "average"].contains(&folded(&self.student(row)).as_str());
+        let is_footer = |row: usize| {
+            let mut cells = self.rows[row].iter().zip(&self.roles).filter(|(_, role)| role.identifies());
+            cells.all(|(cell, _)| {
+                ["", "-", "total", "totals", "average"]
+                    .contains(&cell.trim().trim_end_matches(':').to_lowercase().as_str())
+            })
+        };
         (0..self.rows.len()).filter(move |row| !self.is_points_possible(*row) && !is_footer(*row))
+    }
+
+    pub(super) fn name(&self, row: usize) -> Option<String> {
+        let parts: Vec<&str> =
+            self.cells(row, Role::FirstName).chain(self.cells(row, Role::LastName)).collect();
+        self.cells(row, Role::Name)
+            .next()
+            .map(str::to_owned)
+            .or_else(|| (!parts.is_empty()).then(|| parts.join(" ")))
     }
 
     /// Returns the name in a row, or else an ID.
     pub(super) fn student(&self, row: usize) -> String {
-        let parts: Vec<&str> =
-            self.cells(row, Role::FirstName).chain(self.cells(row, Role::LastName)).collect();
-        let name = self
-            .cells(row, Role::Name)
-            .map(str::to_owned)
-            .chain((!parts.is_empty()).then(|| parts.join(" ")))
-            .next();
-        name.or_else(|| self.cells(row, Role::Id).next().map(str::to_owned)).unwrap_or_default()
+        self.name(row).or_else(|| self.cells(row, Role::Id).next().map(str::to_owned)).unwrap_or_default()
     }
 
     /// Returns whether it is an export of Canvas's gradebook.
@@ -171,20 +199,23 @@ impl Table {
         self.column("Identifier").is_some() && self.roles.contains(&Role::Maximum)
     }
 
-    /// Returns the file, in UTF-8. Excel needs a byte order mark to read it as that.
-    pub(super) fn to_csv(&self) -> Result<Vec<u8>> {
+    /// Returns the file.
+    pub(super) fn to_csv(&self) -> Result<String> {
         let mut writer = csv::WriterBuilder::new().delimiter(self.delimiter).from_writer(Vec::new());
+        // Instructors wrote these cells, and the import would keep a quote that is added to them.
+        let (is_canvas, feedback) =
+            (self.is_canvas(), self.column("Feedback comments").filter(|_| self.is_worksheet()));
+        let is_imported = |at: usize| Some(at) == feedback || is_canvas && self.roles[at] == Role::Other;
         for row in [&self.header].into_iter().chain(&self.rows) {
             // Students choose their own names, and a spreadsheet would run a formula.
             let is_formula = |cell: &str| {
                 cell.len() > 1 && cell.starts_with(['=', '+', '-', '@']) && number(cell).is_none()
             };
-            writer.write_record(
-                row.iter()
-                    .map(|cell| if is_formula(cell.trim()) { format!("'{cell}") } else { cell.clone() }),
-            )?;
+            let safe = |(at, cell): (usize, &String)| {
+                if is_formula(cell.trim()) && !is_imported(at) { format!("'{cell}") } else { cell.clone() }
+            };
+            writer.write_record(row.iter().enumerate().map(safe))?;
         }
-        let bytes = writer.into_inner()?;
-        Ok(if bytes.is_ascii() { bytes } else { ["\u{feff}".as_bytes(), &bytes].concat() })
+        Ok(String::from_utf8(writer.into_inner()?)?)
     }
 }

@@ -1,20 +1,21 @@
 //! Rosters of each platform, and their gradebooks.
 
 use super::*;
-use crate::grade::class;
 use crate::grade::origin::{Origin, Person};
+use crate::grade::{class, students};
 
 /// Returns the gradebook and its problems, for submissions that earn 1, 2, … of 5 points.
-fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], teams: &[(usize, &[String])]) -> String {
+fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], marks: &str) -> String {
     let tests = [1.0, 2.0, 3.0, 4.0, 5.0].map(|earned| [("t01", "fail", earned)]);
     let mut class = class::tests::class(&Vec::from_iter(
         submissions.iter().zip(&tests).map(|((name, _), tests)| (*name, &tests[..])),
     ));
     class.graded.iter_mut().zip(submissions).for_each(|(graded, (_, origin))| graded.origin = origin.clone());
     let roster = Roster::new(Kept { text: text.to_owned(), ..kept }).unwrap();
-    let book = roster.fill(&class, roster.matches(&class, &teams.iter().copied().collect()), true).unwrap();
-    let problems = book.matches.problems.iter().filter_map(|problem| problem.split(';').next());
-    portable::decode(&book.csv).into_owned() + &Vec::from_iter(problems).join("\n")
+    let decided =
+        students::decide(&mut class, &toml_edit::de::from_str(marks).unwrap(), Some(&roster), true).unwrap();
+    let problems = decided.attention.iter().filter_map(|problem| problem.split(';').next());
+    decided.gradebook.unwrap().csv + &Vec::from_iter(problems).join("\n")
 }
 
 fn canvas(name: &str, id: u64) -> (&str, Origin) {
@@ -43,15 +44,18 @@ fn canvas_gets_its_export_back_however_it_was_saved() {
                     &saved.replace('|', delimiter),
                     kept,
                     &[canvas("leekim", 12), canvas("roezoë", 99)],
-                    &[]
+                    ""
                 ),
                 expected
             );
         }
     }
-    let added = filled(export, Kept::default(), &[canvas("leekim", 11)], &[]);
+    let added = filled(export, Kept::default(), &[canvas("leekim", 11)], "");
     assert!(
-        added.contains("(8),Points\n") && added.contains("5.00,5\n") && added.contains("9.50,,1\n"),
+        added.contains("(8),Points\n")
+            && added.contains("5.00,5\n")
+            && added.contains("9.50,,1\n")
+            && added.contains("in a new column"),
         "{added}"
     );
 }
@@ -61,7 +65,7 @@ fn moodle_is_matched_by_participant_team_or_name() {
     let sheet = "Identifier,Full name,Group,Grade,Maximum Grade\nParticipant 1,Kim Lee,Default group,,100\n\
                  Participant 2,Kim Lee,Default group,,100\nParticipant 3,Ann,Red,,100\nParticipant 4,Bo,Red,,100\n";
     let class = [moodle("Kim Lee", 2), moodle("Red", 1)];
-    insta::assert_snapshot!(filled(sheet, Kept { out_of: Some(100.0), ..Kept::default() }, &class, &[]), @"
+    insta::assert_snapshot!(filled(sheet, Kept { out_of: Some(100.0), ..Kept::default() }, &class, ""), @"
     Identifier,Full name,Group,Grade,Maximum Grade
     Participant 1,Kim Lee,Default group,0,100
     Participant 2,Kim Lee,Default group,20,100
@@ -69,11 +73,11 @@ fn moodle_is_matched_by_participant_team_or_name() {
     Participant 4,Bo,Red,40,100
     ");
     assert!(
-        filled(sheet, Kept::default(), &class, &[])
+        filled(sheet, Kept::default(), &class, "")
             .ends_with("the roster's maximum is 100 and the tests have 5 points")
     );
     let export = "First name,Last name,Assignment: Lab (Real),Course total (Real)\nKim,Lee,-,-\nKim,Lee,-,-\nZoë,de Roe,-,-\nTotal,,,\n";
-    insta::assert_snapshot!(filled(export, Kept::default(), &[moodle("Kim Lee", 2), moodle("de Roe Zoe\u{308}", 3)], &[]), @"
+    insta::assert_snapshot!(filled(export, Kept::default(), &[moodle("Kim Lee", 2), moodle("de Roe Zoe\u{308}", 3)], ""), @"
     First name,Last name,Assignment: Lab (Real),Course total (Real)
     Kim,Lee,-,-
     Kim,Lee,-,-
@@ -87,18 +91,20 @@ fn moodle_is_matched_by_participant_team_or_name() {
 fn teams_share_a_submission_and_tutorial_groups_do_not() {
     let roster = "E-mail;id;team;group\nada@x;007;;Mon\nbob@x;;;Mon\ncyd@x;21;T;\ndee@x;22;T;\neve@x;;;\n";
     let plain = |name| (name, Origin::default());
-    let class = [plain("7"), canvas("dee", 22), canvas("cyd", 21), plain("lab1-eve"), plain("Eve-final")];
+    let class = [plain("7"), canvas("cyd", 21), canvas("dee", 22), plain("lab1-eve")];
     let kept = || Kept { out_of: Some(2.5), ..Kept::default() };
-    insta::assert_snapshot!(filled(roster, kept(), &class, &[]), @"
+    insta::assert_snapshot!(filled(roster, kept(), &class, ""), @"
     E-mail;id;team;group;Points
     ada@x;007;;Mon;0,5
-    bob@x;;;Mon;0
-    cyd@x;21;T;;1
-    dee@x;22;T;;1
+    bob@x;;;Mon;
+    cyd@x;21;T;;1,5
+    dee@x;22;T;;1,5
     eve@x;;;;
-    eve@x: has several submissions (lab1-eve, Eve-final)
+    lab1-eve: not in the roster (perhaps eve@x)
+    bob@x: no submission, but one is not in the roster
     ");
-    let decided = filled(roster, kept(), &class, &[(3, &["eve".to_owned(), "bob@x".to_owned()])]);
+    let decided =
+        filled(roster, kept(), &class, "[[team]]\nsubmission = 'lab1-eve'\nmembers = ['eve', 'bob@x']");
     assert!(decided.contains("bob@x;;;Mon;2\n") && decided.ends_with("eve@x;;;;2\n"), "{decided}");
 }
 

@@ -10,6 +10,7 @@ use crate::console::count;
 use crate::grade::class::{Alike, Class};
 use crate::grade::cluster::{self, Cluster};
 use crate::grade::grades::{Graded, cause};
+use crate::grade::students::Student;
 use crate::results::Record;
 
 pub(super) use submission::page as submission;
@@ -34,7 +35,7 @@ fn address(text: &str) -> String {
 }
 
 /// Returns the page.
-pub(super) fn page(class: &Class, attention: &[String]) -> String {
+pub(super) fn page(class: &Class, students: &[Student], attention: &[String]) -> String {
     let mut page =
         String::from("<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Grades</title>\n");
     let _never_fails =
@@ -83,6 +84,7 @@ pub(super) fn page(class: &Class, attention: &[String]) -> String {
     equal(&mut page, class);
     alike(&mut page, class);
     submissions(&mut page, class);
+    roster(&mut page, students);
     page.push_str("</html>\n");
     page
 }
@@ -124,7 +126,16 @@ fn groups(page: &mut String, class: &Class) {
         let several = if tests.len() == 1 {
             String::new()
         } else {
-            let names: Vec<String> = tests.iter().map(|test| escaped(test)).collect();
+            let names: Vec<String> = tests
+                .iter()
+                .map(|(suite, test)| {
+                    escaped(&if *suite == cluster.suite {
+                        (*test).to_owned()
+                    } else {
+                        format!("{suite} {test}")
+                    })
+                })
+                .collect();
             format!("<p>In {}</p>\n", names.join(", "))
         };
         let detector = detector.map(|name| format!(", {}", escaped(name))).unwrap_or_default();
@@ -336,6 +347,21 @@ fn submissions(page: &mut String, class: &Class) {
             graded.status(),
             escaped(&notes.join("; ")),
         );
+    }
+    page.push_str("</table>\n");
+}
+
+/// Lists all students, also those without a submission, with the grounds of their points.
+fn roster(page: &mut String, students: &[Student]) {
+    if students.is_empty() {
+        return;
+    }
+    let _never_fails =
+        writeln!(page, "<h2>Students</h2>\n<table><tr><th>{}</tr>", Student::HEADINGS.join("<th>"));
+    for student in students {
+        let mut cells = student.cells().map(|cell| escaped(&cell));
+        cells[1] = student.submission.as_deref().map_or("no submission".to_owned(), submission_link);
+        let _never_fails = writeln!(page, "<tr><td>{}</tr>", cells.join("<td>"));
     }
     page.push_str("</table>\n");
 }

@@ -1,22 +1,27 @@
 //! The decisions of instructors about a graded class: waivers, comments, teams and deductions. They are in `marks.toml` beside the
 //! results, and are applied whenever these are written. Nothing is compiled or run for them.
 
+mod adjust;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use jiff::Zoned;
 use serde::Deserialize;
-use toml_edit::Datetime;
-use unicode_normalization::UnicodeNormalization;
 
-use crate::console::{count, listed};
+use crate::console::count;
 use crate::grade::class::Class;
 use crate::grade::cluster;
 use crate::grade::grades::{Graded, SuiteGrade};
-use crate::grade::late::{Extension, Policy, Time};
+use crate::grade::late::Policy;
+use crate::grade::names::{Names, Target};
+use crate::grade::typed::Typed;
 use crate::results::Record;
+
+use adjust::{Award, Deduct, Extension, Submitted};
 
 /// The file's name, in the folder of results.
 pub(crate) const FILE: &str = "marks.toml";
@@ -32,6 +37,7 @@ pub(crate) struct Marks {
     extension: Vec<Extension>,
     submitted: Vec<Submitted>,
     deduct: Vec<Deduct>,
+    award: Vec<Award>,
     reviewed: Vec<Reviewed>,
 }
 
@@ -39,33 +45,15 @@ pub(crate) struct Marks {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Team {
-    submission: String,
-    members: Vec<String>,
-}
-
-/// The time of a submission, in place of the platform's.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Submitted {
-    submission: String,
-    at: Datetime,
-}
-
-/// Points or a share to take off some submissions.
-#[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Deduct {
-    submissions: Vec<String>,
-    points: Option<f64>,
-    percent: Option<f64>,
-    why: String,
+    submission: Typed,
+    members: Vec<Typed>,
 }
 
 /// Things that a person has looked at.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct Reviewed {
-    submissions: Vec<String>,
+    submissions: Vec<Typed>,
     /// The beginnings of reasons that are settled for the whole class.
     reasons: Vec<String>,
 }
@@ -77,7 +65,7 @@ struct Waive {
     /// Its suite and its name, or the beginning of its name up to an underscore.
     test: String,
     /// The submissions; all without this key.
-    submissions: Option<Vec<String>>,
+    submissions: Option<Vec<Typed>>,
     /// The points; by default all points of the test.
     earned: Option<f64>,
     /// The points for submissions that earned fewer.
@@ -90,7 +78,7 @@ struct Waive {
 #[serde(deny_unknown_fields)]
 struct Comment {
     cluster: Option<String>,
-    submission: Option<String>,
+    submission: Option<Typed>,
     text: String,
 }
 
@@ -101,22 +89,46 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
-    /// The submissions that a person has looked at.
-    pub(crate) reviewed: BTreeSet<usize>,
+    /// The submissions and students that a person has looked at.
+    pub(crate) reviewed: BTreeSet<Target>,
+    /// Those with an extension.
+    pub(crate) extended: BTreeSet<Target>,
+    /// The points given by hand to students without a submission, by row.
+    pub(crate) awarded: BTreeMap<usize, f64>,
+    /// The problems of marks that may have been meant for a target.
+    ambiguous: BTreeMap<Target, String>,
 }
 
 impl Applied {
-    /// Returns the submissions that a mark names. Each name that fits none is a problem.
+    /// Returns the targets that a mark names. Each name that fits none or several is a problem.
     fn each<'a>(
         &mut self,
         mark: &str,
         names: &Names,
-        of: impl IntoIterator<Item = &'a String>,
-    ) -> BTreeSet<usize> {
-        let found = of.into_iter().map(|name| names.find(name));
+        of: impl IntoIterator<Item = &'a Typed>,
+    ) -> BTreeSet<Target> {
+        let mut found = BTreeSet::new();
+        for name in of {
+            match names.students(name) {
+                Ok(targets) => found.extend(targets),
+                Err(error) => {
+                    let problem = format!("{mark}: {error}");
+                    self.ambiguous
+                        .extend(names.candidates(name).0.into_iter().map(|target| (target, problem.clone())));
+                    self.problems.push(problem);
+                }
+            }
+        }
         found
-            .filter_map(|at| at.map_err(|error| self.problems.push(format!("{mark}: {error}"))).ok())
-            .collect()
+    }
+
+    /// Returns the one submission that a mark names.
+    fn one(&mut self, mark: &str, names: &Names, name: &str) -> Option<usize> {
+        names.submission(name).map_err(|error| self.problems.push(format!("{mark}: {error}"))).ok()
+    }
+
+    pub(crate) fn misnamed(&self, target: Target) -> Option<String> {
+        self.ambiguous.get(&target).cloned()
     }
 }
 
@@ -138,23 +150,28 @@ impl Marks {
     }
 
     /// Applies waivers and comments to a class without marks.
-    pub(crate) fn apply(&self, class: &mut Class) -> Applied {
-        let (mut applied, names) = (Applied::default(), Names::of(class));
-        applied.reviewed =
-            applied.each("reviewed", &names, self.reviewed.iter().flat_map(|mark| &mark.submissions));
+    pub(crate) fn apply(&self, class: &mut Class, names: &Names, applied: &mut Applied) {
+        let reviewed = || self.reviewed.iter().flat_map(|mark| &mark.submissions);
+        applied.reviewed = applied.each("reviewed", names, reviewed());
+        // A superseded submission has concerns of its own.
+        applied
+            .reviewed
+            .extend(reviewed().filter_map(|name| names.submission(name).ok()).map(Target::Submission));
         for waive in &self.waive {
-            if let Err(error) = waive.apply(class, &names, &mut applied.done) {
+            if let Err(error) = waive.apply(class, names, &mut applied.done) {
                 applied.problems.push(format!("waive `{}`: {error:#}", waive.test));
             }
         }
         for comment in &self.comment {
-            if let Err(error) = comment.apply(class, &names, &mut applied.done) {
-                let of = comment.cluster.as_ref().or(comment.submission.as_ref());
-                let of = of.map_or("without a target", String::as_str);
+            if let Err(error) = comment.apply(class, names, &mut applied.done) {
+                let of = comment
+                    .cluster
+                    .as_deref()
+                    .or(comment.submission.as_deref())
+                    .unwrap_or("without a target");
                 applied.problems.push(format!("comment `{of}`: {error:#}"));
             }
         }
-        applied
     }
 
     /// Returns whether a reason to look at a submission is settled for the whole class.
@@ -166,100 +183,25 @@ impl Marks {
     }
 
     /// Returns the students that are named for some submissions.
-    pub(crate) fn teams(&self, class: &Class, applied: &mut Applied) -> BTreeMap<usize, &[String]> {
-        let names = Names::of(class);
-        self.team
-            .iter()
-            .filter_map(|team| {
-                Some((applied.each("team", &names, [&team.submission]).pop_first()?, &*team.members))
-            })
-            .collect()
-    }
-
-    /// Applies the late policy and other deductions, after the waivers. `times` are those of the roster.
-    pub(crate) fn deduct(&self, class: &mut Class, mut times: BTreeMap<usize, Time>, applied: &mut Applied) {
-        let names = Names::of(class);
-        let mut extensions = BTreeMap::new();
-        for mark in &self.extension {
-            extensions.extend(
-                applied.each("extension", &names, &mark.submissions).into_iter().map(|at| (at, mark)),
-            );
-        }
-        for mark in &self.submitted {
-            times.extend(
-                applied
-                    .each("submitted", &names, [&mark.submission])
-                    .into_iter()
-                    .map(|at| (at, Time::At(mark.at.to_string()))),
-            );
-        }
-        match self.late.as_ref().map(|policy| policy.check().map(|()| policy)) {
-            Some(Ok(policy)) => {
-                let mut failed: BTreeMap<String, Vec<&str>> = BTreeMap::new();
-                for (at, graded) in class.graded.iter_mut().enumerate() {
-                    if let Err(error) = policy.apply(graded, times.get(&at), extensions.get(&at).copied()) {
-                        failed.entry(error.to_string()).or_default().push(&graded.name);
-                    }
-                }
+    pub(crate) fn teams(&self, class: &[Graded], applied: &mut Applied) -> BTreeMap<usize, &[Typed]> {
+        let (names, mut teams) = (Names::of(class, None), BTreeMap::new());
+        for team in &self.team {
+            if applied
+                .one("team", &names, &team.submission)
+                .and_then(|at| teams.insert(at, &*team.members))
+                .is_some()
+            {
                 applied
                     .problems
-                    .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
-            }
-            Some(Err(error)) => applied.problems.push(format!("late: {error}")),
-            None if self.extension.is_empty() && self.submitted.is_empty() => {}
-            None => {
-                applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned())
+                    .push(format!("team: `{}` has two tables; the last applies", &*team.submission));
             }
         }
-        for mark in &self.deduct {
-            for at in applied.each("deduct", &names, &mark.submissions) {
-                match (mark.points, mark.percent) {
-                    (Some(points @ 0.0..), None) => class.graded[at].deduct(points, &mark.why),
-                    (None, Some(percent @ 0.0..=100.0)) => {
-                        class.graded[at].deduct_percent(percent, &mark.why)
-                    }
-                    _ => applied
-                        .problems
-                        .push(format!("deduct `{}`: give either `points`, or `percent` up to 100", mark.why)),
-                }
-            }
-        }
-        for graded in &class.graded {
-            applied.done.extend(
-                graded
-                    .deductions
-                    .iter()
-                    .map(|one| format!("{}: {} points off: {}", graded.name, one.points, one.why)),
-            );
-        }
-    }
-}
-
-/// The positions of the submissions in a class, by their names and their aliases.
-struct Names(BTreeMap<String, BTreeSet<usize>>);
-
-impl Names {
-    fn of(class: &Class) -> Self {
-        let mut names: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
-        for (at, graded) in class.graded.iter().enumerate() {
-            for alias in graded.origin.aliases() {
-                names.entry(alias).or_default().insert(at);
-            }
-        }
-        names.extend(class.graded.iter().enumerate().map(|(at, graded)| (graded.name.clone(), [at].into())));
-        Self(names)
+        teams
     }
 
-    fn find(&self, name: &str) -> Result<usize> {
-        let found = self
-            .0
-            .get(&name.trim().nfc().collect::<String>())
-            .with_context(|| format!("unknown submission `{name}`"))?;
-        found
-            .first()
-            .copied()
-            .filter(|_| found.len() == 1)
-            .with_context(|| format!("`{name}` fits several submissions"))
+    /// Reads a deadline, in its own zone or in that of `[late]`.
+    pub(crate) fn deadline(&self, text: &str) -> Result<Zoned> {
+        self.late.as_ref().unwrap_or(&Policy::default()).deadline(text)
     }
 }
 
@@ -275,7 +217,7 @@ impl Waive {
             .submissions
             .iter()
             .flatten()
-            .map(|name| known.find(name))
+            .map(|name| known.submission(name))
             .collect::<Result<BTreeSet<_>>>()?;
         for (at, graded) in class.graded.iter_mut().enumerate() {
             if self.submissions.is_some() && !named.contains(&at) {
@@ -332,7 +274,7 @@ impl Comment {
                 for Graded { name, suites, .. } in &mut class.graded {
                     for SuiteGrade { suite, tests, .. } in suites {
                         for record in tests.iter_mut().filter(|record| !record.passes()) {
-                            if cluster::id(suite, record) == *id {
+                            if cluster::has_id(suite, record, id) {
                                 add(record, text);
                                 names.insert(name.as_str());
                             }
@@ -343,8 +285,8 @@ impl Comment {
                 done.push(format!("a comment for {}", names.into_iter().collect::<Vec<_>>().join(", ")));
             }
             (None, Some(name)) => {
-                class.graded[known.find(name)?].comments.push(text.to_owned());
-                done.push(format!("a comment for {name}"));
+                class.graded[known.submission(name)?].comments.push(text.to_owned());
+                done.push(format!("a comment for {}", &**name));
             }
             _ => anyhow::bail!("it has either `cluster` or `submission`"),
         }
@@ -379,7 +321,7 @@ fn template(class: &Class) -> String {
 # submission = \"ada\"
 # text = \"A pleasure to read.\"
 #
-# docs/gradebooks.md explains the other tables: late, extension, submitted, deduct, team and reviewed.
+# docs/gradebooks.md explains the other tables: late, extension, submitted, deduct, award, team and reviewed.
 #
 # The failures of this class, the most frequent first:
 ",
@@ -432,6 +374,15 @@ mod tests {
         toml_edit::de::from_str(text).unwrap()
     }
 
+    impl Marks {
+        fn applied(&self, class: &mut Class) -> Applied {
+            let (names, mut applied) = (Names::of(&class.graded, None), Applied::default());
+            self.apply(class, &names, &mut applied);
+            self.adjust(class, &names, BTreeMap::new(), &mut applied);
+            applied
+        }
+    }
+
     #[test]
     fn a_waived_test_has_its_points_and_says_why() {
         let mut class = class();
@@ -439,7 +390,7 @@ mod tests {
             "[[waive]]\ntest = \"part2 t02\"\nwhy = \"it was wrong\"\n\n[[waive]]\ntest = \"part2 t01_run_a\"\n\
              submissions = [\"bob\"]\nearned = 2\nwhy = \"nearly\"\n",
         );
-        let applied = all.apply(&mut class);
+        let applied = all.applied(&mut class);
         assert_eq!(applied.problems, Vec::<String>::new());
         insta::assert_snapshot!(applied.done.join("\n"), @"
         ada part2 t02_search_b: 0 → 5
@@ -462,7 +413,7 @@ mod tests {
         let text = format!(
             "[[comment]]\ncluster = \"{shared}\"\ntext = \"Figure 2.\"\n[[comment]]\nsubmission = \"ada\"\ntext = \"Nice.\"\n"
         );
-        let applied = marks(&text).apply(&mut class);
+        let applied = marks(&text).applied(&mut class);
         assert_eq!(applied.done, ["a comment for ada, bob", "a comment for ada"]);
         let of = |graded: usize, test: usize| class.graded[graded].suites[0].tests[test].comment.as_deref();
         assert_eq!([of(0, 0), of(0, 1), of(1, 1)], [None, Some("Figure 2."), Some("Figure 2.")]);
@@ -476,7 +427,7 @@ mod tests {
              [[waive]]\ntest = \"part2 t02\"\nsubmissions = [\"eve\"]\nwhy = \"\"\n[[waive]]\ntest = \"part2 t02\"\nearned = 50\nwhy = \"\"\n\
              [[comment]]\ncluster = \"00\"\ntext = \"x\"\n[[comment]]\ntext = \"x\"\n[[comment]]\nsubmission = \"ada\"\ntext = \" \"\n\
              [[comment]]\nsubmission = \"ada\"\ntext = \"x\"\n";
-        let applied = marks(text).apply(&mut class);
+        let applied = marks(text).applied(&mut class);
         insta::assert_snapshot!(applied.problems.join("\n"), @"
         waive `t02`: a suite and a test are expected, such as `part3 t07`
         waive `part2 t0`: no such test was graded
@@ -494,7 +445,7 @@ mod tests {
         let mut class = class();
         let text = template(&class);
         assert!(text.contains("# 2 submissions: part2 t02_search_b, violated"), "{text}");
-        let applied = marks(&text).apply(&mut class);
+        let applied = marks(&text).applied(&mut class);
         assert!(applied.done.is_empty() && applied.problems.is_empty(), "{applied:?}");
         let mut filled = String::new();
         for line in text.lines().map(|line| line.strip_prefix("# ").unwrap_or(line)) {
@@ -504,7 +455,7 @@ mod tests {
                 filled.push('\n');
             }
         }
-        let applied = marks(&filled).apply(&mut class);
+        let applied = marks(&filled).applied(&mut class);
         assert!(applied.done.contains(&"a comment for ada, bob".to_owned()), "{applied:?}");
         assert_eq!(applied.problems, ["waive `part3 t07`: no such test was graded"]);
     }
@@ -525,7 +476,7 @@ mod tests {
             let text = format!(
                 "waive = [{{ test = 'part2 t01', why = '', {first} }}, {{ test = 'part2 t02', why = '', {second} }}]"
             );
-            assert_eq!(marks(&text).apply(&mut class).problems, [""; 0]);
+            assert_eq!(marks(&text).applied(&mut class).problems, [""; 0]);
             [0, 1].map(|at| class.graded[at].earned().to_string())
         };
         assert_eq!(earned("at_least = 2", "submissions = []"), ["5", "2"]);
@@ -547,14 +498,21 @@ mod tests {
             (Some("3/3/26 23:30"), String::new(), 5.0, 1),
             (None, String::new(), 4.5, 1),
             (None, extension("why = 'ill'"), 5.0, 0),
+            (Some("2026-03-01 12:00"), extension("until = '2026-02-01 12:00'"), 5.0, 0),
+            (
+                Some("2026-03-02 12:00"),
+                "[[award]]\nsubmissions = ['ada']\npoints = 8\nwhy = ''".to_owned(),
+                12.5,
+                0,
+            ),
             (None, "[[submitted]]\nsubmission = 'ada'\nat = 2026-03-03T12:00:00".to_owned(), 4.0, 0),
             (None, extension("[[deduct]]\nsubmissions = ['ada']\npoints = 9\nwhy = ''"), 0.0, 0),
         ] {
-            let (mut class, mut applied) = (class(), Applied::default());
+            let mut class = class();
             let origin = &mut class.graded[0].origin;
             (origin.at, origin.late, origin.uploads) =
-                (at.map(str::to_owned), true, vec!["ada_1_2_work".to_owned()]);
-            marks(&format!("{policy}{more}")).deduct(&mut class, BTreeMap::new(), &mut applied);
+                (at.map(str::to_owned), at.is_none(), vec!["ada_1_2_work".to_owned()]);
+            let applied = marks(&format!("{policy}{more}")).applied(&mut class);
             assert_eq!(
                 (class.graded[0].earned(), applied.problems.len()),
                 (earned, problems),

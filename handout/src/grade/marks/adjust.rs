@@ -1,0 +1,224 @@
+//! The marks that change a submission's total: the late policy with its extensions, deductions, and points given by hand.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use serde::Deserialize;
+
+use super::{Applied, Marks};
+use crate::console::listed;
+use crate::grade::class::Class;
+use crate::grade::dates;
+use crate::grade::grades::{Adjustment, Graded};
+use crate::grade::late::{self, Clue, Clues, Ruling, Time};
+use crate::grade::names::{Names, Target};
+use crate::grade::origin::{Commit, Origin};
+use crate::grade::typed::Typed;
+
+/// A later deadline for some students and their teams. With neither `days` nor `until`, they are never late.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Extension {
+    submissions: Vec<Typed>,
+    days: Option<u32>,
+    until: Option<Typed>,
+    #[serde(rename = "why")]
+    _for_the_record: Option<String>,
+}
+
+/// The time of a submission, in place of all other sources.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Submitted {
+    submission: Typed,
+    at: Typed,
+}
+
+/// Points or a share to take off some submissions.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Deduct {
+    submissions: Vec<Typed>,
+    points: Option<f64>,
+    percent: Option<f64>,
+    why: String,
+}
+
+/// Points given by hand, such as for a design document.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Award {
+    submissions: Vec<Typed>,
+    points: f64,
+    why: String,
+}
+
+impl Marks {
+    /// Adds the extensions to the clues of each submission.
+    pub(crate) fn extend(&self, names: &Names, clues: &mut BTreeMap<usize, Clues>, applied: &mut Applied) {
+        for mark in &self.extension {
+            let clue = match (mark.days, mark.until.as_deref()) {
+                (Some(days), None) => {
+                    Clue::new(late::Extension::Days(days), format!("`[[extension]]` with days = {days}"))
+                }
+                (None, Some(until)) => Clue::new(
+                    late::Extension::Until(until.to_owned()),
+                    format!("`[[extension]]` until {until}"),
+                ),
+                (None, None) => Clue::new(late::Extension::Unlimited, "`[[extension]]` without a limit"),
+                (Some(_), Some(_)) => {
+                    applied.problems.push("extension: it has `days` or `until`, not both".to_owned());
+                    continue;
+                }
+            };
+            for target in applied.each("extension", names, &mark.submissions) {
+                applied.extended.insert(target);
+                if let Target::Submission(at) = target {
+                    clues.entry(at).or_default().extensions.push(clue.clone());
+                }
+            }
+        }
+    }
+
+    /// Applies the late policy, the awards and the deductions, after the waivers. `clues` are those of the roster. Returns a ruling
+    /// for each submission.
+    pub(crate) fn adjust(
+        &self,
+        class: &mut Class,
+        names: &Names,
+        clues: BTreeMap<usize, Clues>,
+        applied: &mut Applied,
+    ) -> Vec<Ruling> {
+        let rulings = self.apply_policy(class, names, clues, applied);
+        for mark in &self.award {
+            if !(0.0..=1e6).contains(&mark.points) {
+                applied.problems.push(format!(
+                    "award `{}`: give `points` from 0; `[[deduct]]` takes points off",
+                    mark.why
+                ));
+                continue;
+            }
+            for target in applied.each("award", names, &mark.submissions) {
+                match target {
+                    Target::Submission(at) => class.graded[at]
+                        .awards
+                        .push(Adjustment { points: mark.points, why: mark.why.clone() }),
+                    Target::Absent(row) => *applied.awarded.entry(row).or_default() += mark.points,
+                }
+            }
+        }
+        for mark in &self.deduct {
+            for target in applied.each("deduct", names, &mark.submissions) {
+                match (target, mark.points, mark.percent) {
+                    (Target::Submission(at), Some(points @ 0.0..), None) => {
+                        class.graded[at].deduct(points, &mark.why)
+                    }
+                    (Target::Submission(at), None, Some(percent @ 0.0..=100.0)) => {
+                        class.graded[at].deduct_percent(percent, &mark.why)
+                    }
+                    (Target::Absent(_), ..) => applied
+                        .problems
+                        .push(format!("deduct `{}`: it names a student without a submission", mark.why)),
+                    _ => applied.problems.push(format!(
+                        "deduct `{}`: give either `points`, or `percent` up to 100; `[[award]]` adds points",
+                        mark.why
+                    )),
+                }
+            }
+        }
+        for Graded { name, deductions, awards, .. } in &class.graded {
+            applied.done.extend(
+                deductions.iter().map(|one| format!("{name}: {} points off: {}", one.points, one.why)),
+            );
+            applied
+                .done
+                .extend(awards.iter().map(|one| format!("{name}: {} points added: {}", one.points, one.why)));
+        }
+        rulings
+    }
+
+    fn apply_policy(
+        &self,
+        class: &mut Class,
+        names: &Names,
+        mut clues: BTreeMap<usize, Clues>,
+        applied: &mut Applied,
+    ) -> Vec<Ruling> {
+        self.extend(names, &mut clues, applied);
+        let mut stated: BTreeMap<usize, Vec<Clue<Time>>> = BTreeMap::new();
+        for mark in &self.submitted {
+            if let Some(at) = applied.one("submitted", names, &mark.submission) {
+                stated
+                    .entry(at)
+                    .or_default()
+                    .push(Clue::new(Time::At(mark.at.to_string()), "`[[submitted]]`"));
+            }
+        }
+        let rules = self.late.as_ref().map(|policy| policy.rules().map_err(|error| format!("{error:#}")));
+        let cut_off = class.grading.deadline.as_deref().and_then(|text| self.deadline(text).ok());
+        if rules.is_none() && (!self.extension.is_empty() && cut_off.is_none() || !self.submitted.is_empty())
+        {
+            applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
+        }
+        let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
+        for (at, graded) in class.graded.iter_mut().enumerate() {
+            let mut clues = clues.remove(&at).unwrap_or_default();
+            clues.times.extend(times(&graded.origin));
+            clues.times = stated.remove(&at).unwrap_or(clues.times);
+            let plain = || Ruling {
+                time: Vec::from_iter(clues.times.iter().map(late::describe)).join("; "),
+                ..Ruling::default()
+            };
+            let mut ruling = match &rules {
+                Some(Ok(rules)) => rules.apply(graded, &clues),
+                Some(Err(error)) => Ruling { error: Some(error.clone()), ..plain() },
+                None => plain(),
+            };
+            if let Some((cut_off, commit)) = cut_off.as_ref().zip(graded.origin.commit.as_ref()) {
+                check_commit(commit, late::extended(cut_off, &clues.extensions), &mut ruling);
+            }
+            if let Some(error) = &ruling.error {
+                failed.entry(error.clone()).or_default().push(&graded.name);
+            }
+            rulings.push(ruling);
+        }
+        applied
+            .problems
+            .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
+        rulings
+    }
+}
+
+/// Returns the times in a download.
+fn times(origin: &Origin) -> impl Iterator<Item = Clue<Time>> {
+    let written = origin.at.clone().map(|at| Clue::new(Time::At(at), "the download"));
+    let committed = origin.commit.as_ref().and_then(|commit| Timestamp::from_second(commit.time).ok());
+    let committed =
+        committed.map(|at| Clue::new(Time::At(at.to_string()), "the commit, which its author can forge"));
+    // Canvas marks every late upload.
+    let flag = if origin.late { Some(Time::Late) } else { origin.attachment.map(|_| Time::OnTime) };
+    [written, committed, flag.map(|flag| Clue::new(flag, "Canvas's file name"))].into_iter().flatten()
+}
+
+/// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
+fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<jiff::Zoned>>, ruling: &mut Ruling) {
+    match deadline {
+        Ok(deadline) => {
+            let is_in_time =
+                |time: i64| deadline.as_ref().is_none_or(|deadline| time <= deadline.timestamp().as_second());
+            if !is_in_time(commit.time) || commit.next.is_some_and(is_in_time) {
+                ruling.doubts.push(
+                    "another commit is the last before its deadline; run `grade` again with `--resume`"
+                        .to_owned(),
+                );
+            }
+            let shown = format!(
+                "commits until {} (`--deadline` and extensions)",
+                deadline.as_ref().map_or("now".to_owned(), dates::show)
+            );
+            ruling.deadline =
+                if ruling.deadline.is_empty() { shown } else { format!("{}; {shown}", ruling.deadline) };
+        }
+        Err(error) => ruling.error = Some(format!("{error:#}")),
+    }
+}

@@ -1,0 +1,159 @@
+//! Feedback for students: a text for each submission, and the zip that Canvas and Moodle take back. Of hidden tests it has the sum only.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::io::{Cursor, Write as _};
+use std::path::Path;
+
+use anyhow::{Context, Result};
+
+use super::gradescope;
+use crate::archive;
+use crate::grade::class::Class;
+use crate::grade::grades::{Graded, Grading, Visibility, total};
+use crate::tree::{File, Tree};
+
+/// The zip's name, in the folder of results.
+pub(crate) const ZIP: &str = "feedback.zip";
+const TEXT: &str = "feedback.txt";
+
+/// Writes the text of each submission, and the zip if the class came from a platform that takes one.
+pub(super) fn write(class: &Class, out: &Path) -> Result<()> {
+    let mut all = Tree::default();
+    for graded in &class.graded {
+        let folder = out.join("submissions").join(&graded.name);
+        let files = files(graded, &class.grading, &folder);
+        files.write_file(&folder, TEXT)?;
+        all.0.extend(for_platform(graded, files)?.0);
+    }
+    let path = out.join(ZIP);
+    if all.0.is_empty() {
+        let _not_there = fs::remove_file(path);
+        return Ok(());
+    }
+    fs::write(&path, zip(&all)?).with_context(|| format!("cannot write `{}`", path.display()))
+}
+
+/// Returns the text, and the traces of the tests in it.
+fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
+    let points = total([grading.points_in(false), grading.points_in(true)]);
+    let mut text = format!("{}: {} of {points} points\n", graded.name, graded.earned());
+    if grading.hides() {
+        let (earned, points) = (graded.earned_in(grading, true), grading.points_in(true));
+        let _never_fails = writeln!(text, "Hidden tests: {earned} of {points} points");
+    }
+    for line in graded.remarks().into_iter().chain(graded.comments.iter().cloned()) {
+        let _never_fails = writeln!(text, "{line}");
+    }
+    let mut files = Tree::default();
+    for suite in graded.suites.iter().filter(|_| grading.shown.of(false) != Visibility::Hidden) {
+        let (hidden, public): (Vec<_>, Vec<_>) =
+            suite.tests.iter().partition(|record| grading.is_hidden(&suite.suite, &record.test));
+        if let Some(problem) = gradescope::problem(suite, !hidden.is_empty()).filter(|_| !public.is_empty()) {
+            let _never_fails = writeln!(text, "\n{}: {problem}", suite.suite);
+        }
+        for record in public {
+            let output = gradescope::output(suite, record, !hidden.is_empty(), folder);
+            let (name, earned, points) = (&record.test, record.earned, record.points);
+            let _never_fails = writeln!(
+                text,
+                "\n== {} {name}: {earned} of {points} points\n{}",
+                suite.suite,
+                output.trim_end()
+            );
+            // Results of an older grading may lack the file.
+            if let Some(trace) = record.trace.as_ref().filter(|trace| files.read_file(folder, trace).is_ok())
+            {
+                let _never_fails = writeln!(text, "Replay it: cargo lab replay {trace}");
+            }
+        }
+    }
+    files.add_text(TEXT, portable::printable(&text));
+    files
+}
+
+/// Names the files of a submission as its platform's download does; none for other platforms.
+fn for_platform(graded: &Graded, files: Tree) -> Result<Tree> {
+    let (origin, mut named) = (&graded.origin, Tree::default());
+    let [person] = &origin.people[..] else { return Ok(named) };
+    if let Some(number) = person.moodle {
+        // Before Moodle 4.1, folders ended with an underscore.
+        let is_old = origin.uploads.iter().any(|name| name.contains("_assignsubmission_file_"));
+        let name = person.name.replace(['_', '/'], " ");
+        let folder = format!("{name}_{number}_assignsubmission_file{}", if is_old { "_" } else { "" });
+        named.0.extend(files.0.into_iter().map(|(path, file)| (format!("{folder}/{path}"), file)));
+    } else if let Some(attachment) = origin.attachment {
+        // Canvas takes the first two numbers as user and attachment, so the name must not hold one.
+        let owner = person.canvas.map_or(graded.name.clone(), |user| {
+            let name = person.name.replace('_', "");
+            format!("{}{name}_{user}", if name.chars().all(char::is_numeric) { "group" } else { "" })
+        });
+        // It offers the file under the name of the student's upload, so the formats have to match.
+        let file = origin.file.to_lowercase();
+        let (ending, bytes) = if file.ends_with(".zip") {
+            ("zip", zip(&files)?)
+        } else if file.ends_with(".tar.gz") || file.ends_with(".tgz") {
+            ("tar.gz", archive::tar_gz(&files, "feedback")?)
+        } else {
+            ("txt", files.0[TEXT].bytes.clone())
+        };
+        named.0.insert(format!("{owner}_{attachment}_feedback.{ending}"), File { bytes, executable: false });
+    }
+    Ok(named)
+}
+
+fn zip(files: &Tree) -> Result<Vec<u8>> {
+    let mut archive = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (path, file) in &files.0 {
+        archive.start_file(path, zip::write::SimpleFileOptions::default())?;
+        archive.write_all(&file.bytes)?;
+    }
+    Ok(archive.finish()?.into_inner())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::grade::class::tests::class;
+    use crate::grade::origin::{Origin, Person};
+
+    #[test]
+    fn the_zip_is_named_like_the_download_and_lacks_hidden_tests() {
+        let tests = [("t01_open", "fail", 0.0), ("t02_secret", "fail", 0.0)];
+        let mut class = class(&["3_11", "team_1_12", "Zoë Roe_7", "plain"].map(|name| (name, &tests[..])));
+        class.grading.suites.get_mut("part2").unwrap()[1].hidden = true;
+        let person = |name: &str, canvas, moodle| {
+            Origin::of(Person { name: name.to_owned(), canvas, moodle, ..Person::default() })
+        };
+        class.graded[0].origin =
+            Origin { attachment: Some(80), file: "a.ZIP".to_owned(), ..person("3", Some(11), None) };
+        class.graded[1].origin =
+            Origin { attachment: Some(81), file: "a.rs".to_owned(), ..person("team_1", Some(12), None) };
+        class.graded[2].origin = person("Zoë Roe", None, Some(7));
+        let dir = tempfile::tempdir().unwrap();
+        let folder = dir.path().join("submissions/Zoë Roe_7");
+        fs::create_dir_all(folder.join("traces")).unwrap();
+        for record in &mut class.graded[2].suites[0].tests {
+            let trace = record.trace.insert(format!("traces/{}.json", record.test));
+            fs::write(folder.join(trace), "{}").unwrap();
+        }
+        write(&class, dir.path()).unwrap();
+        let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(ZIP)).unwrap()).unwrap();
+        let names = (0..archive.len())
+            .map(|at| portable::decode(archive.by_index(at).unwrap().name_raw()).into_owned());
+        insta::assert_snapshot!(Vec::from_iter(names).join("\n"), @"
+        Zoë Roe_7_assignsubmission_file/feedback.txt
+        Zoë Roe_7_assignsubmission_file/traces/t01_open.json
+        group3_11_80_feedback.zip
+        team1_12_81_feedback.txt
+        ");
+        insta::assert_snapshot!(fs::read_to_string(folder.join(TEXT)).unwrap(), @"
+        Zoë Roe_7: 0 of 10 points
+        Hidden tests: 0 of 5 points
+
+        == part2 t01_open: 0 of 5 points
+        violated: t01_open
+        Replay it: cargo lab replay traces/t01_open.json
+        ");
+    }
+}

@@ -1,0 +1,90 @@
+//! Finds the column of a roster that takes the points.
+
+use anyhow::{Result, bail};
+
+use super::table::{Role, Table, number, words};
+use crate::console::listed;
+
+/// Returns the title in the heading of an assignment, and its maximum if that is there too: `Lab 1 (4711)` in Canvas, `Assignment:
+/// Lab 1 (Real)` in Moodle, `Lab 1 Points Grade <Numeric MaxPoints:41>` in Brightspace, `Lab 1 [Total Pts: 41 Score] |7` in Blackboard.
+pub(super) fn assignment(heading: &str) -> Option<(&str, Option<f64>)> {
+    let mut markers = [" Points Grade <Numeric MaxPoints:", " [Total Pts: "].into_iter();
+    if let Some((title, rest)) = markers.find_map(|marker| heading.split_once(marker)) {
+        return Some((title, rest.split([' ', '>', ']']).next().and_then(number)));
+    }
+    match heading.strip_suffix(')')?.rsplit_once(" (")? {
+        (title, "Real") => title.split_once(": ").map(|(_, title)| (title, None)),
+        (title, id) => id.parse::<u64>().ok().map(|_| (title, None)),
+    }
+}
+
+pub(super) fn is_blank(cell: &str) -> bool {
+    matches!(cell.trim(), "" | "-") || awaits_grade(cell)
+}
+
+/// Returns whether a cell has Blackboard's mark for an upload.
+pub(super) fn awaits_grade(cell: &str) -> bool {
+    cell.trim().starts_with("Needs Grading")
+}
+
+/// Returns whether a cell has Canvas's mark for an excused student.
+pub(super) fn is_excused(cell: &str) -> bool {
+    ["EX", "Excused"].iter().any(|mark| cell.trim().eq_ignore_ascii_case(mark))
+}
+
+/// The column for the points.
+pub(super) enum Column {
+    At(usize),
+    /// A new one, with a question if an assignment in the roster may be meant.
+    New(Option<String>),
+}
+
+pub(super) fn find(table: &Table, name: Option<&str>) -> Result<Column> {
+    let titled = |fits: &dyn Fn(&[String]) -> bool| -> Vec<usize> {
+        let fits = |at: &usize| assignment(&table.header[*at]).is_some_and(|(title, _)| fits(&words(title)));
+        (0..table.header.len()).filter(fits).collect()
+    };
+    let wanted = words(name.unwrap_or_default());
+    let exact = match name {
+        Some(name) => table.header.iter().position(|heading| heading.eq_ignore_ascii_case(name.trim())),
+        None => table.roles.iter().position(|role| *role == Role::Grade),
+    };
+    let same = titled(&|title| {
+        name.is_some() && title.concat() == wanted.concat() && numbers(title) == numbers(&wanted)
+    });
+    let name = name.unwrap_or_default();
+    match (exact, &same[..]) {
+        (Some(at), _) if table.roles[at].identifies() => {
+            bail!("the column `{name}` identifies students; name another one")
+        }
+        (Some(at), _) | (None, &[at]) => return Ok(Column::At(at)),
+        (None, [a, b, ..]) => {
+            bail!("`--column {name}` may be `{}` or `{}`", table.header[*a], table.header[*b])
+        }
+        (None, []) => {}
+    }
+    // The beginning of a title is enough if no other has it, and no grade would be overwritten.
+    let is_empty = |at: usize| {
+        table.students().all(|row| is_blank(&table.rows[row][at]) || is_excused(&table.rows[row][at]))
+    };
+    Ok(match (&titled(&|title| title.starts_with(&wanted))[..], titled(&|_| true)) {
+        (&[at], _) if is_empty(at) => Column::At(at),
+        (_, all) if all.is_empty() => Column::New(None),
+        (similar, all) => {
+            let headings =
+                listed(if similar.is_empty() { &all } else { similar }.iter().map(|at| &table.header[*at]));
+            Column::New(Some(format!(
+                "the points are in a new column, not in an assignment of the roster ({headings}); `--column` names one"
+            )))
+        }
+    })
+}
+
+/// Returns the words that are numbers: `Lab 1.1` is not `Lab 11`, but `Lab1` is `Lab 1`.
+fn numbers(words: &[String]) -> Vec<&str> {
+    words
+        .iter()
+        .flat_map(|word| word.split(|c: char| !c.is_numeric()))
+        .filter(|digits| !digits.is_empty())
+        .collect()
+}

@@ -1,0 +1,104 @@
+//! Identifies the authors of a submission in a roster, by the exact identifiers of its platform.
+
+use super::index::{Hit, Index, Key, squeezed};
+use super::table::{Role, Table, words};
+use crate::grade::origin::{Origin, Person};
+
+/// A roster, for finding people in it.
+#[derive(Clone, Copy)]
+pub(super) struct People<'a> {
+    pub(super) table: &'a Table,
+    pub(super) index: &'a Index,
+}
+
+impl People<'_> {
+    /// Returns the rows of a person, or of a team that the platform treats as one.
+    pub(super) fn find(self, person: &Person) -> Option<Hit> {
+        let index = self.index;
+        let team = || index.team(Key::Team, &person.name).or_else(|| index.team(Key::Group, &person.name));
+        let by_name = || index.get(Key::Name, &person.name).into_iter().chain(team()).reduce(Hit::or);
+        // A number from another system may be somebody else's, so the name must not contradict it.
+        let confirmed = |key, number: u64| {
+            let hit = index.get(key, &number.to_string())?;
+            hit.rows.iter().all(|row| self.may_be_called(*row, &person.name)).then_some(hit)
+        };
+        match (person.canvas, person.moodle) {
+            // A student who is missing from the platform's own export must not get the row of a namesake.
+            (Some(user), _) if index.has(Key::Canvas) => index.get(Key::Canvas, &user.to_string()),
+            (Some(user), _) => confirmed(Key::Id, user).or_else(by_name),
+            // The number of a group may be that of a participant too.
+            (_, Some(number)) if index.has(Key::Moodle) => {
+                let participant = confirmed(Key::Moodle, number);
+                participant.into_iter().chain(team()).reduce(Hit::or)
+            }
+            _ if person.ids.is_empty() => by_name(),
+            _ if person.ids.contains(&person.name) => self.by_login(person),
+            _ => self.by_ids(person),
+        }
+    }
+
+    /// Finds the owner of a repository or of an attempt. Its IDs are the possible readings of one login.
+    fn by_login(self, person: &Person) -> Option<Hit> {
+        let index = self.index;
+        let key = if index.has(Key::GitHub) { Key::GitHub } else { Key::Id };
+        let team = |id: &str| index.team(Key::Team, id).or_else(|| index.team(Key::Group, id));
+        person.ids.iter().flat_map(|id| [index.get(key, id), team(id)]).flatten().reduce(Hit::or)
+    }
+
+    /// Finds a submitter of Gradescope by student number and address. The name counts only for a row that has neither.
+    fn by_ids(self, person: &Person) -> Option<Hit> {
+        let index = self.index;
+        let login = |id: &str| index.get(Key::Id, id.split_once('@')?.0).filter(|_| !index.has(Key::Mailbox));
+        let by_id =
+            person.ids.iter().filter_map(|id| index.get(Key::Id, id).or_else(|| login(id))).reduce(Hit::and);
+        match (by_id, index.get(Key::Name, &person.name)) {
+            (Some(by_id), Some(by_name)) => Some(by_id.and(by_name)),
+            (Some(by_id), None) => Some(by_id),
+            (None, by_name) => by_name
+                .filter(|hit| hit.rows.iter().all(|row| self.table.cells(*row, Role::Id).next().is_none())),
+        }
+    }
+
+    /// Returns whether a platform's name for an upload fits a row: the row's name in any order or with additions, one of its teams,
+    /// or Moodle's name under anonymous marking.
+    pub(super) fn may_be_called(self, row: usize, name: &str) -> bool {
+        let Some(own) = self.table.name(row) else { return true };
+        let (all, parts) = (squeezed(name), words(name));
+        let own = words(&own);
+        let is_reordered = own.concat().len() == all.len() && own.iter().all(|word| all.contains(word));
+        is_reordered
+            || all == "participant"
+            || !own.is_empty() && own.iter().all(|word| parts.contains(word))
+            || !self.index.has(Key::Moodle) && self.team_called(row, name).is_some()
+    }
+
+    /// Returns the team or group of a row that Canvas would give this name.
+    pub(super) fn team_called(self, row: usize, name: &str) -> Option<Hit> {
+        [Key::Team, Key::Group].into_iter().find_map(|key| {
+            let own = self.index.teams_of(row, key).iter().find(|team| squeezed(team) == squeezed(name))?;
+            self.index.get(key, own)
+        })
+    }
+
+    /// Decides between two readings of a name of Canvas, if only one has a user in the roster.
+    pub(super) fn choose_reading(self, origin: &mut Origin) {
+        let (Some((other, attachment)), [person]) = (origin.other_reading, &mut origin.people[..]) else {
+            return;
+        };
+        let key = if self.index.has(Key::Canvas) { Key::Canvas } else { Key::Id };
+        let rows = |user: u64| self.index.get(key, &user.to_string()).map(|hit| hit.rows).unwrap_or_default();
+        let (own, others) = (person.canvas.map(rows).unwrap_or_default(), rows(other));
+        let is_named =
+            own.iter().any(|row| self.table.name(*row).is_some() && self.may_be_called(*row, &person.name));
+        if own.is_empty() && !others.is_empty() {
+            // The first number is the end of the name, or it is the user.
+            person.name = match (origin.attachment == Some(other), person.canvas) {
+                (true, Some(number)) => format!("{}_{number}", person.name),
+                _ => person.name.rsplit_once('_').map_or(&*person.name, |(name, _)| name).to_owned(),
+            };
+            (person.canvas, origin.attachment, origin.other_reading) = (Some(other), Some(attachment), None);
+        } else if others.is_empty() || is_named {
+            origin.other_reading = None;
+        }
+    }
+}

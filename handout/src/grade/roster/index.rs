@@ -1,0 +1,247 @@
+//! Finds rows of a roster by exact identifiers, and suggests rows by loose ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use unicode_normalization::UnicodeNormalization;
+
+use super::table::{Role, Table, folded, words};
+
+pub(super) type Rows = BTreeSet<usize>;
+
+/// The kind of a key by which rows are found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Key {
+    Canvas,
+    Moodle,
+    GitHub,
+    Id,
+    /// The part of an e-mail address before the `@`.
+    Mailbox,
+    Name,
+    Team,
+    Group,
+    /// The words of a team or a group, since platforms and file systems change punctuation.
+    TeamWords,
+    GroupWords,
+    /// The letters and digits of a team. Only for noticing similar names.
+    SimilarTeam,
+    /// The letters and digits of any identifier. Only for suggestions.
+    Loose,
+}
+
+/// Returns the letters and digits of a name in lower case, as Canvas writes them.
+pub(super) fn squeezed(text: &str) -> String {
+    words(text).concat()
+}
+
+impl Key {
+    fn normal(self, text: &str) -> String {
+        match self {
+            Self::Name => squeezed(text),
+            Self::Team | Self::Group => text.trim().nfc().collect(),
+            Self::TeamWords | Self::GroupWords => words(text).join(" "),
+            Self::SimilarTeam => folded(&Self::Id.normal(text)),
+            Self::Loose => folded(text),
+            // Spreadsheets drop leading zeros, add decimals, or wrap a number to keep it a text. Brightspace puts `#` first.
+            Self::Canvas | Self::Moodle | Self::GitHub | Self::Id | Self::Mailbox => {
+                let id = text.trim().trim_matches(['=', '"', '\'']).trim_start_matches('#');
+                let whole = id
+                    .split_once(['.', ','])
+                    .filter(|(_, zeros)| matches!(*zeros, "0" | "00"))
+                    .map_or(id, |(whole, _)| whole);
+                whole
+                    .parse::<u64>()
+                    .map_or_else(|_| id.to_lowercase().nfc().collect(), |number| number.to_string())
+            }
+        }
+    }
+
+    fn noun(self) -> &'static str {
+        match self {
+            Self::Canvas => "Canvas ID",
+            Self::Moodle => "Moodle participant",
+            Self::GitHub => "GitHub login",
+            Self::Id => "ID",
+            Self::Mailbox => "address",
+            Self::Name | Self::Loose => "name",
+            Self::Team | Self::TeamWords | Self::SimilarTeam => "team",
+            Self::Group | Self::GroupWords => "group",
+        }
+    }
+}
+
+/// The rows that an identifier fits.
+#[derive(Clone, Debug)]
+pub(super) struct Hit {
+    pub(super) rows: Rows,
+    /// Whether they are one team. Otherwise several rows are an ambiguity.
+    pub(super) is_team: bool,
+    /// The identifier, in words.
+    pub(super) source: String,
+}
+
+impl Hit {
+    /// Returns the rows that two identifiers share. If they contradict each other, it returns all of theirs, as an ambiguity.
+    pub(super) fn and(self, other: Self) -> Self {
+        let source = if self.source == other.source {
+            self.source
+        } else {
+            format!("{}, {}", self.source, other.source)
+        };
+        if self.rows.is_disjoint(&other.rows) {
+            Self { rows: &self.rows | &other.rows, is_team: false, source }
+        } else {
+            Self { rows: &self.rows & &other.rows, is_team: self.is_team && other.is_team, source }
+        }
+    }
+
+    /// Returns the rows of two meanings of one text. They are an ambiguity, unless one is a team that includes the other.
+    pub(super) fn or(self, other: Self) -> Self {
+        match (self.rows.is_superset(&other.rows), other.rows.is_superset(&self.rows)) {
+            (true, _) => self,
+            (_, true) => other,
+            _ => Self {
+                rows: &self.rows | &other.rows,
+                is_team: false,
+                source: format!("{} or {}", self.source, other.source),
+            },
+        }
+    }
+}
+
+/// See the module.
+#[derive(Debug, Default)]
+pub(super) struct Index {
+    rows: BTreeMap<(Key, String), Rows>,
+    keys: BTreeSet<Key>,
+    /// The teams and groups of each row.
+    teams: BTreeMap<(usize, Key), Vec<String>>,
+}
+
+/// Returns a name with its words in each rotation, since platforms differ on whether the family name comes first.
+fn rotations(name: &str) -> impl Iterator<Item = String> {
+    let words: Vec<&str> =
+        name.split([' ', ',', '\u{a0}']).filter(|word| !word.is_empty()).take(12).collect();
+    (0..words.len()).map(move |at| [&words[at..], &words[..at]].concat().concat())
+}
+
+/// Returns whether a cell says that a student has no team.
+fn is_placeholder(cell: &str) -> bool {
+    const WORDS: [&str; 13] = [
+        "defaultgroup",
+        "na",
+        "no",
+        "none",
+        "null",
+        "noteam",
+        "nogroup",
+        "solo",
+        "alone",
+        "individual",
+        "tbd",
+        "unassigned",
+        "0",
+    ];
+    WORDS.contains(&folded(cell).as_str())
+        || cell.chars().all(|c| c.is_ascii_punctuation() || "–—".contains(c))
+}
+
+impl Index {
+    pub(super) fn new(table: &Table) -> Self {
+        let mut index = Self::default();
+        let canvas = table.column(if table.is_canvas() { "ID" } else { "Canvas ID" });
+        let github = table.column("GitHub username").or_else(|| table.column("GitHub"));
+        let group = if table.is_worksheet() { Key::Team } else { Key::Group };
+        for row in table.students() {
+            for (key, column) in [(Key::Canvas, canvas), (Key::GitHub, github)] {
+                column.into_iter().for_each(|column| index.add(row, &[key], &table.rows[row][column]));
+            }
+            for id in table.cells(row, Role::Id) {
+                index.add(row, &[Key::Id, Key::Loose], id);
+                index.add(row, &[Key::Mailbox, Key::Loose], id.split_once('@').unwrap_or_default().0);
+                index.add(row, &[Key::Moodle], id.strip_prefix("Participant").unwrap_or_default());
+            }
+            for name in table.name(row).iter().flat_map(|name| rotations(name)) {
+                index.add(row, &[Key::Name, Key::Loose], &name);
+            }
+            for (role, key) in [(Role::Team, Key::Team), (Role::Group, group)] {
+                for name in table.cells(row, role) {
+                    // `0` usually means no team, but teams may be numbered from it.
+                    if key == Key::Team && (name == "0" || !is_placeholder(name)) {
+                        index.add(row, &[Key::SimilarTeam], name);
+                    }
+                    if !is_placeholder(name) {
+                        let by_words = if key == Key::Team { Key::TeamWords } else { Key::GroupWords };
+                        index.add(row, &[key, by_words, Key::Loose], name);
+                        index.teams.entry((row, key)).or_default().push(key.normal(name));
+                    }
+                }
+            }
+        }
+        index
+    }
+
+    fn add(&mut self, row: usize, keys: &[Key], text: &str) {
+        for (key, text) in
+            keys.iter().map(|key| (*key, key.normal(text))).filter(|(_, text)| !text.is_empty())
+        {
+            self.keys.insert(key);
+            self.rows.entry((key, text)).or_default().insert(row);
+        }
+    }
+
+    /// Returns whether the roster has identifiers of this kind.
+    pub(super) fn has(&self, key: Key) -> bool {
+        self.keys.contains(&key)
+    }
+
+    pub(super) fn get(&self, key: Key, text: &str) -> Option<Hit> {
+        let rows = self.rows.get(&(key, key.normal(text)))?.clone();
+        Some(Hit {
+            rows,
+            is_team: matches!(key, Key::Team | Key::Group),
+            source: format!("{} {text}", key.noun()),
+        })
+    }
+
+    /// Returns all sets of rows with a key of this kind.
+    pub(super) fn all(&self, key: Key) -> impl Iterator<Item = &Rows> {
+        self.rows.iter().filter(move |((other, _), _)| *other == key).map(|(_, rows)| rows)
+    }
+
+    /// Returns the names of a row's teams or groups.
+    pub(super) fn teams_of(&self, row: usize, key: Key) -> &[String] {
+        self.teams.get(&(row, key)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Finds a team or a group by its name as it is spelled, or else by its words, if only one has these.
+    pub(super) fn team(&self, key: Key, text: &str) -> Option<Hit> {
+        self.get(key, text).or_else(|| {
+            let hit = self.get(if key == Key::Team { Key::TeamWords } else { Key::GroupWords }, text)?;
+            let names: BTreeSet<_> = hit.rows.iter().map(|row| self.teams_of(*row, key)).collect();
+            Some(Hit { is_team: names.len() == 1, ..hit })
+        })
+    }
+
+    /// Finds a student by any identifier.
+    pub(super) fn student(&self, text: &str) -> Option<Hit> {
+        let by_id = self.get(Key::Id, text).or_else(|| self.get(Key::Mailbox, text));
+        by_id.into_iter().chain(self.get(Key::Name, text)).reduce(Hit::or)
+    }
+
+    /// Finds a student or a team. A group may be a tutorial group, so it is the last resort.
+    pub(super) fn any(&self, text: &str) -> Option<Hit> {
+        let hits = self.student(text).into_iter().chain(self.team(Key::Team, text));
+        hits.reduce(Hit::or).or_else(|| self.team(Key::Group, text))
+    }
+
+    /// Returns the rows that a name or its longest parts resemble, as in `lab1-ada-final`.
+    pub(super) fn suggest(&self, name: &str) -> Rows {
+        let words = words(name);
+        let of_length = |length: usize| {
+            let hits = words.windows(length).filter_map(|part| self.get(Key::Loose, &part.concat()));
+            Some(hits.flat_map(|hit| hit.rows).collect::<Rows>()).filter(|rows| !rows.is_empty())
+        };
+        (1..=words.len()).rev().find_map(of_length).unwrap_or_default()
+    }
+}
