@@ -4,7 +4,6 @@ on: [push]
 permissions:
   contents: read
 jobs:
-  # GitHub Classroom gives this name to the job whose points it reads.
   run-autograding-tests:
     runs-on: ubuntu-latest
     timeout-minutes: 60
@@ -29,12 +28,11 @@ jobs:
         if: always()
         run: |
           { echo '```'; cargo --quiet lab submit --out target/submission.zip 2>&1 || true; echo '```'; } >> "$GITHUB_STEP_SUMMARY"
-      - name: points for GitHub Classroom
+      - name: points as an annotation
         if: always()
         run: |
           { cat target/grades/*/results.jsonl || true; } | jq --slurp --raw-output '
-            { totalPoints: (map(.earned) | add // 0), maxPoints: (map(select(.record == "run").points) | add // 0) }
-            | "::notice title=Autograding complete::Points \(.totalPoints)/\(.maxPoints)", "::notice title=Autograding report::\(tojson)"'
+            "::notice title=Points::\(map(.earned) | add // 0) of \(map(select(.record == "run").points) | add // 0). Your grade comes from the course staff."'
       - if: always()
         uses: actions/upload-artifact@v4
         with:
