@@ -1,4 +1,4 @@
-//! The folders in which handouts are built to prove them.
+//! The folders in which handouts are built to validate them.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;

@@ -115,11 +115,11 @@ fn a_right_course_is_proved() {
     );
     let (quick, text) = course.run(&["check"]);
     assert_eq!(quick, Some(0), "{text}");
-    assert!(text.contains("ok    1 seeded bug killed as they say"), "{text}");
+    assert!(text.contains("ok    1 seeded bug killed as expected"), "{text}");
 
     let (code, text) = course.run(&["check", "--skeleton-only"]);
     assert_eq!(code, Some(0), "{text}");
-    assert!(text.contains("ok    every stub says its part, and where to read (2 stubs)"), "{text}");
+    assert!(text.contains("ok    every stub names its part and its documentation (2 stubs)"), "{text}");
     assert!(text.contains("echo: the skeleton passes what is listed and no more"), "{text}");
     assert!(!text.contains("reference passes") && !text.contains("killed as"), "{text}");
 
@@ -219,7 +219,7 @@ fn a_reference_or_a_bug_that_is_not_what_it_says_is_found() {
     for expected in [
         "FAIL  tally-wraps: in `t04_search_large_tally` it is found by `tally-only-grows`, not `every-message-counts`",
         "FAIL  answers-in-capitals: `t02_run_echo` ends with `violated`, not `panicked`",
-        "2 seeded bugs, 2 not killed as they say",
+        "2 seeded bugs, 2 not killed as expected",
     ] {
         assert!(text.contains(expected), "{expected}\n\n{text}");
     }
@@ -227,7 +227,7 @@ fn a_reference_or_a_bug_that_is_not_what_it_says_is_found() {
     let problems = course.problems(&["check", "--whole"]);
     assert!(problems.contains("4 tests, failing: t03_run_counts"), "{problems}");
     assert!(
-        problems.contains("tally-wraps: the hunk at line 15 of `labs/echo/src/tally.rs` fits nowhere"),
+        problems.contains("tally-wraps: the hunk at line 15 of `labs/echo/src/tally.rs` does not apply"),
         "{problems}"
     );
 }
@@ -312,7 +312,7 @@ fn misuse_says_what_is_possible() {
     );
     assert_eq!(
         error(&["bugs", "--lab", "raft"]),
-        "error: no seeded bug is meant; there are some for these suites: echo of echo"
+        "error: no seeded bug matches; there are some for these suites: echo of echo"
     );
     assert_eq!(
         error(&["bugs", "tally-warps"]),

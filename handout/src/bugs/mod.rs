@@ -210,7 +210,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     if bugs.is_empty() {
         let known: BTreeSet<String> = all.iter().map(|bug| format!("{} of {}", bug.part, bug.lab)).collect();
         let known: Vec<String> = known.into_iter().collect();
-        bail!("no seeded bug is meant; there are some for these suites: {}", known.join(", "));
+        bail!("no seeded bug matches; there are some for these suites: {}", known.join(", "));
     }
     if let (Some(count), Some(folder)) = (options.oldest, &options.out) {
         bugs = oldest(bugs, count, folder)?;
@@ -234,7 +234,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         say(format!("FAIL  {problem}"));
     }
     say(format!(
-        "{}, {} not killed as they say; the matrix is in {}",
+        "{}, {} not killed as expected; the matrix is in {}",
         count(kills.len(), "seeded bug"),
         problems.len(),
         folder.display()

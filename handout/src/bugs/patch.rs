@@ -75,7 +75,7 @@ impl Patch {
                     }
                 }
                 if hunk.old.len() != old.1 || hunk.new.len() != new.1 {
-                    bail!("line {number}: the hunk has not as many lines as `{line}` says");
+                    bail!("line {number}: the length of the hunk does not match `{line}`");
                 }
                 file.hunks.push(hunk);
             } else if !(line.is_empty()
@@ -118,7 +118,7 @@ impl Patch {
                     match places.as_slice() {
                         [at] => *at,
                         [] => bail!(
-                            "the hunk at line {} of `{}` fits nowhere; make the patch again",
+                            "the hunk at line {} of `{}` does not apply; regenerate the patch",
                             hunk.line,
                             file.path
                         ),
@@ -176,7 +176,7 @@ mod tests {
     #[test]
     fn hunks_that_do_not_fit_are_errors() {
         let refusal = |text: &str| format!("{:#}", applied(text).unwrap_err());
-        insta::assert_snapshot!(refusal("a\nb\nX\nd\ne\nf\n"), @"the hunk at line 2 of `x` fits nowhere; make the patch again");
+        insta::assert_snapshot!(refusal("a\nb\nX\nd\ne\nf\n"), @"the hunk at line 2 of `x` does not apply; regenerate the patch");
         insta::assert_snapshot!(refusal("b\nc\nd\nb\nc\nd\n"), @"the hunk at line 2 of `x` fits in several places; give it more context");
     }
 

@@ -104,7 +104,7 @@ pub(super) fn in_jobs<T: Sync, R: Send>(
         let threads: Vec<_> = (0..workers).map(|number| scope.spawn(move || job(number))).collect();
         threads.into_iter().try_for_each(|thread| match thread.join() {
             Ok(result) => result,
-            Err(_) => bail!("a job panicked; this is a mistake of this program"),
+            Err(_) => bail!("a job panicked; this is a bug in this program"),
         })
     })?;
     Ok(done.into_inner().unwrap_or_else(PoisonError::into_inner).into_values().collect())

@@ -51,7 +51,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     for path in generate::unknown_to_git(&root) {
         say(format!("note  `{path}` is not handed out: git does not know it; `git add` it"));
     }
-    report.step("generated twice, the bytes are equal", || {
+    report.step("generation is reproducible", || {
         let again = generate::build(&root, &options.selection)?;
         same_bytes(&handout.source, &again.source).context("the repository was edited during the check")?;
         same_bytes(&handout.tree, &again.tree)?;
@@ -68,7 +68,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         }
         Ok(format!("searched for {}", count(leaks::secret_lines(&handout.source), "line")))
     });
-    let solved = report.step_with("the solutions put back give the bytes of the repository", || {
+    let solved = report.step_with("restoring the solutions reproduces the repository", || {
         let solved = reference::solved(&handout)?;
         Ok((format!("{} marked files", handout.skeletons.len()), solved))
     });
@@ -84,7 +84,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         });
     }
 
-    report.step("the news of this version are there for students", || says_what_is_new(&handout));
+    report.step("the students' changelog has this version", || says_what_is_new(&handout));
 
     let place = Place::of_job(&root, 0)?;
     let cargo = place.cargo();
@@ -92,7 +92,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     report.step("the skeleton compiles without warnings, offline, with its lock file", || {
         skeleton::compiles(&cargo)
     });
-    report.step("what tests compile serves `cargo lab` too", || {
+    report.step("`cargo lab` reuses the build of the tests", || {
         shared::compiled_once(&cargo, &manifest::packages(&handout.tree)?)
     });
     report.step("the skeleton is formatted", || skeleton::is_formatted(&cargo));
@@ -102,7 +102,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
 
     let suites = manifest::suites(&handout.tree)?;
-    let stubs = report.step_with("every stub says its part, and where to read", || {
+    let stubs = report.step_with("every stub names its part and its documentation", || {
         let stubs = skeleton::Stubs::read(&handout, &suites)?;
         Ok((count(stubs.len(), "stub"), stubs))
     });
@@ -112,10 +112,9 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         Extent::Skeleton | Extent::Whole => suites,
     };
     let expected = skeleton::Expected::read(&handout.source)?;
-    report.step(
-        "the labs' own unit tests pass on the skeleton: what fails is a suite's, and says what to write",
-        || skeleton::units_pass(&cargo, &handout.description.labs),
-    );
+    report.step("the labs' unit tests pass on the skeleton", || {
+        skeleton::units_pass(&cargo, &handout.description.labs)
+    });
     report.step("the suites listed as passing on the skeleton exist", || expected.check_suites(&all));
     for suite in &chosen {
         report.step(&format!("{}: the skeleton passes what is listed and no more", suite.name), || {
@@ -133,7 +132,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
     let seconds = report.started.elapsed().as_secs();
     if report.failed == 0 {
-        say(format!("the handout is right ({seconds} s)"));
+        say(format!("the handout is valid ({seconds} s)"));
     } else {
         say(format!("{} failed ({seconds} s)", count(report.failed, "check")));
     }
@@ -157,7 +156,7 @@ fn bugs(
         say("skip  seeded bugs: these suites have none");
         return Ok(());
     }
-    report.step(&format!("{} killed as they say", count(bugs.len(), "seeded bug")), || {
+    report.step(&format!("{} killed as expected", count(bugs.len(), "seeded bug")), || {
         // That the reference passes was seen above.
         let how = bugs::How { jobs: options.jobs, named: true, fresh: false, reference: false, quiet: true };
         let kills = bugs::run_all(root, &bugs, how)?;

@@ -39,7 +39,7 @@ pub(super) fn is_formatted(cargo: &Cargo) -> Result<String> {
         let difference = String::from_utf8_lossy(&ended.stdout);
         let lines: Vec<&str> = difference.lines().take(30).collect();
         bail!(
-            "`cargo fmt` would change it; mend the markers:\n{}\n{}",
+            "`cargo fmt` would change it; fix the markers:\n{}\n{}",
             lines.join("\n"),
             ended.stderr_tail(5)
         );
