@@ -148,7 +148,7 @@ pub(crate) struct Job {
     pub(crate) channel: bool,
     /// The wall-clock time at which it is stopped, whatever its limits are.
     pub(crate) deadline: Option<Instant>,
-    /// Whether to print the last line of its standard error now and then.
+    /// Whether it is cargo, and its progress is printed now and then.
     pub(crate) shows_progress: bool,
 }
 
@@ -336,7 +336,12 @@ fn watch_over(
         }
         if job.shows_progress && shown.elapsed() > PROGRESS {
             shown = Instant::now();
-            let last = text(&tails[1]).lines().next_back().unwrap_or_default().trim().to_owned();
+            let last = text(&tails[1]);
+            let last = last
+                .lines()
+                .map(str::trim)
+                .rfind(|line| line.starts_with("Compiling "))
+                .unwrap_or("Compiling");
             note(format!("    {} s: {last:.100}", started.elapsed().as_secs()));
         }
         if looked.elapsed() > SAMPLE {

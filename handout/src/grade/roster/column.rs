@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail};
 
-use super::table::{Role, Table, number, words};
+use super::table::{Role, Table, number, numbers, words};
 use crate::console::listed;
 
 /// Returns the title in the heading of an assignment, and its maximum if that is there too: `Lab 1 (4711)` in Canvas, `Assignment:
@@ -50,7 +50,9 @@ pub(super) fn find(table: &Table, name: Option<&str>) -> Result<Column> {
         None => table.roles.iter().position(|role| *role == Role::Grade),
     };
     let same = titled(&|title| {
-        name.is_some() && title.concat() == wanted.concat() && numbers(title) == numbers(&wanted)
+        name.is_some()
+            && title.concat() == wanted.concat()
+            && numbers(&title.join(" ")) == numbers(&wanted.join(" "))
     });
     let name = name.unwrap_or_default();
     match (exact, &same[..]) {
@@ -78,13 +80,4 @@ pub(super) fn find(table: &Table, name: Option<&str>) -> Result<Column> {
             )))
         }
     })
-}
-
-/// Returns the words that are numbers: `Lab 1.1` is not `Lab 11`, but `Lab1` is `Lab 1`.
-fn numbers(words: &[String]) -> Vec<&str> {
-    words
-        .iter()
-        .flat_map(|word| word.split(|c: char| !c.is_numeric()))
-        .filter(|digits| !digits.is_empty())
-        .collect()
 }

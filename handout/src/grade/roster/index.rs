@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use unicode_normalization::UnicodeNormalization;
 
-use super::table::{Role, Table, folded, words};
+use super::table::{Role, Table, folded, numbers, words};
 
 pub(super) type Rows = BTreeSet<usize>;
 
@@ -23,7 +23,9 @@ pub(super) enum Key {
     /// The words of a team or a group, since platforms and file systems change punctuation.
     TeamWords,
     GroupWords,
-    /// The letters and digits of a team. Only for noticing similar names.
+    /// A team as Canvas writes it in the name of a file.
+    CanvasTeam,
+    /// The letters and numbers of a team. Only for noticing similar names.
     SimilarTeam,
     /// The letters and digits of any identifier. Only for suggestions.
     Loose,
@@ -37,10 +39,13 @@ pub(super) fn squeezed(text: &str) -> String {
 impl Key {
     fn normal(self, text: &str) -> String {
         match self {
-            Self::Name => squeezed(text),
+            Self::Name | Self::CanvasTeam => squeezed(text),
             Self::Team | Self::Group => text.trim().nfc().collect(),
             Self::TeamWords | Self::GroupWords => words(text).join(" "),
-            Self::SimilarTeam => folded(&Self::Id.normal(text)),
+            Self::SimilarTeam => {
+                let text = Self::Id.normal(text);
+                format!("{}{}", folded(&text), numbers(&text).join(" "))
+            }
             Self::Loose => folded(text),
             // Spreadsheets drop leading zeros, add decimals, or wrap a number to keep it a text. Brightspace puts `#` first.
             Self::Canvas | Self::Moodle | Self::GitHub | Self::Id | Self::Mailbox => {
@@ -64,7 +69,7 @@ impl Key {
             Self::Id => "ID",
             Self::Mailbox => "address",
             Self::Name | Self::Loose => "name",
-            Self::Team | Self::TeamWords | Self::SimilarTeam => "team",
+            Self::Team | Self::TeamWords | Self::CanvasTeam | Self::SimilarTeam => "team",
             Self::Group | Self::GroupWords => "group",
         }
     }
@@ -168,7 +173,7 @@ impl Index {
                 for name in table.cells(row, role) {
                     // `0` usually means no team, but teams may be numbered from it.
                     if key == Key::Team && (name == "0" || !is_placeholder(name)) {
-                        index.add(row, &[Key::SimilarTeam], name);
+                        index.add(row, &[Key::CanvasTeam, Key::SimilarTeam], name);
                     }
                     if !is_placeholder(name) {
                         let by_words = if key == Key::Team { Key::TeamWords } else { Key::GroupWords };

@@ -208,7 +208,7 @@ impl Matcher<'_> {
         if people.may_be_called(row, name) {
             return hit;
         }
-        if let Some(other) = people.index.get(Key::SimilarTeam, name) {
+        if let Some(other) = people.index.get(Key::CanvasTeam, name) {
             let doubt = format!(
                 "the teams disagree: {} is named after a team without its uploader",
                 self.class[at].name

@@ -66,6 +66,11 @@ pub(super) fn words(text: &str) -> Vec<String> {
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_owned).collect()
 }
 
+/// Returns the runs of digits in a text. They tell `Lab 1.1` from `Lab 11`, but not `Lab1` from `Lab 1`.
+pub(super) fn numbers(text: &str) -> Vec<&str> {
+    text.split(|c: char| !c.is_numeric()).filter(|digits| !digits.is_empty()).collect()
+}
+
 /// Reads a number with a decimal point or comma.
 pub(super) fn number(cell: &str) -> Option<f64> {
     cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
