@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
-use framework::testing::{Lab, LabOptions};
+use framework::testing::LabOptions;
 use tempfile::TempDir;
 
 use super::*;
@@ -23,9 +23,10 @@ impl Killed {
     /// Saves values with a whole log in them, and with zeros that fill sectors. `shift` moves all later records.
     fn new(shift: usize) -> Self {
         let run = tempfile::tempdir().unwrap();
-        let own = raft::Raft.options().into_iter().map(|option| (option.name.into(), option.default.into()));
-        let options = LabOptions { own: own.collect(), ..LabOptions::default() };
-        let plan = Plan::new(&raft::Raft, options, String::new).unwrap();
+        let plan = serde_json::json!({
+            "version": 3, "lab": "toy", "options": LabOptions::default(), "cluster": 1, "program": 1, "nodes": {}, "record": true,
+        });
+        let plan: Plan = serde_json::from_value(plan).unwrap();
         fs::create_dir(folder(run.path(), NODE)).unwrap();
         let (mut disk, _) = Disk::open(run.path(), &plan, NODE).unwrap();
         let (mut state, mut records) = (Vec::new(), vec![0, 8, disk.log.len()]);
@@ -63,7 +64,7 @@ impl Killed {
         let whole = fs::read(self.path(name)).unwrap();
         let file = File::options().write(true).open(self.path(name)).unwrap();
         for at in range.start..range.end.min(whole.len()) {
-            file.write_all_at(&[whole[at] ^ 1 << (at % 8)], at as u64).unwrap();
+            file.write_all_at(&[whole[at] ^ (1 << (at % 8))], at as u64).unwrap();
             check(at);
             if cuts {
                 file.set_len(at as u64).unwrap();
