@@ -85,7 +85,7 @@ pub fn serve(
     gateway: Option<&dyn Gateway>,
 ) -> Result<(), ServerError> {
     logging::install();
-    // The lock outlives the node, so that whoever finds the folder free also finds the reason.
+    // The lock outlives the node, so the reason is recorded before the folder is free.
     let (folder, mut lock) = (disk::folder(run, node), None);
     let ended = run_node(lab, run, node, tied, network, gateway, &mut lock);
     if lock.is_some() || disk::holder(&folder).is_none() {

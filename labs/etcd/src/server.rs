@@ -52,7 +52,7 @@ pub trait Optional: Node {
     fn snapshot_on_demand(&mut self, _ctx: &mut ContextOf<Self>) {}
 
     /// Returns whether its store has executed a command; see [`EtcdServer::store_with_log`].
-    fn has_executed(&self, _command: &AmoCommand<KvCommand>) -> bool {
+    fn store_has_executed(&self, _command: &AmoCommand<KvCommand>) -> bool {
         false
     }
 }
@@ -173,12 +173,12 @@ impl<R: Replica> EtcdServer<R> {
 impl EtcdServer {
     /// Returns the store as it would be if the whole log were committed.
     ///
-    /// A log may have a command twice. A copy of one that a snapshot contains is recognized only by [`Optional::has_executed`].
+    /// A log may have a command twice. A copy of one that a snapshot contains is recognized only by [`Optional::store_has_executed`].
     pub fn store_with_log(&self) -> KvStore {
         let mut store = AmoApplication::new(self.store().clone());
         for index in self.last_applied() + 1..=self.last_index() {
             if let Some(EntryView { kind: EntryKind::Command(command), .. }) = self.entry(index)
-                && !self.raft.has_executed(command)
+                && !self.raft.store_has_executed(command)
             {
                 store.execute(command);
             }

@@ -20,7 +20,7 @@ impl RaftServer {
     }
 
     /// Returns whether its store has executed a command, for a host that applies the rest of the log to a copy.
-    pub fn has_executed(&self, command: &AmoCommand<KvCommand>) -> bool {
+    pub fn store_has_executed(&self, command: &AmoCommand<KvCommand>) -> bool {
         self.application.already_executed(command)
     }
 

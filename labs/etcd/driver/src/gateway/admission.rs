@@ -14,8 +14,8 @@ use tonic::Status;
 
 use super::convert::refused;
 use super::group::PATIENCE;
-use super::reads::may_be_large;
 use super::server::{Server, Threads};
+use super::sizes::may_be_large;
 use super::view::Standing;
 
 /// The largest number of operations in a transaction, as etcd has it.

@@ -21,7 +21,7 @@ use tokio::task::{JoinSet, yield_now};
 use tokio::time::timeout;
 use tonic::Status;
 
-use super::reads::{may_answer_much, may_answer_values};
+use super::sizes::{may_answer_much, may_answer_values};
 use super::view::View;
 
 /// The number of requests of one gateway at a time. More of them wait.

@@ -49,11 +49,11 @@ pub(crate) async fn keep_alive(
     // Renewals do not wait for each other, so those that arrive together share a round trip and an fsync. Responses keep their order.
     let (queue, mut in_flight) = mpsc::channel(BATCH);
     let read = async {
-        let queue = queue;
         while let Some(api::LeaseKeepAliveRequest { id }) = requests.next().await? {
             let (Ok(place), call) = (queue.reserve().await, call.clone()) else { break };
             place.send(tokio::spawn(async move { call.update(Update::KeepAlive { id }).await }));
         }
+        drop(queue);
         Ok::<_, Status>(())
     };
     let write = async {

@@ -30,6 +30,7 @@ mod restore;
 mod routes;
 mod server;
 mod settings;
+mod sizes;
 mod snapshot;
 mod streams;
 mod tokens;

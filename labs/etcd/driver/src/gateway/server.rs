@@ -138,7 +138,7 @@ impl Server {
         true
     }
 
-    /// Has the server replace its log by a snapshot, without the responses that nobody needs.
+    /// Has the server replace its log by a snapshot, after evicting large cached responses.
     pub(crate) async fn take_snapshot(self: &Arc<Self>) {
         if self.evict_responses(true).await {
             let _is_only_larger = self.presence.sync().await;
