@@ -372,15 +372,18 @@ mod tests {
         // Replaces every number by others in turn, so that references are invalid or refer to something else.
         let places: Vec<usize> =
             json.char_indices().filter(|(_, c)| c.is_ascii_digit()).map(|(place, _)| place).collect();
-        for place in places {
+        let mut accepted = 0;
+        for &place in &places {
             for digit in ["0", "7", "99999", "-1", "1e400", "\"x\"", "[]"] {
                 let broken = format!("{}{digit}{}", &json[..place], &json[place + 1..]);
                 if let Ok(trace) = TraceFile::parse(Path::new("t.json"), broken.as_bytes()) {
                     // What is accepted can be shown.
                     let _text = crate::text::lines(&trace, &crate::text::Layout::default());
+                    accepted += usize::from(broken != json);
                 }
             }
         }
+        assert!(accepted >= places.len(), "only {accepted} changed files were accepted");
     }
 
     #[test]
