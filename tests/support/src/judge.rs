@@ -146,7 +146,7 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
         let way = Results { trace: Some(near.trace.clone()), ..results.clone() };
         let file = add_trace(&mut failure, stage, &way);
         if !near.history().is_empty() {
-            failure.lines.push("The way to that state:".to_owned());
+            failure.lines.push("The path to that state:".to_owned());
             failure.lines.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
         }
     }

@@ -18,13 +18,13 @@ pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
 
 /// The commands of the viewer, and what they do.
 const OF_VIEWER: [(&str, &str); 8] = [
-    ("watch", "Run a suite's tests on every save, the first failing one first"),
+    ("watch", "Rerun a suite's tests on every save, starting with a failing one"),
     ("show", "Step through a saved trace; needs no lab"),
-    ("export", "Write a saved trace as a page, a picture, or for another tool"),
-    ("explore", "Let the events of a lab's system happen one by one, and look at what they do"),
-    ("replay", "Run the events of a saved trace again with today's code, and continue from there"),
-    ("submit", "Pack what you wrote, to hand it in"),
-    ("update", "Bring your copy to a new version of the handout; what you wrote stays"),
+    ("export", "Export a saved trace as a web page, as a diagram, or for another tool"),
+    ("explore", "Run a lab's system interactively, one event at a time"),
+    ("replay", "Replay a saved trace on the current code, and continue from there"),
+    ("submit", "Pack your solution for submission"),
+    ("update", "Update your copy to a new version of the handout, keeping your code"),
     ("choose", "Build lab 4 on your Raft or on your Paxos"),
 ];
 
@@ -121,10 +121,12 @@ fn definition() -> Command {
             .about(about)
             .override_usage(format!("cargo lab {name} <LAB> [OPTIONS]"))
             .after_help(format!(
-                "The options are those of `cargo lab {name} <lab> --help`: each lab has some of its own.\n\n{}",
+                "The options are those of `cargo lab {name} <lab> --help`: each lab adds its own.\n\n{}",
                 ExitCode::table()
             ))
-            .arg(Arg::new("lab").value_name("LAB").required(true).help("The lab; `cargo lab list` lists them"))
+            .arg(
+                Arg::new("lab").value_name("LAB").required(true).help("The lab; `cargo lab list` lists them"),
+            )
     };
     let of_viewer = |name: &'static str| Command::new(name).about(about(name));
     let path = Arg::new("trace").long("trace").value_name("FILE").value_parser(value_parser!(PathBuf));
@@ -132,7 +134,7 @@ fn definition() -> Command {
         .bin_name("cargo lab")
         .version(env!("CARGO_PKG_VERSION"))
         .no_binary_name(true)
-        .about("Searches, shows and explains the labs of this workspace")
+        .about("Model-check, debug and run the labs of this workspace")
         .max_term_width(100)
         .after_help(ExitCode::table())
         .subcommand_required(true)
@@ -140,12 +142,12 @@ fn definition() -> Command {
         .subcommand(of_lab("search", "Search the states of a lab's system for violations"))
         .subcommand(of_lab(
             "doctor",
-            "Find nondeterminism and growth in nodes, and what makes their many states",
+            "Find nondeterminism, unbounded growth and the causes of state explosion",
         ))
         .subcommand(of_viewer("watch"))
         .subcommand(
             Command::new("demo")
-                .about("Find a classic mistake in Paxos; nothing to set up")
+                .about("Find a classic bug in Paxos; nothing to set up")
                 .arg(path.help("Where to save the trace, instead of `target/traces/demo.json`")),
         )
         .subcommands(["show", "export", "explore", "replay"].map(of_viewer))

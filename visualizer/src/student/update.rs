@@ -27,7 +27,7 @@ pub(crate) fn definition() -> Command {
             Arg::new("dry-run")
                 .long("dry-run")
                 .action(ArgAction::SetTrue)
-                .help("Print what would be done, and do nothing"),
+                .help("Print what would be done, without doing it"),
         )
 }
 

@@ -74,7 +74,7 @@ pub fn durable_state_survives<N: Node + Inspect>(group: &Group<N>) -> StepPredic
             && after.voted_for() != Some(candidate)
         {
             let reason = format!(
-                "{server} voted for {candidate} in term {}, and after a restart it does not know of it",
+                "{server} voted for {candidate} in term {}, and after a restart it has forgotten the vote",
                 before.current_term()
             );
             return Outcome::fails(reason).blaming(server, "voted_for");
@@ -85,7 +85,7 @@ pub fn durable_state_survives<N: Node + Inspect>(group: &Group<N>) -> StepPredic
         match lost {
             // All of it was in a snapshot.
             None if before.commit_index() > after.last_index() => Outcome::fails(format!(
-                "{server} had committed all up to index {}, and after a restart its log ends at index {}",
+                "{server} had committed up to index {}, and after a restart its log ends at index {}",
                 before.commit_index(),
                 after.last_index()
             ))

@@ -435,7 +435,7 @@ fn durable_state_survives() {
     // A crash may have interrupted a handler before it was finished.
     assert_eq!(check(fake(3, "1a")), "ok");
     insta::assert_snapshot!(check(fake(1, "1a")), @"server1 was in term 2, and after a restart it is in term 1 [server1.current_term]");
-    insta::assert_snapshot!(check(fake(2, "1a")), @"server1 voted for server1 in term 2, and after a restart it does not know of it [server1.voted_for]");
+    insta::assert_snapshot!(check(fake(2, "1a")), @"server1 voted for server1 in term 2, and after a restart it has forgotten the vote [server1.voted_for]");
     insta::assert_snapshot!(check(fake(3, "2a")), @"server1 had committed client1's command 1 of term 1 at index 1, and after a restart it has client1's command 1 of term 2 [server1.log]");
 }
 
@@ -665,5 +665,5 @@ fn snapshots_count_as_the_entries_that_they_replace() {
     let crash = Event::Crash { node: server(1), during: None };
     let before = World::new(&[after(2, 1)]);
     let lost = before.clone().down(1).persisted(1, Some(fake(2, "")));
-    insta::assert_snapshot!(text(&step_outcome(&survives, &before, &crash, &lost)), @"server1 had committed all up to index 2, and after a restart its log ends at index 0 [server1.snapshot, server1.log]");
+    insta::assert_snapshot!(text(&step_outcome(&survives, &before, &crash, &lost)), @"server1 had committed up to index 2, and after a restart its log ends at index 0 [server1.snapshot, server1.log]");
 }

@@ -135,7 +135,7 @@ impl<'a> Output<'a> {
             lines.push(String::new());
             lines.extend(missed.lines());
             if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
-                lines.push("The way to that state:".to_owned());
+                lines.push("The path to that state:".to_owned());
                 lines.extend(text::way(way, &Layout { width, max_lines: WAY_LINES, ..Layout::default() }));
             }
         }

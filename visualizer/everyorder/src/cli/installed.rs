@@ -28,7 +28,7 @@ pub fn installed_main() -> std::process::ExitCode {
 
 fn definition() -> Command {
     let trace = Arg::new("trace").long("trace").value_name("FILE").value_parser(value_parser!(PathBuf));
-    let demo = Command::new("demo").about("Find a classic mistake in Paxos; nothing to set up");
+    let demo = Command::new("demo").about("Find a classic bug in Paxos; nothing to set up");
     let shell = Arg::new("shell").value_name("SHELL").required(true).value_parser(value_parser!(Shell));
     super::definition(&ANY)
         .args(project::options())
