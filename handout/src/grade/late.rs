@@ -54,7 +54,7 @@ pub(crate) enum Time {
     Days(String),
     /// The least and the most seconds after the deadline, or after the platform's extension.
     Delay([i64; 2], Option<String>),
-    OnTime,
+    Punctual,
     Late,
 }
 
@@ -192,7 +192,7 @@ impl Rules<'_> {
         let has_due = self.policy.due.is_some();
         let is_relative = |clue: &&Clue<Time>| !matches!(clue.value, Time::At(_));
         let keeps_all = has_due || !clues.times.iter().any(|clue| is_relative(&clue));
-        let default = Clue::new(Time::OnTime, "a blank `days late`");
+        let default = Clue::new(Time::Punctual, "a blank `days late`");
         let mut times: Vec<&Clue<Time>> =
             clues.times.iter().filter(|clue| keeps_all || is_relative(clue)).collect();
         if times.is_empty() && clues.is_on_time_by_default {
@@ -272,7 +272,7 @@ impl Rules<'_> {
 
     /// Intersects the ranges of all sources.
     fn days(&self, due: &Zoned, extension: &Clue<Extension>, times: &[&Clue<Time>]) -> Result<Days> {
-        let is_relative = |clue: &&Clue<Time>| matches!(clue.value, Time::Delay(_, Some(_)) | Time::OnTime);
+        let is_relative = |clue: &&Clue<Time>| matches!(clue.value, Time::Delay(_, Some(_)) | Time::Punctual);
         let deadline = match &extension.value {
             // The platform has already counted from the extension.
             Extension::Until(_) if self.policy.due.is_none() && times.iter().any(is_relative) => {
@@ -333,7 +333,7 @@ impl Rules<'_> {
                 delay.map(|seconds| after(&start, seconds))
             }
             Time::Delay(delay, _) => delay.map(|seconds| after(due, seconds)),
-            Time::OnTime => [None, after(due, 0)],
+            Time::Punctual => [None, after(due, 0)],
             Time::Late => [after(due, 1), None],
         })
     }
@@ -364,7 +364,7 @@ pub(crate) fn describe(clue: &Clue<Time>) -> String {
         Time::At(text) => text.clone(),
         Time::Days(days) => format!("{days} days late"),
         Time::Delay([least, _], _) => format!("{:#} late", SignedDuration::from_secs(*least)),
-        Time::OnTime => "on time".to_owned(),
+        Time::Punctual => "on time".to_owned(),
         Time::Late => "late".to_owned(),
     };
     format!("{value} by {}", clue.source)

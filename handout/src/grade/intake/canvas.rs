@@ -11,10 +11,13 @@ use super::label::{Label, Labels, is_number, without_counter};
 use super::node::Entries;
 use crate::grade::origin::{Origin, Person};
 
+/// The labels of a name if its first number is the user, and if it is the end of a group's name.
+type Readings = [Option<Label>; 2];
+
 /// Returns the labels of the entries that Canvas can have named.
 pub(super) fn labels(entries: &Entries) -> Labels {
     // Both readings of a name agree up to its first number.
-    let mut by_start: BTreeMap<String, Vec<(&String, [Option<Label>; 2])>> = BTreeMap::new();
+    let mut by_start: BTreeMap<String, Vec<(&String, Readings)>> = BTreeMap::new();
     for name in entries.keys() {
         let pieces: Vec<&str> = name.split('_').collect();
         let is_code = |at: usize| matches!(pieces[..at], ["anon"] | ["LATE", "anon"]);

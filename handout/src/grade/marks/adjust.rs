@@ -196,7 +196,7 @@ fn times(origin: &Origin) -> impl Iterator<Item = Clue<Time>> {
     let committed =
         committed.map(|at| Clue::new(Time::At(at.to_string()), "the commit, which its author can forge"));
     // Canvas marks every late upload.
-    let flag = if origin.late { Some(Time::Late) } else { origin.attachment.map(|_| Time::OnTime) };
+    let flag = if origin.late { Some(Time::Late) } else { origin.attachment.map(|_| Time::Punctual) };
     [written, committed, flag.map(|flag| Clue::new(flag, "Canvas's file name"))].into_iter().flatten()
 }
 

@@ -218,7 +218,7 @@ impl Roster {
             }
             let (status, cells) = (self.status(*row), |role| self.table.cells(*row, role).map(str::to_owned));
             let delay = dates::moodle_delay(status).map(|delay| Time::Delay(delay, until));
-            let delay = delay.or(status.starts_with("Submitted").then_some(Time::OnTime));
+            let delay = delay.or(status.starts_with("Submitted").then_some(Time::Punctual));
             let times =
                 cells(Role::DaysLate).map(|days| Clue::new(Time::Days(days), "the column `days late`"));
             let times = times
