@@ -2,7 +2,9 @@
 //!
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
+#[macro_use]
 mod api;
+mod bea1229;
 mod moved;
 
 use std::process::ExitCode;
