@@ -37,8 +37,8 @@ pub enum Effect<M, T> {
 
 /// The only way for a handler to affect anything but its node's fields.
 ///
-/// The order of the effects is kept: a crash may fall between any two of them, so *persist, then reply* and *reply,
-/// then persist* are different programs.
+/// The order of the effects is kept: a crash may fall before any call of [`persist`](Self::persist), so *persist, then reply* and
+/// *reply, then persist* are different programs.
 pub struct Context<M, T> {
     address: Address,
     effects: Vec<Effect<M, T>>,
@@ -55,7 +55,8 @@ impl<M, T> Context<M, T> {
         self.address
     }
 
-    /// Sends `message` to `to`. Sending to oneself is allowed and always arrives.
+    /// Sends `message` to `to`. A node may send to itself: no partition cuts that link, but it has the same
+    /// [guarantees](crate::model::Links) as the others.
     #[track_caller]
     pub fn send(&mut self, to: Address, message: M) {
         calls::note(Call::Send(to));
@@ -222,7 +223,8 @@ fn pick(mut options: Vec<Payload>) -> Payload {
         let Some(pick) = picks.get_mut(used) else {
             panic::resume_unwind(Box::new(Undecided { picks, options }))
         };
-        options.retain(|option| option.bytes() == pick.bytes());
+        let is_typed = options.contains(pick);
+        options.retain(|option| if is_typed { option == pick } else { option.bytes() == pick.bytes() });
         // A pick that was read from a file gets its type back.
         *pick = options
             .first()

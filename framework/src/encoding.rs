@@ -27,11 +27,22 @@ pub struct DecodeError {
     type_name: &'static str,
     len: usize,
     cause: String,
+    /// Whether the type asked the format what comes next, which the bytes do not say.
+    asks_format: bool,
 }
 
 impl DecodeError {
     pub(crate) fn new<T: ?Sized>(len: usize, cause: impl Into<String>) -> Self {
-        Self { type_name: short_type_name::<T>(), len, cause: cause.into() }
+        Self { type_name: short_type_name::<T>(), len, cause: cause.into(), asks_format: false }
+    }
+
+    /// The serde attributes that have this effect on a value's own bytes.
+    pub fn attributes(&self) -> &'static str {
+        if self.asks_format {
+            "`#[serde(untagged)]`, `#[serde(tag)]` or a dynamic value such as `serde_json::Value`"
+        } else {
+            "`#[serde(skip_serializing_if)]`, `skip_serializing`, `skip_deserializing`, `tag` or a hand-written `Deserialize`"
+        }
     }
 }
 
@@ -162,7 +173,10 @@ impl Flavor for Chunked<'_> {
 /// When the bytes are not those of a `T`.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     let error = |cause: String| DecodeError::new::<T>(bytes.len(), cause);
-    let (value, rest) = postcard::take_from_bytes(bytes).map_err(|e| error(e.to_string()))?;
+    let (value, rest) = postcard::take_from_bytes(bytes).map_err(|cause| DecodeError {
+        asks_format: cause == postcard::Error::WontImplement,
+        ..error(cause.to_string())
+    })?;
     if rest.is_empty() { Ok(value) } else { Err(error(format!("{} bytes are left over", rest.len()))) }
 }
 

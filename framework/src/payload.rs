@@ -7,6 +7,7 @@ use std::hash::{Hash, Hasher};
 use std::sync::{Arc, OnceLock};
 
 use crate::encoding::{self, DecodeError, EncodeError, Sink};
+use crate::model::guard;
 use crate::node::Data;
 use crate::part::{DurableEncoder, DurablePiece};
 use crate::value::{self, Value};
@@ -17,7 +18,8 @@ const EAGER_MAX: usize = 4 << 20;
 /// A message, timer or durable value of some lab, behind one type.
 ///
 /// Cheap to clone. Two payloads are equal if their types and canonical bytes are equal. The `PartialEq` of the value's
-/// type is never called, because a wrong one would hide states from the search.
+/// type is never called, because a wrong one would hide states from the search. Where a serde attribute gives different values the
+/// same bytes, their `Debug` texts tell them apart.
 #[derive(Clone)]
 pub struct Payload(Arc<dyn AnyPayload>);
 
@@ -28,6 +30,8 @@ trait AnyPayload: Send + Sync {
     fn encode_durable(&self, encoder: &mut DurableEncoder) -> Result<Vec<DurablePiece>, EncodeError>;
     fn like(&self, bytes: &[u8]) -> Result<Payload, DecodeError>;
     fn copied(&self) -> Result<Payload, DecodeError>;
+    fn cloned(&self) -> Payload;
+    fn residue(&self) -> Option<&ResidueCell>;
     fn any(&self) -> &dyn Any;
     fn type_name(&self) -> &'static str;
     fn kind(&self) -> &'static str {
@@ -37,9 +41,21 @@ trait AnyPayload: Send + Sync {
     fn debug(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result;
 }
 
+/// What identifies a value beyond its bytes, if they do not decode to it.
+#[derive(Debug)]
+struct Residue {
+    debug: String,
+    /// `None` if they decode to another value: serde skips a field.
+    undecodable: Option<DecodeError>,
+}
+
+/// Filled on demand, because that takes a decoding, and values with different bytes never need it.
+type ResidueCell = OnceLock<Option<Box<Residue>>>;
+
 /// A value with its bytes, once somebody has asked for them.
 struct Typed<T> {
     bytes: OnceLock<Box<[u8]>>,
+    residue: ResidueCell,
     value: T,
 }
 
@@ -66,7 +82,13 @@ impl<T: Data> AnyPayload for Typed<T> {
     fn copied(&self) -> Result<Payload, DecodeError> {
         let error = |error: EncodeError| DecodeError::new::<T>(0, error.to_string());
         let value: T = encoding::decode(self.encoded().map_err(error)?)?;
-        Payload::new(value).map_err(error)
+        Payload::new(value).map(Payload::without_residue).map_err(error)
+    }
+    fn cloned(&self) -> Payload {
+        Payload::late(self.value.clone())
+    }
+    fn residue(&self) -> Option<&ResidueCell> {
+        Some(&self.residue)
     }
     fn any(&self) -> &dyn Any {
         &self.value
@@ -109,6 +131,12 @@ impl AnyPayload for Encoded {
     fn copied(&self) -> Result<Payload, DecodeError> {
         Err(DecodeError::new::<Self>(self.0.len(), "only its reader knows its type"))
     }
+    fn cloned(&self) -> Payload {
+        Payload::raw(self.0.clone())
+    }
+    fn residue(&self) -> Option<&ResidueCell> {
+        None
+    }
     fn any(&self) -> &dyn Any {
         &self.0
     }
@@ -136,7 +164,7 @@ impl Payload {
     /// When the bytes are not those of a `T`.
     pub(crate) fn decoded<T: Data>(bytes: &[u8]) -> Result<Self, DecodeError> {
         let value: T = encoding::decode(bytes)?;
-        Ok(Self::typed(bytes.into(), value))
+        Ok(Self::typed(bytes.into(), value).without_residue())
     }
 
     /// Wraps a value.
@@ -157,13 +185,13 @@ impl Payload {
     }
 
     fn typed<T: Data>(bytes: Box<[u8]>, value: T) -> Self {
-        Self(Arc::new(Typed { bytes: OnceLock::from(bytes), value }))
+        Self(Arc::new(Typed { bytes: OnceLock::from(bytes), residue: OnceLock::new(), value }))
     }
 
     /// Wraps a value without encoding it. A node persists its whole state in almost every handler, and a deployment needs
     /// the bytes only once for many of them.
     pub fn late<T: Data>(value: T) -> Self {
-        Self(Arc::new(Typed { bytes: OnceLock::new(), value }))
+        Self(Arc::new(Typed { bytes: OnceLock::new(), residue: OnceLock::new(), value }))
     }
 
     /// The value, if it is a `T`.
@@ -192,6 +220,61 @@ impl Payload {
     /// A copy made by decoding the bytes, and encoded again.
     pub(crate) fn copied(&self) -> Result<Self, DecodeError> {
         self.0.copied()
+    }
+
+    /// Notes that the value was decoded, so its bytes identify it.
+    fn without_residue(self) -> Self {
+        if let Some(cell) = self.0.residue() {
+            cell.get_or_init(|| None);
+        }
+        self
+    }
+
+    /// The value as it comes off a wire or a disk: decoded from its bytes. One that cannot be decoded stays as it is.
+    ///
+    /// # Errors
+    ///
+    /// As [`encoded`](Self::encoded).
+    pub fn through_bytes(self) -> Result<Self, EncodeError> {
+        self.encoded()?;
+        if self.0.residue().is_none_or(|cell| cell.get().is_some_and(Option::is_none))
+            || self.undecodable().is_some()
+        {
+            return Ok(self);
+        }
+        Ok(self.decode().unwrap_or_else(|_| {
+            // A copy, because the bytes of a node that shares this durable state must not change.
+            let copy = self.0.cloned();
+            copy.residue();
+            copy
+        }))
+    }
+
+    fn decode(&self) -> Result<Self, DecodeError> {
+        let bytes = self.bytes();
+        guard::catch(|| self.like(bytes))
+            .unwrap_or_else(|panic| Err(DecodeError::new::<Self>(bytes.len(), panic.text)))
+    }
+
+    fn residue(&self) -> Option<&Residue> {
+        let debug = |payload: &Self| guard::catch(|| format!("{payload:?}")).unwrap_or_default();
+        let find = || {
+            let (decoded, own) = (self.decode(), debug(self));
+            let is_exact = decoded.as_ref().is_ok_and(|decoded| debug(decoded) == own);
+            (!is_exact).then(|| Box::new(Residue { debug: own, undecodable: decoded.err() }))
+        };
+        self.0.residue()?.get_or_init(find).as_deref()
+    }
+
+    /// The text that tells the value from others with the same [bytes](Self::bytes); `None` if these decode to it.
+    pub fn beyond_bytes(&self) -> Option<&str> {
+        self.residue().map(|residue| residue.debug.as_str())
+    }
+
+    /// The reason why the value does not decode from its own bytes, if that has been tried. A
+    /// [step](crate::model::Local::apply) tries it for what it sends and persists.
+    pub fn undecodable(&self) -> Option<&DecodeError> {
+        self.0.residue()?.get()?.as_ref()?.undecodable.as_ref()
     }
 
     /// The canonical bytes.
@@ -273,7 +356,9 @@ impl fmt::Debug for Payload {
 impl PartialEq for Payload {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
-            || (self.bytes() == other.bytes() && self.0.any().type_id() == other.0.any().type_id())
+            || (self.bytes() == other.bytes()
+                && self.0.any().type_id() == other.0.any().type_id()
+                && self.beyond_bytes() == other.beyond_bytes())
     }
 }
 
@@ -287,7 +372,13 @@ impl PartialOrd for Payload {
 
 impl Ord for Payload {
     fn cmp(&self, other: &Self) -> Ordering {
-        self.bytes().cmp(other.bytes()).then_with(|| self.0.any().type_id().cmp(&other.0.any().type_id()))
+        if Arc::ptr_eq(&self.0, &other.0) {
+            return Ordering::Equal;
+        }
+        self.bytes()
+            .cmp(other.bytes())
+            .then_with(|| self.0.any().type_id().cmp(&other.0.any().type_id()))
+            .then_with(|| self.beyond_bytes().cmp(&other.beyond_bytes()))
     }
 }
 

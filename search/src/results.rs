@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::missed::report::Missed;
 use crate::model::state::State;
+use crate::model::unserialized::UNDECODABLE;
 
 /// The verdict of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -68,6 +69,11 @@ pub enum Verdict {
     },
     /// A budget was spent before the search could decide. This is never a pass unless a test says so.
     BudgetSpent(Budget),
+    /// The system is past a limit of the checker, so nothing was decided.
+    Refused {
+        /// The limit.
+        reason: String,
+    },
     /// The caller canceled the search.
     Canceled,
 }
@@ -90,7 +96,7 @@ pub enum Budget {
 impl Verdict {
     /// Returns the word for this verdict in machine-readable output: `exhausted`, `goal-found`, `violated`, `stuck`,
     /// `livelock`, `handler-panicked`, `handler-hung`, `handler-died`, `nondeterministic`, `predicate-panicked`, `predicate-died`,
-    /// `budget-depth`, `budget-states`, `budget-time`, `budget-memory`, `budget-probes`, `canceled`.
+    /// `budget-depth`, `budget-states`, `budget-time`, `budget-memory`, `budget-probes`, `refused`, `canceled`.
     pub fn word(&self) -> &'static str {
         match self {
             Self::Exhausted => "exhausted",
@@ -109,6 +115,7 @@ impl Verdict {
             Self::BudgetSpent(Budget::Time) => "budget-time",
             Self::BudgetSpent(Budget::Memory) => "budget-memory",
             Self::BudgetSpent(Budget::Probes) => "budget-probes",
+            Self::Refused { .. } => "refused",
             Self::Canceled => "canceled",
         }
     }
@@ -159,6 +166,13 @@ impl fmt::Display for Verdict {
             Self::HandlerPanicked(fault) => write!(f, "handler panicked: {fault}"),
             Self::HandlerHung(fault) => write!(f, "handler hung: {fault}"),
             Self::HandlerDied(fault) => write!(f, "handler died: {fault}"),
+            Self::Nondeterministic(fault) if fault.problem.contains(UNDECODABLE) => {
+                write!(
+                    f,
+                    "unsupported serde attribute: {} ({}): {}",
+                    fault.node, fault.node_type, fault.problem
+                )
+            }
             Self::Nondeterministic(fault) => write!(f, "nondeterministic handler: {fault}"),
             Self::PredicatePanicked { predicate, panic } => {
                 write!(f, "the predicate `{predicate}` panicked: {panic}")
@@ -176,6 +190,7 @@ impl fmt::Display for Verdict {
                 };
                 write!(f, "not decided: the {budget} limit was reached")
             }
+            Self::Refused { reason } => write!(f, "refused: {reason}"),
             Self::Canceled => f.write_str("canceled"),
         }
     }
@@ -311,7 +326,8 @@ pub struct Coverage {
     pub never_delivered: Vec<String>,
     /// Prunes with the number of states that they cut. A prune that cut no state is suspicious.
     pub prunes: Vec<(String, u64)>,
-    /// Fields that serde skips, so that they are not part of a state: `Server.cache`.
+    /// Fields that serde skips, so that they are not part of a state: `Server.cache`. Also a sentence for each type of message, timer
+    /// or durable state that cannot be decoded, and so cannot be deployed.
     pub ignored_fields: Vec<String>,
     /// Messages sent to addresses that no node has: `Ping to server9`.
     pub unknown_receivers: Vec<String>,
@@ -365,8 +381,11 @@ impl fmt::Display for Coverage {
         for message in &self.never_delivered {
             writeln!(f, "never delivered: {message}")?;
         }
-        if !self.ignored_fields.is_empty() {
-            let (count, fields) = (self.ignored_fields.len(), self.ignored_fields.join(", "));
+        let (types, fields): (Vec<&str>, Vec<&str>) =
+            self.ignored_fields.iter().map(String::as_str).partition(|entry| entry.contains(UNDECODABLE));
+        types.iter().try_for_each(|sentence| writeln!(f, "{sentence}"))?;
+        if !fields.is_empty() {
+            let (count, fields) = (fields.len(), fields.join(", "));
             writeln!(f, "{count} {} ignored: {fields}", if count == 1 { "field" } else { "fields" })?;
         }
         for message in &self.unknown_receivers {

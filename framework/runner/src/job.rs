@@ -1,8 +1,9 @@
 //! One call of a handler, separate from the run that it belongs to.
 
 use framework::Address;
+use framework::model::{Input, Transition};
 use framework::testing::guard::{self, Panic};
-use framework::testing::{EncodeError, Event, HandlerFault, Interrupted, Local, Sent, Stimulus};
+use framework::testing::{EncodeError, Event, HandlerFault, Interrupted, Local, Sent};
 
 use crate::failure::FailureKind;
 use crate::running::Running;
@@ -59,18 +60,20 @@ impl Job {
 
     fn handle(&mut self) -> Result<Vec<Sent>, EncodeError> {
         let Self { address, event, local, .. } = self;
-        let Some(happens) = event else { return local.handle(*address, Stimulus::Init) };
+        let Some(happens) = event else {
+            return Ok(local.apply_lazily(*address, Transition::Handle(Input::Init))?.sent);
+        };
         if let Some(persist) = self.crash_in_handler
             && matches!(happens, Event::Deliver(_) | Event::Fire { .. })
         {
             let during = Some(Interrupted { event: Box::new(happens.clone()), persist });
             let crash = Event::Crash { node: *address, during };
-            let sent = crash.with_stimulus(|stimulus| local.handle(*address, stimulus))?;
+            let sent = local.apply_lazily(*address, crash.transition())?.sent;
             if !local.up {
                 *event = Some(crash);
                 return Ok(sent);
             }
         }
-        happens.with_stimulus(|stimulus| local.handle(*address, stimulus))
+        Ok(local.apply_lazily(*address, happens.transition())?.sent)
     }
 }

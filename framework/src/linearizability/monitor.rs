@@ -116,7 +116,15 @@ trait AnyMonitor: Send + Sync {
         residual: &[u8],
         client: Address,
         step: WorkerStep<'_>,
-    ) -> Result<MonitorStep, MonitorError>;
+        hold: bool,
+    ) -> Result<(MonitorStep, Option<Vec<u8>>), MonitorError>;
+    fn invoke(
+        &self,
+        name: &str,
+        residual: &[u8],
+        client: Address,
+        command: &[u8],
+    ) -> Result<Vec<u8>, MonitorError>;
 }
 
 impl Monitor {
@@ -178,7 +186,31 @@ impl Monitor {
         client: Address,
         step: WorkerStep<'_>,
     ) -> Result<MonitorStep, MonitorError> {
-        self.inner.step(&self.name, residual, client, step)
+        Ok(self.inner.step(&self.name, residual, client, step, false)?.0)
+    }
+
+    /// As [`step`](Self::step), but a command that the step leaves unanswered is not invoked yet. Returns its bytes, which must be
+    /// passed to [`invoke`](Self::invoke) before the client's next step.
+    ///
+    /// # Errors
+    ///
+    /// As [`step`](Self::step).
+    pub fn step_holding(
+        &self,
+        residual: &[u8],
+        client: Address,
+        step: WorkerStep<'_>,
+    ) -> Result<(MonitorStep, Option<Vec<u8>>), MonitorError> {
+        self.inner.step(&self.name, residual, client, step, true)
+    }
+
+    /// The residual after a client invokes the command that [`step_holding`](Self::step_holding) returned.
+    ///
+    /// # Errors
+    ///
+    /// When the residual or the command is another monitor's.
+    pub fn invoke(&self, residual: &[u8], client: Address, command: &[u8]) -> Result<Vec<u8>, MonitorError> {
+        self.inner.invoke(&self.name, residual, client, command)
     }
 
     /// Explains why the results of a trace are not linearizable; `None` if they are, or if `steps_max` steps do not
@@ -248,11 +280,48 @@ impl<S: Specification> AnyMonitor for Linearizable<S> {
         residual: &[u8],
         client: Address,
         step: WorkerStep<'_>,
-    ) -> Result<MonitorStep, MonitorError> {
+        hold: bool,
+    ) -> Result<(MonitorStep, Option<Vec<u8>>), MonitorError> {
         let worker = step.worker();
         check_types::<S>(name, client, worker)?;
-        let actions = step.actions();
-        if actions.is_empty() {
+        let mut actions = step.actions();
+        let held = match actions.pop_if(|last| hold && matches!(last, Action::Invoke(_))) {
+            Some(Action::Invoke(i)) => Some(encode(&command::<S::Command>(worker, client, i))?),
+            _ => None,
+        };
+        let operation = |action| {
+            let (Action::Invoke(i) | Action::Return(i) | Action::Lose(i)) = action;
+            let response = matches!(action, Action::Return(_)).then(|| response(worker, i));
+            (action, command(worker, client, i), response)
+        };
+        Ok((self.follow(name, residual, client, actions.into_iter().map(operation).collect())?, held))
+    }
+
+    fn invoke(
+        &self,
+        name: &str,
+        residual: &[u8],
+        client: Address,
+        command: &[u8],
+    ) -> Result<Vec<u8>, MonitorError> {
+        let not_ours = |_| MonitorError::NotAResidual { monitor: name.to_owned(), len: command.len() };
+        let invocation = (Action::Invoke(0), decode(command).map_err(not_ours)?, None);
+        Ok(self.follow(name, residual, client, vec![invocation])?.residual)
+    }
+}
+
+/// An action of a client with its command, and with the response if it returns.
+type Act<'a, S> = (Action, <S as Specification>::Command, Option<&'a <S as Specification>::Response>);
+
+impl<S: Specification> Linearizable<S> {
+    fn follow(
+        &self,
+        name: &str,
+        residual: &[u8],
+        client: Address,
+        acts: Vec<Act<'_, S>>,
+    ) -> Result<MonitorStep, MonitorError> {
+        if acts.is_empty() {
             return Ok(MonitorStep { residual: residual.to_owned(), outcome: Outcome::holds() });
         }
         let not_a_residual = || MonitorError::NotAResidual { monitor: name.to_owned(), len: residual.len() };
@@ -262,9 +331,7 @@ impl<S: Specification> AnyMonitor for Linearizable<S> {
             return Ok(MonitorStep { residual: residual.to_owned(), outcome });
         }
         let mut outcome = Outcome::holds();
-        for action in actions {
-            let (Action::Invoke(i) | Action::Return(i) | Action::Lose(i)) = action;
-            let command: S::Command = command(worker, client, i);
+        for (action, command, response) in acts {
             let part = self.0.partition(&command);
             let mut object = Object::new(&self.0)?;
             let initial = Object::<S>::INITIAL;
@@ -279,7 +346,7 @@ impl<S: Specification> AnyMonitor for Linearizable<S> {
                     Action::Invoke(_) => residual.invoke(client, object.number_command(&command)?),
                     Action::Lose(_) => residual.lose(&mut object, client)?,
                     Action::Return(i) => {
-                        let response = response::<S::Response>(worker, i);
+                        let response = response.expect("a return has its response");
                         let number = object.number_response(response)?;
                         if let Some(possible) = residual.returned(&mut object, client, number)? {
                             let possible = possible.iter().map(|r| format!("{:?}", object.response(*r)));

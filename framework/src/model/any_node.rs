@@ -87,6 +87,13 @@ pub trait AnyNode: Send + Sync {
     fn debug(&self) -> String;
     /// The name of the node's type, without its path.
     fn type_name(&self) -> &'static str;
+    /// The node's type. [Names](Self::type_name) do not identify types.
+    fn node_type(&self) -> TypeId
+    where
+        Self: 'static,
+    {
+        TypeId::of::<Self>()
+    }
     /// The types of the lab's messages and timers.
     fn speaks(&self) -> [(TypeId, &'static str); 2];
     /// The variants that the lab's message type and its timer type declare; empty for a type that is not an enum.
@@ -109,6 +116,10 @@ pub trait AnyNode: Send + Sync {
     fn as_worker(&self) -> Option<&dyn AnyWorker>;
     /// Returns [`Node::CHOOSES`].
     fn may_choose(&self) -> bool {
+        false
+    }
+    /// Whether an input uses the node up, so that returning to an earlier state replays its inputs.
+    fn is_replayed(&self) -> bool {
         false
     }
     /// The bare node and its actions, if a system has given it any.

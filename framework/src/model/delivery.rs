@@ -6,7 +6,7 @@ use crate::Address;
 
 /// The links and timers that are open, in a search or in a run.
 ///
-/// A message to oneself always arrives. For any other the first setting that says something decides: that of the link,
+/// A message to oneself is never blocked. For any other the first setting that says something decides: that of the link,
 /// of the sender, of the receiver, of the network.
 ///
 /// ```

@@ -61,7 +61,7 @@ pub enum Event {
 /// crash after the last save equals one after the handler, because every message may be lost anyway.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Interrupted {
-    /// The event: a delivery or a timer.
+    /// The event: a delivery, a timer or a restart. At a node that has handled nothing but its `init`, a restart stands for that.
     pub event: Box<Event>,
     /// The first call of [`Context::persist`](crate::Context::persist) that does not happen any more, from 0.
     pub persist: usize,
@@ -125,7 +125,11 @@ impl fmt::Display for Event {
             },
             Self::Crash { node, during: None } => write!(f, "{node} crashes"),
             Self::Crash { during: Some(Interrupted { event, persist }), .. } => {
-                write!(f, "{event}, and it crashes just before it persists")?;
+                match &**event {
+                    Self::Restart { node } => write!(f, "{node} starts")?,
+                    event => write!(f, "{event}")?,
+                }
+                f.write_str(", and it crashes just before it persists")?;
                 if *persist == 0 { Ok(()) } else { write!(f, " for the {} time", ordinal(persist + 1)) }
             }
             Self::Restart { node } => write!(f, "{node} restarts"),

@@ -10,6 +10,7 @@ use crate::address::Address;
 use crate::context::Durable;
 use crate::encoding::EncodeError;
 use crate::model::any_node::{AnyNode, Effects};
+use crate::model::links::Links;
 use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::model::transition::{Input, Output, Stimulus, Transition};
 use crate::payload::Payload;
@@ -47,6 +48,8 @@ pub struct Applied {
     /// The number of the handler's calls of persist, from the first, to try as [`Transition::CrashIn`]: up to the last one before
     /// which something was sent or saved. It is 0 for a handler that saves once, before it sends.
     pub crash_points: usize,
+    /// Whether a [`Transition::CrashIn`] has happened.
+    pub is_interrupted: bool,
 }
 
 /// The reason why a node does not accept an input now; see [`Local::admits`].
@@ -146,11 +149,23 @@ impl Local {
         }
     }
 
+    /// Whether the node can crash between handlers now.
+    ///
+    /// A handler that waits for a choice has had no effect yet, so a crash there equals one before its event. Only its message has
+    /// already left the link, and would be lost.
+    pub fn may_crash(&self, links: Links) -> bool {
+        self.up && (links.may_lose() || !matches!(self.suspended(), Some(Stimulus::Message { .. })))
+    }
+
     /// Takes one step in place.
     ///
-    /// A timer that fires is removed, so a handler that sets an equal timer again moves it to the end. A node that is down handles
-    /// only a restart, and one that is up ignores restarts. A crash in a handler happens only where it makes a difference: something
-    /// was sent or saved before that call of persist, and the call would change what is saved. Otherwise nothing happens.
+    /// As in a deployment, messages to other nodes and the durable state are decoded from their bytes, so they lose the fields that
+    /// serde skips. A timer that fires is removed, so a handler that sets an equal timer again moves it to the end. A node that is down
+    /// handles only a restart, and one that is up ignores restarts.
+    ///
+    /// A crash in a handler happens only where it makes a difference: something was sent or saved before that call of persist, and the
+    /// call would change what is saved. Otherwise nothing happens. A crash in the start of a node that is up replaces its `init`, so it
+    /// must be the node's first step.
     ///
     /// # Errors
     ///
@@ -160,53 +175,80 @@ impl Local {
     ///
     /// Panics when the handler does.
     pub fn apply(&mut self, address: Address, transition: Transition<'_>) -> Result<Applied, EncodeError> {
+        let applied = self.apply_lazily(address, transition)?;
+        self.read_back()?;
+        Ok(applied)
+    }
+
+    /// As [`apply`](Self::apply), but the durable state is decoded only by a crash. That suits a single run, in which a long log is
+    /// persisted by almost every handler. Until then, [`encode`](Self::encode) may confuse durable states that cannot be decoded.
+    ///
+    /// # Errors
+    ///
+    /// As [`apply`](Self::apply).
+    pub fn apply_lazily(
+        &mut self,
+        address: Address,
+        transition: Transition<'_>,
+    ) -> Result<Applied, EncodeError> {
         self.cancelled.clear();
         match transition {
-            Transition::Handle(input) => Ok(self.run_until(address, input, None)?.0),
-            Transition::Crash => {
-                if self.up {
-                    self.crash();
-                }
-                Ok(Applied::default())
-            }
-            Transition::Stutter | Transition::CrashIn { input: Input::Init | Input::Restart, .. } => {
-                Ok(Applied::default())
-            }
+            Transition::Handle(input) => self.run_until(address, input, None),
+            Transition::Crash if self.up => self.crash().map(|()| Applied::default()),
+            Transition::Crash | Transition::Stutter => Ok(Applied::default()),
             Transition::CrashIn { input, persist } => {
-                let mut handled = self.clone();
-                let (Applied { sent, .. }, true) = handled.run_until(address, input, Some(persist))? else {
-                    return Ok(Applied::default());
+                let (mut handled, input) = match input {
+                    Input::Init | Input::Restart if self.up => (self.unstarted(), Input::Init),
+                    _ => (self.clone(), input),
                 };
-                handled.crash();
+                let applied = handled.run_until(address, input, Some(persist))?;
+                if !applied.is_interrupted {
+                    return Ok(Applied::default());
+                }
+                handled.crash()?;
                 *self = handled;
-                Ok(Applied { sent, crash_points: 0 })
+                Ok(applied)
             }
         }
     }
 
-    /// Runs a handler and applies its effects, up to the call of persist numbered `stop`. Also returns whether that is a crash point.
+    /// The node before its `init`.
+    #[must_use]
+    pub fn unstarted(&self) -> Self {
+        self.replaced(self.made.boxed(), TimerQueue::default(), None, true)
+    }
+
+    /// Replaces the durable state by what a disk would return.
+    fn read_back(&mut self) -> Result<(), EncodeError> {
+        self.durable = self.durable.take().map(Payload::through_bytes).transpose()?;
+        Ok(())
+    }
+
+    /// Runs a handler and applies its effects, up to the call of persist numbered `stop`.
     fn run_until(
         &mut self,
         address: Address,
         input: Input<'_>,
         stop: Option<usize>,
-    ) -> Result<(Applied, bool), EncodeError> {
+    ) -> Result<Applied, EncodeError> {
+        let effects = self.run(address, input)?;
         let mut applied = Applied::default();
-        let (mut persists, mut saved) = (0, false);
-        for effect in self.run(address, input)? {
+        let (mut persists, mut saved, mut old_timers) = (0, false, self.timers.timers().len());
+        for effect in effects {
             match effect.into() {
-                Output::Send(to, message) => {
+                Output::Send(to, message) if to == address => {
                     message.encoded()?;
                     applied.sent.push((to, message));
                 }
+                Output::Send(to, message) => applied.sent.push((to, message.through_bytes()?)),
                 Output::SetTimer(timer) => self.timers.set(timer),
-                Output::CancelTimer(value) => self.cancel_timer(&value),
+                Output::CancelTimer(value) => self.cancel_timer(&value, &mut old_timers),
                 Output::Persist(durable) => {
                     durable.encoded()?;
-                    let changes = !is_saved(self.durable.as_ref(), &durable);
+                    let changes = !self.has_saved(&durable)?;
                     let is_crash_point = changes && (saved || !applied.sent.is_empty());
                     if stop == Some(persists) {
-                        return Ok((applied, is_crash_point));
+                        return Ok(Applied { crash_points: 0, is_interrupted: is_crash_point, ..applied });
                     }
                     persists += 1;
                     if is_crash_point {
@@ -218,7 +260,17 @@ impl Local {
                 }
             }
         }
-        Ok((applied, false))
+        self.timers.order_from(old_timers);
+        Ok(applied)
+    }
+
+    /// Whether a disk that has the durable state already has this one.
+    fn has_saved(&mut self, state: &Durable) -> Result<bool, EncodeError> {
+        if self.durable.as_ref().is_none_or(|saved| saved.bytes() != state.bytes()) {
+            return Ok(false);
+        }
+        self.read_back()?;
+        Ok(self.durable.as_ref().is_some_and(|saved| saved.undecodable().is_none() || saved == state))
     }
 
     /// As [`apply`](Self::apply); returns the messages that the node sent, in order.
@@ -245,7 +297,8 @@ impl Local {
 
     /// As [`handle`](Self::handle), for a deployment: the state that the node persists is neither encoded nor compared with
     /// the one before. It is in [`durable`](Self::durable), and the caller saves it before it sends the messages that need
-    /// it; [`DurableEncoder`](crate::testing::DurableEncoder) shows how.
+    /// it; [`DurableEncoder`](crate::testing::DurableEncoder) shows how. Timers stay in the order of their statements, because
+    /// recorded runs name them by place.
     ///
     /// # Errors
     ///
@@ -263,25 +316,48 @@ impl Local {
         let Transition::Handle(input) = stimulus.into() else {
             return Ok(Unsaved { sent: self.handle(address, stimulus)?, persisted: None });
         };
+        Ok(self.run_unsaved(address, input)?.0)
+    }
+
+    /// Runs a handler as [`apply`](Self::apply) does, but neither encodes, compares nor decodes what it persists and sends. This is the
+    /// step of a random walk, which samples its checks: the caller passes messages [through their bytes](Payload::through_bytes).
+    ///
+    /// # Errors
+    ///
+    /// As [`handle_unsaved`](Self::handle_unsaved).
+    pub fn apply_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<Unsaved, EncodeError> {
+        let (unsaved, old_timers) = self.run_unsaved(address, input)?;
+        self.timers.order_from(old_timers);
+        Ok(unsaved)
+    }
+
+    /// Also returns the number of pending timers that are older than the handler.
+    fn run_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<(Unsaved, usize), EncodeError> {
         self.cancelled.clear();
-        let mut unsaved = Unsaved { sent: Vec::new(), persisted: None };
-        for effect in self.run(address, input)? {
+        let effects = self.run(address, input)?;
+        let (mut unsaved, mut old_timers) =
+            (Unsaved { sent: Vec::new(), persisted: None }, self.timers.timers().len());
+        for effect in effects {
             match effect.into() {
                 Output::Send(to, message) => unsaved.sent.push((to, message)),
                 Output::SetTimer(timer) => self.timers.set(timer),
-                Output::CancelTimer(value) => self.cancel_timer(&value),
+                Output::CancelTimer(value) => self.cancel_timer(&value, &mut old_timers),
                 Output::Persist(durable) => {
                     unsaved.persisted.get_or_insert(unsaved.sent.len());
                     self.durable = Some(durable);
                 }
             }
         }
-        Ok(unsaved)
+        Ok((unsaved, old_timers))
     }
 
-    fn cancel_timer(&mut self, value: &Payload) {
+    /// Cancels timers, and keeps count of those that are older than the handler.
+    fn cancel_timer(&mut self, value: &Payload, old_timers: &mut usize) {
         let timers = self.timers.timers();
-        self.cancelled.extend((0..timers.len()).rev().filter(|place| timers[*place].timer == *value));
+        for place in (0..timers.len()).rev().filter(|place| timers[*place].timer == *value) {
+            self.cancelled.push(place);
+            *old_timers -= usize::from(place < *old_timers);
+        }
         self.timers.cancel(value);
     }
 
@@ -316,17 +392,13 @@ impl Local {
     }
 
     /// Loses everything but the durable state and the spent budgets.
-    fn crash(&mut self) {
+    fn crash(&mut self) -> Result<(), EncodeError> {
         self.node = self.made.boxed();
         self.timers.clear();
         self.choosing = None;
         self.up = false;
+        self.read_back()
     }
-}
-
-/// Whether a state is the one that is saved. The types are equal, or only the bytes are known.
-fn is_saved(saved: Option<&Durable>, state: &Durable) -> bool {
-    saved.is_some_and(|saved| saved.bytes() == state.bytes())
 }
 
 impl fmt::Debug for Local {

@@ -70,7 +70,7 @@ impl fmt::Debug for PendingTimer {
     }
 }
 
-/// The pending timers of one node, in the order in which they were set.
+/// The pending timers of one node, in the order in which they were set; of those of one handler, the shorter come first.
 ///
 /// A timer may fire unless an earlier one in the queue is certain to fire before it, which is one whose maximum is at
 /// most this one's minimum. Equal timers are one event; the first of them is removed when it fires.
@@ -92,6 +92,17 @@ impl TimerQueue {
             Kind::Action | Kind::Choice => {
                 let place = end + self.timers[end..].partition_point(|offer| *offer < timer);
                 self.timers.insert(place, timer);
+            }
+        }
+    }
+
+    /// Orders the timers from place `first` on, which one handler has set. They all start at the same time, so one that is certain to
+    /// end before another must block it, whichever statement came first. Others keep their order.
+    pub(super) fn order_from(&mut self, first: usize) {
+        for place in first + 1..self.timers().len() {
+            let max = self.timers[place].length.at_most();
+            if let Some(longer) = (first..place).find(|other| max < self.timers[*other].length.at_least()) {
+                self.timers[longer..=place].rotate_right(1);
             }
         }
     }

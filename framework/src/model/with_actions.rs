@@ -50,6 +50,9 @@ impl AnyNode for WithActions {
     fn type_name(&self) -> &'static str {
         self.node.type_name()
     }
+    fn node_type(&self) -> TypeId {
+        self.node.node_type()
+    }
     fn speaks(&self) -> [(TypeId, &'static str); 2] {
         self.node.speaks()
     }
@@ -70,6 +73,9 @@ impl AnyNode for WithActions {
     }
     fn may_choose(&self) -> bool {
         self.node.may_choose()
+    }
+    fn is_replayed(&self) -> bool {
+        self.node.is_replayed()
     }
     fn init(&mut self, address: Address) -> Effects {
         self.node.init(address)

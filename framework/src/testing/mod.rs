@@ -65,4 +65,4 @@ pub use crate::node::ContextOf;
 pub use crate::part::{DurableEncoder, DurablePiece, LargePart};
 pub use crate::payload::Payload;
 pub use crate::renaming::Renamings;
-pub use crate::value::{Change, Value, ignored_fields, variants};
+pub use crate::value::{Change, Value, ignored_fields, reshaped_fields, variants};

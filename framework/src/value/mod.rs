@@ -11,7 +11,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use diff::Change;
-pub use ignored::ignored_fields;
+pub use ignored::{ignored_fields, reshaped_fields};
 pub(crate) use kind::kind;
 pub use variants::variants;
 

@@ -66,12 +66,21 @@ impl Collect {
 
     fn finish(self) -> Value {
         match self.kind {
-            Kind::List => Value::List(self.items),
+            Kind::List => as_bytes(&self.items).map_or(Value::List(self.items), Value::Bytes),
             Kind::Tuple => Value::Tuple(self.items),
             Kind::Map => Value::Map(self.entries),
             Kind::Record(name) => Value::Record { name: name.to_owned(), fields: self.fields },
         }
     }
+}
+
+/// The length from which a list has more parts than a trace file takes.
+const LONG_LIST: usize = 200_000;
+
+/// A long `Vec<u8>` as one value. Serde presents it as a list of numbers.
+fn as_bytes(items: &[Value]) -> Option<Vec<u8>> {
+    let byte = |item: &Value| if let Value::Int(number) = item { u8::try_from(*number).ok() } else { None };
+    (items.len() >= LONG_LIST).then(|| items.iter().map(byte).collect())?
 }
 
 fn record(name: &'static str, fields: Vec<(String, Value)>) -> Value {

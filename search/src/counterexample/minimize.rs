@@ -468,11 +468,9 @@ fn reading_order(
     }
     let ordered: Vec<Event> = order.into_iter().map(|i| events[i].clone()).collect();
     let happened = target.way(start, ordered.iter(), exact)?.events;
-    debug_assert!(
-        happened.len() < events.len() || ends_the_same(start, events, &ordered, target.settings),
-        "the reading order of a trace ends in the same state"
-    );
-    Some(happened)
+    // The two orders end differently only if a handler is nondeterministic.
+    (happened.len() < events.len() || ends_the_same(start, events, &ordered, target.settings))
+        .then_some(happened)
 }
 
 /// Returns for each event its causes in this trace: the previous event at its node, and the first event that sent its

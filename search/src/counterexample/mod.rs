@@ -1,5 +1,6 @@
 //! Makes a finding readable: shortens its trace, and works out its reason again from the trace that is left.
 
+mod hidden_state;
 pub(crate) mod minimize;
 pub mod record;
 pub(crate) mod replay;
@@ -22,7 +23,7 @@ pub fn shorten(verdict: Verdict, trace: Trace, settings: &Settings) -> (Verdict,
     let verdict = match verdict {
         Verdict::Violated { invariant, outcome } => {
             let outcome = outcome_at_end(settings, &invariant, &trace).unwrap_or(outcome);
-            Verdict::Violated { invariant, outcome }
+            hidden_state::review(invariant, outcome, &trace, settings)
         }
         Verdict::Stuck { outcome } => {
             let states = crate::counterexample::replay::replay(&trace, &settings.delivery);

@@ -1,6 +1,7 @@
 //! Stuck states: no event except a crash changes anything any more, and the system may not end there.
 
-use framework::testing::{Event, Outcome, Predicate, View};
+use framework::model::Input;
+use framework::testing::{Delivery, Event, Outcome, Predicate, View};
 
 use crate::model::state::{State, StepError};
 use crate::settings::Settings;
@@ -53,13 +54,38 @@ pub(crate) fn is_stuck(state: &State, events: &[Event], settings: &Settings) -> 
     if may_end(ends, &state.view()) != Ok(false) {
         return false;
     }
-    let restarts = events.iter().filter(|event| matches!(event, Event::Restart { .. })).count();
+    let starts = events.iter().filter(|event| event.transition().input() == Some(Input::Restart)).count();
+    let interrupted_inits =
+        (state.interrupted_inits as usize + events.len()).saturating_sub(state.depth() as usize);
+    let restarts = starts.saturating_sub(interrupted_inits);
     if settings.faults.restarts_left(restarts) && state.locals.iter().any(|local| !local.up) {
         return false;
     }
-    let Ok(here) = state.encode() else { return false };
-    state.events(&settings.delivery).iter().all(|event| match state.step(event, &settings.delivery) {
-        Ok(next) => next.encode().is_ok_and(|there| there == here),
+    is_idle(state, &settings.delivery)
+}
+
+/// The number of choices in one handler after which it counts as progress: it may choose forever.
+const CHOICES_MAX: usize = 32;
+
+/// Returns whether no message, timer or action changes a state. A handler that chooses counts as a whole.
+pub(crate) fn is_idle(state: &State, delivery: &Delivery) -> bool {
+    state.events(delivery).iter().all(|event| leads_back(state, (state, event), delivery, CHOICES_MAX))
+}
+
+/// Returns whether a step, with all choices that complete its handler, ends in `origin`.
+fn leads_back(origin: &State, (state, event): (&State, &Event), delivery: &Delivery, choices: usize) -> bool {
+    match state.step(event, delivery) {
+        Ok(next) => {
+            let mut options = next.events(delivery);
+            options.retain(|option| {
+                option.node() == event.node() && matches!(option.transition().input(), Some(Input::Choice(_)))
+            });
+            if options.is_empty() {
+                return next.is_same_state(origin);
+            }
+            choices > 0
+                && options.iter().all(|option| leads_back(origin, (&next, option), delivery, choices - 1))
+        }
         // An event that turns out to be impossible changes nothing; a handler at fault is another finding.
         Err(error) => !matches!(
             error,
@@ -68,5 +94,5 @@ pub(crate) fn is_stuck(state: &State, events: &[Event], settings: &Settings) -> 
                 | StepError::Hung(_)
                 | StepError::NotSerializable(_)
         ),
-    })
+    }
 }

@@ -9,6 +9,7 @@ use framework::testing::{EncodeError, Event, Local, Payload, Value};
 use supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
+use crate::model::unserialized::undecodable_node;
 use framework::testing::guard::{self, Panic};
 
 /// The effect of an event on a node.
@@ -29,6 +30,27 @@ pub(crate) enum Effect {
     Panicked(String),
     /// The handler fails a check.
     Unsound(String),
+}
+
+/// The number of trials of a sampled handler call. Two runs that iterate a `HashSet` of two elements agree half the time; the 20 runs of
+/// so many trials practically never do.
+pub(crate) const REPEATS: usize = 10;
+
+impl Effect {
+    /// Combines the effects of two trials of one event.
+    pub(crate) fn and(self, again: Self) -> Self {
+        let bytes =
+            |local: &Option<(Arc<Local>, Arc<[u8]>)>| local.as_ref().map(|(_, bytes)| Arc::clone(bytes));
+        let is_same = match (&self, &again) {
+            (Self::Unsound(_), _) | (Self::None, Self::None) | (Self::Panicked(_), Self::Panicked(_)) => true,
+            (_, Self::Unsound(_)) => return again,
+            (Self::Change { local: a, sent: sent_a, .. }, Self::Change { local: b, sent: sent_b, .. }) => {
+                bytes(a) == bytes(b) && sent_a == sent_b
+            }
+            _ => false,
+        };
+        if is_same { self } else { Self::Unsound(format!("two runs on the same input differ; {CAUSES}")) }
+    }
 }
 
 /// A node on which events are tried.
@@ -185,12 +207,16 @@ impl Subject {
             }
             (Err(first), Err(second)) if first == second => Ok(Effect::Panicked(first.text)),
             (Err(first), Err(second)) => Err(format!(
-                "it panicked in two ways on the same input: `{}`, then `{}`; {CAUSES}",
-                first.text, second.text
+                "it panicked in two ways on the same input: `{}`, then `{}`; {}",
+                first.text,
+                second.text,
+                causes(&self.local)
             )),
-            (Ok(_), Err(panic)) | (Err(panic), Ok(_)) => {
-                Err(format!("it panicked in one of two runs on the same input: `{}`; {CAUSES}", panic.text))
-            }
+            (Ok(_), Err(panic)) | (Err(panic), Ok(_)) => Err(format!(
+                "it panicked in one of two runs on the same input: `{}`; {}",
+                panic.text,
+                causes(&self.local)
+            )),
         }
     }
 
@@ -203,7 +229,7 @@ impl Subject {
     /// Returns the node as its bytes say.
     fn decoded(&self) -> Result<Local, String> {
         let node = self.local.node.rebuild(Local::node_bytes(&self.bytes));
-        let node = node.map_err(|error| format!("the node cannot be rebuilt from its bytes: {error}"))?;
+        let node = node.map_err(|error| undecodable_node(&self.local, &error))?;
         Ok(self.local.with_node(node))
     }
 
@@ -255,6 +281,13 @@ pub(crate) fn try_debug(local: &Local, sent: &[(Address, Payload)]) {
 /// The usual causes of a difference between two runs of a handler.
 pub(crate) const CAUSES: &str = "look for a static or shared variable, a field that is not serialized, HashMap or HashSet order, the clock, or randomness";
 
+/// The same for a node that is [replayed](framework::testing::AnyNode::is_replayed).
+const REPLAY_CAUSES: &str = "look for HashMap or HashSet order (use BTreeMap or a fixed hasher), std::time (use tokio::time), a thread (use tokio::spawn or spawn_blocking), random numbers or futures::select! (use the node's seed, or tokio::select!), or a static variable";
+
+fn causes(local: &Local) -> &'static str {
+    if local.node.is_replayed() { REPLAY_CAUSES } else { CAUSES }
+}
+
 /// Describes the difference between two runs of a handler on the same input.
 fn difference(first: &Run, second: &Run) -> String {
     let local = |local: &Local| Value::Record {
@@ -290,5 +323,5 @@ fn difference(first: &Run, second: &Run) -> String {
             format!("it sent {} in one run and {} in the other", side(&a), side(&b))
         }
     };
-    format!("two runs on the same input differ: {what}; {CAUSES}")
+    format!("two runs on the same input differ: {what}; {}", causes(&first.local))
 }

@@ -6,3 +6,4 @@ pub(crate) mod faults;
 pub(crate) mod handler;
 pub(crate) mod observe;
 pub(crate) mod state;
+pub(crate) mod unserialized;

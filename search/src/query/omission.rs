@@ -7,6 +7,7 @@ use trace::numbers::counted;
 
 use super::Query;
 use crate::model::state::State;
+use crate::model::unserialized::UNDECODABLE;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 
@@ -28,6 +29,8 @@ pub enum Omission {
     Crashes(u16),
     /// A field that serde skips, so that states which differ in it count as one.
     SkippedField(String),
+    /// A sentence on a type that cannot be decoded. Its values are searched as they are, and cannot be deployed.
+    Undecodable(String),
     /// An invariant or monitor that applied to no node, or to none that ever changed.
     Vacuous(String),
 }
@@ -56,6 +59,7 @@ impl fmt::Display for Omission {
             Self::Crashes(0) => f.write_str("crashes"),
             Self::Crashes(count) => write!(f, "crashes beyond {count}"),
             Self::SkippedField(field) => write!(f, "the field `{field}`, which serde skips"),
+            Self::Undecodable(sentence) => write!(f, "decoding ({sentence})"),
             Self::Vacuous(name) => write!(f, "the invariant `{name}`, which applied to nothing"),
         }
     }
@@ -74,7 +78,9 @@ pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> V
     omissions.extend(cutting.map(|(prune, _)| Omission::Pruned(prune.clone())));
     omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
     omissions.push(Omission::Crashes(query.settings.faults.max_crashes()));
-    omissions.extend(coverage.ignored_fields.iter().cloned().map(Omission::SkippedField));
+    omissions.extend(coverage.ignored_fields.iter().cloned().map(|entry| {
+        if entry.contains(UNDECODABLE) { Omission::Undecodable(entry) } else { Omission::SkippedField(entry) }
+    }));
     omissions.extend(coverage.vacuous_invariants.iter().chain(inapplicable).cloned().map(Omission::Vacuous));
     omissions.sort();
     omissions.dedup();

@@ -311,6 +311,7 @@ pub(crate) enum Happening {
     CrashInMessage(Message, usize),
     CrashInTimer(u8, Timer, usize),
     Restart(u8),
+    CrashInRestart(u8, usize),
 }
 
 /// The limits for crashes and restarts, and the exceptions for single nodes.
@@ -444,9 +445,12 @@ impl World {
     fn apply(&mut self, table: &Table, me: u8, act: &Act) {
         let one = &mut self.nodes[usize::from(me)];
         one.state = act.state;
+        let older = one.timers.len();
         for timer in &act.timers {
             one.fuel -= 1;
-            one.timers.push(*timer);
+            // Timers of one handler start together.
+            let longer = (older..one.timers.len()).find(|place| timer.2 < one.timers[*place].1);
+            one.timers.insert(longer.unwrap_or(one.timers.len()), *timer);
         }
         one.durable = act.persists.or(act.persists_early).or(one.durable);
         for (to, value) in &act.sends {
@@ -492,11 +496,15 @@ impl World {
     pub(crate) fn happenings(&self, table: &Table, switches: &Switches, mishaps: &Mishaps) -> Vec<Happening> {
         let mut happenings = self.plain_happenings(table, switches);
         for (node, one) in (0..).zip(&self.nodes) {
-            if !one.up {
-                happenings.extend((self.used.1 < mishaps.restarts).then_some(Happening::Restart(node)));
+            let may_restart = !one.up && self.used.1 < mishaps.restarts;
+            happenings.extend(may_restart.then_some(Happening::Restart(node)));
+            if self.used.0 >= mishaps.crashes || !mishaps.nodes.get(&node).copied().unwrap_or(true) {
                 continue;
             }
-            if self.used.0 >= mishaps.crashes || !mishaps.nodes.get(&node).copied().unwrap_or(true) {
+            if !one.up {
+                let crashes = (0..2).map(|call| Happening::CrashInRestart(node, call));
+                happenings
+                    .extend(crashes.filter(|crash| may_restart && self.crash_in(table, *crash).is_some()));
                 continue;
             }
             happenings.push(Happening::Crash(node));
@@ -555,7 +563,7 @@ impl World {
                 world.crash(table, node);
                 return Some(world);
             }
-            Happening::CrashInMessage(..) | Happening::CrashInTimer(..) => {
+            Happening::CrashInMessage(..) | Happening::CrashInTimer(..) | Happening::CrashInRestart(..) => {
                 return self.crash_in(table, happening);
             }
             Happening::Restart(node) => {
@@ -594,11 +602,14 @@ impl World {
         let (me, input, call) = match happening {
             Happening::CrashInMessage((from, to, value), call) => (to, Input::Message { from, value }, call),
             Happening::CrashInTimer(node, timer, call) => (node, Input::Timer(timer.0), call),
+            Happening::CrashInRestart(node, call) => (node, Input::Recover, call),
             _ => return None,
         };
         let one = &self.nodes[usize::from(me)];
-        let Rule::Do(act) = table.rule(me, one.state, one.fuel, input) else { return None };
+        let state = if one.up { one.state } else { one.durable.map_or(0, |durable| durable % table.states) };
+        let Rule::Do(act) = table.rule(me, state, one.fuel, input) else { return None };
         let mut world = self.clone();
+        world.used.1 += u16::from(!one.up);
         // Only the late call can follow another effect.
         let late = usize::from(act.persists_early.is_some());
         let after_early = act.persists_early.or(one.durable);
@@ -612,7 +623,8 @@ impl World {
             world.send(table, (me, *to, *value));
         }
         world.crash(table, me);
-        Some(world)
+        // A crash in `recover` may change nothing but the budgets, which is no step.
+        Some(if world.shown() == self.shown() { self.clone() } else { world })
     }
 
     /// The state without the numbers of crashes and restarts, which no predicate sees.
@@ -691,7 +703,8 @@ impl World {
     pub(crate) fn after_faults_in(mut self, events: &[Event]) -> Self {
         for happening in events.iter().map(Happening::of) {
             self.used.0 += u16::from(happening.is_crash());
-            self.used.1 += u16::from(matches!(happening, Happening::Restart(_)));
+            self.used.1 +=
+                u16::from(matches!(happening, Happening::Restart(_) | Happening::CrashInRestart(..)));
         }
         self
     }
@@ -725,7 +738,10 @@ fn timer_of(timer: &PendingTimer) -> Timer {
 
 impl Happening {
     pub(crate) fn is_crash(self) -> bool {
-        matches!(self, Self::Crash(_) | Self::CrashInMessage(..) | Self::CrashInTimer(..))
+        matches!(
+            self,
+            Self::Crash(_) | Self::CrashInMessage(..) | Self::CrashInTimer(..) | Self::CrashInRestart(..)
+        )
     }
 
     /// Converts an event of the engine.
@@ -737,6 +753,7 @@ impl Happening {
             Event::Crash { during: Some(interrupted), .. } => match Self::of(&interrupted.event) {
                 Self::Message(message) => Self::CrashInMessage(message, interrupted.persist),
                 Self::Timer(node, timer) => Self::CrashInTimer(node, timer, interrupted.persist),
+                Self::Restart(node) => Self::CrashInRestart(node, interrupted.persist),
                 other => panic!("{other:?} cannot be interrupted"),
             },
             Event::Restart { node } => Self::Restart(number(*node)),

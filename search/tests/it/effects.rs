@@ -1,16 +1,17 @@
-//! Compares searches with a plain enumeration, on random systems with actions, choices and cancelled timers. The enumeration shares
-//! only the programs with the nodes.
+//! Compares searches with a plain enumeration, on random systems with actions, choices, cancelled timers, serde attributes, two node
+//! types and crashes in every handler. The enumeration follows the manual, and shares only the programs and the codec with the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use framework::testing::{Action, Links, Local, Predicate, System, View};
+use framework::testing::{Action, Links, Local, Predicate, System, View, decode, encode};
 use framework::{Address, Context, Durable, Node};
 use search::{RandomDfs, Settings, State, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::brute_force::Dice;
+use crate::on_disk::search_on_disk;
 use crate::random_systems::Naming;
 use crate::reduced::{reduce_in_all_ways, tuples};
 
@@ -29,8 +30,13 @@ enum Op {
 const START: u8 = 3;
 const MESSAGE: u8 = 4;
 
-fn program(seed: u64, key: u8, value: u8) -> Vec<Op> {
-    let mut dice = Dice::new(seed << 16 | u64::from(key) << 8 | u64::from(value));
+/// The program of a handler. The two kinds of node differ in one late handler only, so they look symmetric for long.
+fn program(seed: u64, kind: u8, key: u8, value: u8) -> Vec<Op> {
+    if key == START && seed.is_multiple_of(5) {
+        return vec![Op::SendToChosen, Op::AddOne, Op::Persist];
+    }
+    let kind = u64::from(kind == 1 && key != START && value == 2);
+    let mut dice = Dice::new(seed << 17 | kind << 16 | u64::from(key) << 8 | u64::from(value));
     let len = dice.below(3) + u8::from(key != START);
     let op = |_| match dice.below(10) {
         0 | 1 => Op::Set(dice.below(2), dice.below(2)),
@@ -48,8 +54,53 @@ fn address(node: u8) -> Address {
     Address::server((node + 1).into())
 }
 
+/// A number below 3 as a message or a durable state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Packed {
+    Plain(u8),
+    /// The odd part does not reach the bytes.
+    Skipping {
+        even: u8,
+        #[serde(skip)]
+        odd: u8,
+    },
+    Untagged(Parity),
+}
+
+/// 0 and 1 have the same bytes, which do not decode.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Parity {
+    Even(u8),
+    Odd(u8),
+}
+
+impl Packed {
+    fn new(seed: u64, value: u8) -> Self {
+        match (seed % 7, value % 2) {
+            (0 | 1, odd) => Self::Skipping { even: value - odd, odd },
+            (2 | 3, 0) => Self::Untagged(Parity::Even(value)),
+            (2 | 3, _) => Self::Untagged(Parity::Odd(value - 1)),
+            _ => Self::Plain(value),
+        }
+    }
+
+    fn value(self) -> u8 {
+        match self {
+            Self::Plain(value) | Self::Untagged(Parity::Even(value)) => value,
+            Self::Skipping { even, odd } => even + odd,
+            Self::Untagged(Parity::Odd(even)) => even + 1,
+        }
+    }
+
+    /// The number that comes off a wire or a disk.
+    fn received(self) -> u8 {
+        decode(&encode(&self).unwrap()).unwrap_or(self).value()
+    }
+}
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Server {
+struct Server<const KIND: u8> {
     seed: u64,
     nodes: u8,
     value: u8,
@@ -57,28 +108,28 @@ struct Server {
     fuel: u8,
 }
 
-impl Node for Server {
-    type Message = u8;
+impl<const KIND: u8> Node for Server<KIND> {
+    type Message = Packed;
     type Timer = u8;
     const CHOOSES: bool = true;
 
-    fn init(&mut self, ctx: &mut Context<u8, u8>) {
+    fn init(&mut self, ctx: &mut Context<Packed, u8>) {
         self.on_timer(START, ctx);
     }
 
-    fn recover(&mut self, durable: Option<Durable>, ctx: &mut Context<u8, u8>) {
-        self.value = durable.map_or(0, |durable| durable.to().unwrap());
+    fn recover(&mut self, durable: Option<Durable>, ctx: &mut Context<Packed, u8>) {
+        self.value = durable.map_or(0, |durable| durable.to::<Packed>().unwrap().value());
         self.init(ctx);
     }
 
-    fn on_message(&mut self, _: Address, message: u8, ctx: &mut Context<u8, u8>) {
-        self.on_timer(MESSAGE + message, ctx);
+    fn on_message(&mut self, _: Address, message: Packed, ctx: &mut Context<Packed, u8>) {
+        self.on_timer(MESSAGE + message.value(), ctx);
     }
 
-    fn on_timer(&mut self, key: u8, ctx: &mut Context<u8, u8>) {
+    fn on_timer(&mut self, key: u8, ctx: &mut Context<Packed, u8>) {
         let Some(fuel) = self.fuel.checked_sub(1) else { return };
         self.fuel = fuel;
-        for op in program(self.seed, key, self.value) {
+        for op in program(self.seed, KIND, key, self.value) {
             match op {
                 Op::Set(timer, length) => ctx.set_timer(timer, Duration::from_secs(length.into())),
                 Op::Reset(timer, length) => ctx.reset_timer(timer, Duration::from_secs(length.into())),
@@ -88,9 +139,9 @@ impl Node for Server {
                 Op::SendToChosen => {
                     let own = ctx.address();
                     let to = ctx.choose((0..self.nodes).map(address).filter(|other| *other != own));
-                    ctx.send(to, self.value);
+                    ctx.send(to, Packed::new(self.seed, self.value));
                 }
-                Op::Persist => ctx.persist(self.value),
+                Op::Persist => ctx.persist(Packed::new(self.seed, self.value)),
             }
         }
     }
@@ -106,7 +157,9 @@ struct Rule {
 }
 
 struct Case {
-    made: Server,
+    made: Server<0>,
+    /// Whether the second node is of kind 1.
+    mixed: bool,
     /// The actions with the values 1 and 2.
     rules: [Rule; 2],
     crashes: u8,
@@ -169,9 +222,13 @@ fn shown(view: &View<'_>) -> Vec<Shown> {
     let one = |node| {
         let timers = view.timers(node).iter();
         Shown {
-            fields: view.node::<Server>(node).map(|server| (server.value, server.fuel)),
+            fields: view
+                .node::<Server<0>>(node)
+                .map(|server| (server.value, server.fuel))
+                .or_else(|| view.node::<Server<1>>(node).map(|server| (server.value, server.fuel))),
             timers: timers.map(|t| (t.timer.to().unwrap(), t.length.at_most().as_secs() as u8)).collect(),
-            durable: view.durable(node).map(|durable| durable.to().unwrap()),
+            // Walks decode it only at a crash.
+            durable: view.durable(node).map(|durable| durable.to::<Packed>().unwrap().received()),
         }
     };
     view.addresses().map(one).collect()
@@ -180,26 +237,48 @@ fn shown(view: &View<'_>) -> Vec<Shown> {
 impl Case {
     fn draw(seed: u64) -> Self {
         let mut dice = Dice::new(!seed);
-        let nodes = 2 + dice.below(2);
+        let (nodes, mixed) = (2 + dice.below(2), seed % 6 == 1);
         let rules = [(); 2].map(|()| Rule {
             nodes: if dice.once_in(4) { 1 + dice.below(nodes) } else { nodes },
             unless: dice.below(4),
             each: dice.once_in(2).then(|| dice.below(3)),
-            total: dice.once_in(4).then(|| dice.below(3)),
+            total: (dice.once_in(4) && !mixed).then(|| dice.below(3)),
         });
         let made = Server { seed, nodes, value: 0, fuel: 2 + u8::from(nodes == 2 && dice.once_in(2)) };
         let links =
             if dice.once_in(2) { Links::Duplicating } else { Links::ALL[usize::from(1 + dice.below(3))] };
-        Self { made, rules, links, crashes: dice.once_in(3).into(), timers_on: !dice.once_in(10) }
+        let crashes = if dice.once_in(2) { 1 + u8::from(nodes == 2 && dice.once_in(2)) } else { 0 };
+        Self { made, mixed, rules, links, crashes, timers_on: !dice.once_in(10) }
+    }
+
+    fn kind(&self, node: u8) -> u8 {
+        u8::from(self.mixed && node == 1)
     }
 
     fn system(&self) -> System {
         let mut system = System::new();
         system.set_links(self.links);
-        (0..self.made.nodes).for_each(|node| system.add(address(node), self.made.clone()).unwrap());
+        let Server { seed, nodes, value, fuel } = self.made;
+        for node in 0..nodes {
+            match self.kind(node) {
+                0 => system.add(address(node), self.made.clone()).unwrap(),
+                _ => system.add(address(node), Server::<1> { seed, nodes, value, fuel }).unwrap(),
+            }
+        }
+        self.add_actions::<0>(&mut system);
+        self.add_actions::<1>(&mut system);
+        system
+    }
+
+    fn add_actions<const KIND: u8>(&self, system: &mut System) {
         for (value, rule) in (1_u8..).zip(self.rules) {
-            let guard = move |server: &Server| server.fuel > 0 && server.value != rule.unless;
-            let mut action = Action::new(value).at((0..rule.nodes).map(address)).when(guard);
+            let nodes: Vec<Address> =
+                (0..rule.nodes).filter(|node| self.kind(*node) == KIND).map(address).collect();
+            if nodes.is_empty() {
+                continue;
+            }
+            let guard = move |server: &Server<KIND>| server.fuel > 0 && server.value != rule.unless;
+            let mut action = Action::new(value).at(nodes).when(guard);
             if let Some(each) = rule.each {
                 action = action.budget_per_node(each.into());
             }
@@ -208,7 +287,6 @@ impl Case {
             }
             system.add_action(action).unwrap();
         }
-        system
     }
 
     fn settings(&self) -> Settings {
@@ -233,8 +311,8 @@ impl Case {
                 own.timers.remove(own.timers.iter().position(|t| *t == (timer, length)).unwrap()).0
             }
         };
-        let mut unused = picks.iter();
-        for op in program(self.made.seed, key, value).into_iter().filter(|_| fuel > 0) {
+        let (mut unused, mut older) = (picks.iter(), own.timers.len());
+        for op in program(self.made.seed, self.kind(me), key, value).into_iter().filter(|_| fuel > 0) {
             let options = match op {
                 Op::AddChosen => vec![0, 1],
                 Op::SendToChosen => (0..self.made.nodes).filter(|other| *other != me).collect(),
@@ -246,14 +324,19 @@ impl Case {
             };
             let own = &mut world.at(me).shown;
             if let Op::Cancel(timer) | Op::Reset(timer, _) = op {
+                older -= own.timers[..older].iter().filter(|(other, _)| *other == timer).count();
                 own.timers.retain(|(other, _)| *other != timer);
             }
+            let received = Packed::new(self.made.seed, value).received();
             match op {
                 Op::Cancel(_) => {}
-                Op::Set(timer, length) | Op::Reset(timer, length) => own.timers.push((timer, length)),
+                Op::Set(timer, length) | Op::Reset(timer, length) => {
+                    own.timers.push((timer, length));
+                    own.timers[older..].sort_by_key(|(_, length)| *length);
+                }
                 Op::AddOne | Op::AddChosen => value = (value + pick) % 3,
                 Op::SendToChosen => {
-                    world.sent.push((me, pick, value));
+                    world.sent.push((me, pick, received));
                     world.sent.sort_by_key(|(from, to, message)| {
                         (*from, *to, (!self.links.keep_order()).then_some(*message))
                     });
@@ -263,11 +346,10 @@ impl Case {
                     has_sent = true;
                 }
                 Op::Persist => {
-                    let may_crash = key != START || !picks.is_empty();
-                    if may_crash && own.durable != Some(value) && (has_sent || own.durable != saved) {
+                    if own.durable != Some(received) && (has_sent || own.durable != saved) {
                         worlds.push(world.crashed(me));
                     }
-                    world.at(me).shown.durable = Some(value);
+                    world.at(me).shown.durable = Some(received);
                 }
             }
         }
@@ -279,12 +361,19 @@ impl Case {
     fn successors(&self, world: &World, me: u8) -> Vec<World> {
         let one = &world.nodes[usize::from(me)];
         let handle = |input, picks: &[u8]| self.handle(world.clone(), me, input, picks);
-        let mut next = vec![world.crashed(me)];
+        let holds_message =
+            self.links == Links::ReliableFifo && matches!(one.open, Some((Input::Message(..), ..)));
+        let mut next = Vec::from_iter((!holds_message).then(|| world.crashed(me)));
         if let Some((input, picks, options)) = &one.open {
             next.extend(options.iter().flat_map(|option| handle(*input, &[picks, &[*option][..]].concat())));
             return next;
         }
-        let Some((value, fuel)) = one.shown.fields else { return handle(Input::Restart, &[]) };
+        let Some((value, fuel)) = one.shown.fields else {
+            // A crash in `recover` may change nothing but the budgets, which is no step.
+            let mut next = handle(Input::Restart, &[]);
+            next.retain(|next| (&next.nodes, &next.sent) != (&world.nodes, &world.sent));
+            return next;
+        };
         for (place, &(from, to, message)) in world.sent.iter().enumerate() {
             let head = world.sent.partition_point(|other| (other.0, other.1) < (from, to));
             let gone = match self.links {
@@ -318,17 +407,32 @@ impl Case {
         next
     }
 
-    /// All reachable worlds by depth, unless there are many.
+    /// Whether every handler, with all its choices, leaves a world as it is.
+    fn is_deadlocked(&self, world: &World) -> bool {
+        (0..self.made.nodes)
+            .all(|me| world.nodes[usize::from(me)].open.is_none() && self.returns(world, world, me))
+    }
+
+    fn returns(&self, origin: &World, world: &World, me: u8) -> bool {
+        let next = self.successors(world, me).into_iter().filter(|next| next.crashes == origin.crashes);
+        next.into_iter().all(|next| {
+            next == *origin || next.nodes[usize::from(me)].open.is_some() && self.returns(origin, &next, me)
+        })
+    }
+
+    /// All reachable worlds by depth, unless there are many. Each crash in an `init` counts as one event.
     fn enumerate(&self) -> Option<Vec<Vec<World>>> {
         let nodes = 0..self.made.nodes;
         let new = World { nodes: vec![One::default(); nodes.len()], ..World::default() };
-        let start = nodes.clone().fold(new, |world, me| self.handle(world, me, Input::Init, &[]).remove(0));
-        let (mut seen, mut levels) = (BTreeSet::from([start.clone()]), vec![vec![start]]);
-        while seen.len() < 600 {
-            let next = levels
-                .last()?
-                .iter()
-                .flat_map(|world| nodes.clone().flat_map(|me| self.successors(world, me)));
+        let starts = nodes.clone().fold(vec![new], |worlds, me| {
+            worlds.into_iter().flat_map(|world| self.handle(world, me, Input::Init, &[])).collect()
+        });
+        let (mut seen, mut levels) = (BTreeSet::new(), Vec::<Vec<World>>::new());
+        while seen.len() < 800 {
+            let last = levels.last().into_iter().flatten();
+            let next = last.flat_map(|world| nodes.clone().flat_map(|me| self.successors(world, me)));
+            let next =
+                next.chain(starts.iter().filter(|start| usize::from(start.crashes) == levels.len()).cloned());
             let next: Vec<World> =
                 next.filter(|world| world.crashes <= self.crashes && seen.insert(world.clone())).collect();
             if next.is_empty() {
@@ -354,7 +458,7 @@ fn noting<R>(settings: Settings, search: impl FnOnce(&Settings) -> R) -> (R, BTr
 #[test]
 fn searches_agree_with_the_enumeration() {
     let mut covered: BTreeMap<&str, u32> = BTreeMap::new();
-    for seed in 0..500 {
+    for seed in 0..700 {
         let (_naming, case) = (Naming("effects", seed), Case::draw(seed));
         let Some(levels) = case.enumerate() else { continue };
         let counts: Vec<u64> = levels.iter().map(|level| level.len() as u64).collect();
@@ -368,6 +472,18 @@ fn searches_agree_with_the_enumeration() {
         assert_eq!((&plain.verdict, &plain.stats.levels), (&Verdict::Exhausted, &counts));
         assert_eq!(seen, expected);
 
+        if seed % 8 == 0 {
+            let resumed = search_on_disk(&starts, &settings, &mut Dice::new(seed), true);
+            assert_eq!(
+                (&resumed.verdict, &resumed.stats.digests),
+                (&Verdict::Exhausted, &plain.stats.digests)
+            );
+        }
+
+        let deadlock = levels.iter().position(|level| level.iter().any(|world| case.is_deadlocked(world)));
+        let stuck = search::bfs(start, &settings.clone().stuck_unless(Predicate::never()));
+        assert_eq!(stuck.trace.map(|trace| trace.found_len), deadlock);
+
         let shares = case.rules.iter().any(|rule| rule.total.is_some() && rule.nodes > 1);
         let (reduced, seen) =
             noting(settings.clone(), |settings| reduce_in_all_ways(&starts, settings, seed));
@@ -378,7 +494,14 @@ fn searches_agree_with_the_enumeration() {
         let folded = search::bfs(start, &Settings { symmetry: true, ..settings.clone() });
         assert_eq!(folded.stats.represented, counts);
         let is_symmetric = !folded.coverage.symmetry.starts_with("off");
-        let are_alike = case.rules.iter().all(|rule| rule.nodes == case.made.nodes);
+        let crashes_in_init = case.crashes > 0
+            && case
+                .handle(World { nodes: vec![One::default(); 3], ..World::default() }, 0, Input::Init, &[])
+                .len()
+                > 1;
+        let are_alike =
+            case.rules.iter().all(|rule| rule.nodes == case.made.nodes) && !case.mixed && !crashes_in_init;
+        assert!(!(is_symmetric && case.mixed && case.made.nodes == 2));
         assert!(is_symmetric || shares || case.links.consume() || !are_alike, "{}", folded.coverage.symmetry);
 
         let walks = RandomDfs { seed, probes: Some(40) };
@@ -392,7 +515,8 @@ fn searches_agree_with_the_enumeration() {
         assert!(matches!(found.verdict, Verdict::Violated { .. }), "{:?}", found.verdict);
         let trace = found.trace.unwrap();
         assert_eq!(Some(trace.events.len()), depth);
-        for state in search::replay(&trace, &settings.delivery).unwrap() {
+        let is_decodable = !matches!(Packed::new(seed, 0), Packed::Untagged(_));
+        for state in search::replay(&trace, &settings.delivery).unwrap().iter().filter(|_| is_decodable) {
             for (i, (_, made)) in system.nodes().enumerate() {
                 let bytes = state.local(i).encode().unwrap();
                 let rebuilt = Local::new(made.boxed()).rebuild(&bytes).unwrap();
@@ -404,6 +528,15 @@ fn searches_agree_with_the_enumeration() {
         for (what, is_covered) in [
             ("any", true),
             ("shared budgets", shares),
+            ("two types", case.mixed),
+            ("deadlocks", deadlock.is_some()),
+            ("crashes in init", crashes_in_init),
+            ("two crashes", case.crashes == 2),
+            ("undecodable values and crashes", !is_decodable && case.crashes > 0),
+            (
+                "skipped fields and crashes",
+                matches!(Packed::new(seed, 0), Packed::Skipping { .. }) && case.crashes > 0,
+            ),
             (case.links.name(), chooses),
             ("choices and crashes", chooses && case.crashes > 0),
             ("choices and symmetry", chooses && is_symmetric),

@@ -49,7 +49,9 @@ fn a_message_is_not_starved_by_losses_or_open_choices() {
                 .verdict
                 .word()
         };
-        assert_eq!([true, false].map(verdict), ["exhausted", "livelock"], "{links}");
+        // Where messages stay in the network, a round changes nothing.
+        let ignored = if links.consume() { "livelock" } else { "stuck" };
+        assert_eq!([true, false].map(verdict), ["exhausted", ignored], "{links}");
     }
 }
 

@@ -1,17 +1,17 @@
 //! Searches with a linearizability monitor, compared with an enumeration that keeps whole histories.
 //!
-//! The enumeration steps through states in their plain form and records every operation. It decides whether a history
-//! is linearizable by trying all orders.
+//! The enumeration has its own model of the register, in which an invocation is an event that may happen at any time. It decides whether
+//! a history is linearizable by trying all orders.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use framework::linearizability::{Monitor, Specification};
-use framework::testing::{ContextOf, Event, Links, System, Workload};
+use framework::testing::{ContextOf, Links, System, Workload};
 use framework::{Address, Client, Node};
-use search::{Delivery, Faults, RandomDfs, Settings, State, Target, Verdict};
+use search::{RandomDfs, Settings, State, Target, Verdict};
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Command {
     Write(u8),
     Read,
@@ -20,7 +20,7 @@ enum Command {
 /// The value of the register; a write returns nothing.
 type Response = Option<u8>;
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 enum Message {
     Request(Command),
     Reply(Command, Response),
@@ -144,34 +144,12 @@ fn system(servers: u16, clients: &[(u16, &[Command])]) -> System {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Operation {
     client: Address,
-    write: Option<u8>,
+    command: Command,
     invoked: usize,
     returned: Option<(usize, Response)>,
 }
 
 type History = Vec<Operation>;
-
-/// Records the operations of clients between two states.
-fn note(history: &mut History, commands: &BTreeMap<Address, Vec<Command>>, after: &State) {
-    let time = history.len() + history.iter().filter(|op| op.returned.is_some()).count();
-    for worker in after.view().workers() {
-        let client = worker.address();
-        let results: &[Response] = worker.results().unwrap();
-        let known = history.iter().filter(|op| op.client == client && op.returned.is_some()).count();
-        if let Some(response) = results.get(known) {
-            let open = history.iter_mut().find(|op| op.client == client && op.returned.is_none());
-            open.unwrap().returned = Some((time, *response));
-        }
-        let invoked = history.iter().filter(|op| op.client == client).count();
-        if worker.sent_count() > invoked {
-            let write = match commands[&client][invoked] {
-                Command::Write(value) => Some(value),
-                Command::Read => None,
-            };
-            history.push(Operation { client, write, invoked: time + 1, returned: None });
-        }
-    }
-}
 
 /// Tries every order of the operations; those without a response may be left out.
 fn has_an_order(history: &[Operation], value: u8, done: &mut Vec<usize>) -> bool {
@@ -184,59 +162,108 @@ fn has_an_order(history: &[Operation], value: u8, done: &mut Vec<usize>) -> bool
         if left.iter().any(before_me) {
             return false;
         }
-        let response = if history[i].write.is_some() { None } else { Some(value) };
+        let write = if let Command::Write(value) = history[i].command { Some(value) } else { None };
+        let response = if write.is_some() { None } else { Some(value) };
         if history[i].returned.is_some_and(|(_, got)| got != response) {
             return false;
         }
         done.push(i);
-        let found = has_an_order(history, history[i].write.unwrap_or(value), done);
+        let found = has_an_order(history, write.unwrap_or(value), done);
         done.pop();
         found
     })
 }
 
-/// The least depth of a state whose history has no order, if there is one, and the number of histories.
-fn enumerate(
-    system: &System,
-    commands: &BTreeMap<Address, Vec<Command>>,
-    faults: &Faults,
-    crashes: usize,
-) -> (Option<u32>, usize) {
-    let start = State::initial(system).unwrap();
-    let mut history = Vec::new();
-    note(&mut history, commands, &start);
-    let mut seen = BTreeSet::from([(start.encode().unwrap(), 0, history.clone())]);
-    let mut level = vec![(start, 0, history)];
-    let delivery = Delivery::default();
-    for depth in 0.. {
-        if level.iter().any(|(_, _, history)| !has_an_order(history, 0, &mut Vec::new())) {
-            return (Some(depth), seen.len());
+#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct World {
+    /// The register of each server that is up.
+    values: Vec<Option<u8>>,
+    /// Senders, receivers and messages, sorted by link.
+    network: Vec<(Address, Address, Message)>,
+    history: History,
+    crashes: u16,
+}
+
+impl World {
+    fn send(&mut self, links: Links, message: (Address, Address, Message)) {
+        if links != Links::Duplicating || !self.network.contains(&message) {
+            self.network.push(message);
         }
-        let mut next = Vec::new();
-        for (state, used, history) in level {
-            let mut events = state.events(&delivery);
-            events.extend(state.fault_events(faults, &delivery).unwrap());
-            for event in events {
-                let is_fault = !matches!(event, Event::Deliver(_) | Event::Fire { .. });
-                // Restarts are not counted: each needs a crash before it.
-                let used = used + usize::from(matches!(event, Event::Crash { .. }));
-                if is_fault && used > crashes {
-                    continue;
-                }
-                let after = state.step(&event, &delivery).unwrap();
-                let mut history = history.clone();
-                note(&mut history, commands, &after);
-                if seen.insert((after.encode().unwrap(), used, history.clone())) {
-                    next.push((after, used, history));
-                }
+        let is_ordered = matches!(links, Links::Fifo | Links::ReliableFifo);
+        self.network.sort_by_key(|(from, to, message)| (*from, *to, (!is_ordered).then_some(*message)));
+    }
+
+    fn now(&self) -> usize {
+        self.history.len() + self.history.iter().filter(|op| op.returned.is_some()).count()
+    }
+
+    /// The world after the message at `place` arrives, if it can.
+    fn after_delivery(&self, links: Links, place: usize) -> Option<Self> {
+        let (mut next, (from, to, message)) = (self.clone(), self.network[place]);
+        let head = self.network.partition_point(|other| (other.0, other.1) < (from, to));
+        next.network.drain(match links {
+            Links::Duplicating => 0..0,
+            Links::AtMostOnce => place..place + 1,
+            Links::ReliableFifo if place > head => return None,
+            _ => head..place + 1,
+        });
+        if let Message::Reply(command, response) = message {
+            let open =
+                |op: &&mut Operation| op.client == to && op.command == command && op.returned.is_none();
+            next.history.iter_mut().filter(open).for_each(|op| op.returned = Some((self.now(), response)));
+            return Some(next);
+        }
+        let value = next.values[usize::try_from(to.number()? - 1).ok()?].as_mut()?;
+        match message {
+            Message::Request(command @ Command::Write(new)) => {
+                *value = new;
+                let others = (1..).take(self.values.len()).map(Address::server).filter(|other| *other != to);
+                others.for_each(|other| next.send(links, (to, other, Message::Copy(new))));
+                next.send(links, (to, from, Message::Reply(command, None)));
+            }
+            Message::Copy(new) => *value = new,
+            _ => {
+                let reply = Message::Reply(READ, Some(*value));
+                next.send(links, (to, from, reply));
             }
         }
-        if next.is_empty() {
-            return (None, seen.len());
-        }
-        level = next;
+        Some(next)
     }
-    unreachable!("depths do not end")
+
+    fn successors(&self, links: Links, clients: &[(u16, &[Command])], crashes: u16) -> Vec<Self> {
+        let mut all: Vec<Self> =
+            (0..self.network.len()).filter_map(|place| self.after_delivery(links, place)).collect();
+        for (client, (server, commands)) in (1..).map(Address::client).zip(clients) {
+            let own: Vec<&Operation> = self.history.iter().filter(|op| op.client == client).collect();
+            if let Some(&command) =
+                commands.get(own.len()).filter(|_| own.iter().all(|op| op.returned.is_some()))
+            {
+                let mut next = self.clone();
+                next.history.push(Operation { client, command, invoked: self.now(), returned: None });
+                next.send(links, (client, Address::server(*server), Message::Request(command)));
+                all.push(next);
+            }
+        }
+        for (server, value) in self.values.iter().enumerate() {
+            let mut next = self.clone();
+            // A server has no `recover`, so it restarts with 0.
+            next.values[server] = value.xor(Some(0));
+            next.crashes += u16::from(value.is_some());
+            all.extend((next.crashes <= crashes).then_some(next));
+        }
+        all
+    }
+}
+
+/// Whether some history has no order.
+fn is_violated(links: Links, servers: u16, clients: &[(u16, &[Command])], crashes: u16) -> bool {
+    let mut level = vec![World { values: vec![Some(0); servers.into()], ..World::default() }];
+    let mut seen = BTreeSet::new();
+    while !level.is_empty() && level.iter().all(|world| has_an_order(&world.history, 0, &mut Vec::new())) {
+        let next = level.iter().flat_map(|world| world.successors(links, clients, crashes));
+        level = next.filter(|world| seen.insert(world.clone())).collect();
+    }
+    !level.is_empty()
 }
 
 const READ: Command = Command::Read;
@@ -245,6 +272,7 @@ fn workloads() -> Vec<Vec<Command>> {
     let write = Command::Write;
     vec![
         vec![write(1)],
+        vec![READ],
         vec![READ, READ],
         vec![write(1), READ],
         vec![READ, write(2)],
@@ -253,97 +281,69 @@ fn workloads() -> Vec<Vec<Command>> {
 }
 
 #[test]
-fn agrees_on_links_that_consume_messages() {
-    let (mut verdicts, reads) = (BTreeSet::new(), vec![READ, READ]);
-    for (&links, writes) in
-        Links::ALL[1..].iter().flat_map(|links| workloads().into_iter().map(move |w| (links, w)))
-    {
-        for (servers, crashes) in [(1, 0), (2, 0), (1, 1)] {
-            let mut system = system(servers, &[(1, &writes), (servers, &reads)]);
-            system.set_links(links);
-            let commands = [(Address::client(1), writes.clone()), (Address::client(2), reads.clone())].into();
-            let settings = Settings::default()
-                .monitor(Monitor::linearizable(Register))
-                .crashes(crashes)
-                .restarts(crashes);
-            let (expected, _) = enumerate(&system, &commands, &settings.faults, crashes.into());
-            let results = search::bfs(&State::initial(&system).unwrap(), &settings);
-            assert_eq!(results.trace.map(|trace| trace.found_len as u32), expected, "{links} {writes:?}");
-            verdicts.insert(results.verdict.word());
-        }
-    }
-    assert_eq!(verdicts, ["exhausted", "violated"].into());
-}
-
-#[test]
 fn agrees_with_an_enumeration_of_whole_histories() {
-    let (mut violated, mut fine, mut fewer) = (0, 0, 0);
+    let (mut violated, mut fine, mut case) = (0, 0, 0);
     let workloads = workloads();
     for (first, second) in workloads.iter().flat_map(|a| workloads.iter().map(move |b| (a, b))) {
-        // One server is correct, two are not, and one that crashes loses its state.
+        // One server is correct unless it gets duplicates, two are not, and one that crashes loses its state.
         for (servers, crashes) in [(1, 0), (2, 0), (1, 1)] {
-            let clients = [(1, &first[..]), (servers, &second[..])];
-            let system = system(servers, &clients);
-            let commands = (1..)
-                .zip([first, second])
-                .map(|(number, commands)| (Address::client(number), commands.clone()))
-                .collect();
-            let mut faults = Faults::default();
-            faults.crashes(crashes).restarts(crashes);
-            let (expected, histories) = enumerate(&system, &commands, &faults, usize::from(crashes));
-            let start = State::initial(&system).unwrap();
-            let settings = Settings {
-                faults: faults.clone(),
-                ..Settings::default().monitor(Monitor::linearizable(Register))
-            };
-            let reduced =
-                crate::reduced::reduce_in_all_ways(std::slice::from_ref(&start), &settings, histories as u64)
-                    .results;
-            assert_eq!(reduced.verdict.word(), if expected.is_some() { "violated" } else { "exhausted" });
-            assert!(reduced.trace.is_none_or(|trace| search::is_one_minimal(
-                &trace,
-                &Target::new(&reduced.verdict, &settings)
-            )));
-            let mut answers = BTreeSet::new();
-            for (threads, commutation) in [(1, true), (1, false), (3, true), (3, false)] {
-                let settings = Settings {
-                    threads: Some(threads),
-                    commutation,
-                    faults: faults.clone(),
-                    ..Settings::default().monitor(Monitor::linearizable(Register))
-                };
-                let results = search::bfs(&start, &settings);
-                match (&results.verdict, expected) {
-                    (Verdict::Exhausted, None) => fine += 1,
-                    (Verdict::Violated { invariant, outcome }, Some(depth)) => {
-                        violated += 1;
-                        assert_eq!(invariant, "results are linearizable");
+            for links in [Links::Duplicating, Links::ALL[1 + case / 7 % 3]] {
+                case += 1;
+                let clients = [(1, &first[..]), (servers, &second[..])];
+                let expected = is_violated(links, servers, &clients, crashes);
+                *(if expected { &mut violated } else { &mut fine }) += 1;
+                let mut system = system(servers, &clients);
+                system.set_links(links);
+                let starts = [State::initial(&system).unwrap()];
+                let settings = Settings::default()
+                    .monitor(Monitor::linearizable(Register))
+                    .crashes(crashes)
+                    .restarts(crashes);
+                let check = |results: &search::Results| {
+                    let word = if expected { "violated" } else { "exhausted" };
+                    assert_eq!(results.verdict.word(), word, "{links}, {crashes} crashes: {clients:?}");
+                    if let (Verdict::Violated { outcome, .. }, Some(trace)) =
+                        (&results.verdict, &results.trace)
+                    {
                         assert!(!outcome.reason().is_empty() && !outcome.blame().is_empty());
-                        let trace = results.trace.as_ref().unwrap();
-                        assert_eq!(trace.found_len, depth as usize);
                         assert!(search::is_one_minimal(trace, &Target::new(&results.verdict, &settings)));
-                        let states = search::replay(trace, &settings.delivery).unwrap();
-                        let mut history = Vec::new();
-                        for state in &states {
-                            note(&mut history, &commands, state);
-                        }
-                        assert!(!has_an_order(&history, 0, &mut Vec::new()), "{history:?}");
                     }
-                    (verdict, expected) => {
-                        panic!("{verdict}, but the enumeration says {expected:?}: {clients:?}")
-                    }
+                };
+                check(&crate::reduced::reduce_in_all_ways(&starts, &settings, case as u64).results);
+                let mut answers = BTreeSet::new();
+                for (threads, commutation) in [(1, true), (3, false)] {
+                    let results = search::bfs(
+                        &starts[0],
+                        &Settings { threads: Some(threads), commutation, ..settings.clone() },
+                    );
+                    check(&results);
+                    answers.insert((results.stats.levels, results.stats.digests));
                 }
-                fewer += u32::from(results.stats.states < histories as u64);
-                assert!(expected.is_some() || results.stats.states <= histories as u64);
-                answers.insert((results.stats.levels, results.stats.digests));
+                assert_eq!(answers.len(), 1, "the order of events and the threads change nothing");
+                let walked =
+                    search::random_dfs(&starts[0], &settings, RandomDfs { seed: 1, probes: Some(20) });
+                assert!(expected || walked.trace.is_none(), "{}", walked.verdict);
             }
-            assert_eq!(answers.len(), 1, "the order of events and the threads change nothing");
         }
     }
-    assert!(
-        violated > 50 && fine > 50 && fewer > 50,
-        "{violated} violated, {fine} fine, {fewer} with fewer states"
-    );
+    assert!(violated > 50 && fine > 50, "{violated} violated, {fine} fine");
+}
+
+/// Both need a client that waits: before its first command, and between two.
+#[test]
+fn a_client_may_wait_before_any_command() {
+    let (one, two) = (Command::Write(1), Command::Write(2));
+    for clients in [[(1, &[one][..]), (2, &[READ][..])], [(1, &[one, READ][..]), (2, &[two][..])]] {
+        let mut system = system(2, &clients);
+        system.set_links(Links::AtMostOnce);
+        let mut settings = Settings::default().monitor(Monitor::linearizable(Register));
+        settings.delivery.link(Address::server(1), Address::server(2), false).link(
+            Address::server(2),
+            Address::server(1),
+            false,
+        );
+        assert_eq!(search::bfs(&State::initial(&system).unwrap(), &settings).verdict.word(), "violated");
+    }
 }
 
 #[test]

@@ -763,7 +763,7 @@ where
     fn init(&mut self, ctx: &mut Context<Liar<u8>, Liar<u16>>) {
         ctx.send(ctx.address(), Liar { value: 1 });
         ctx.send(ctx.address(), Liar { value: 2 });
-        ctx.set_timer(Liar { value: 3 }, Duration::from_millis(5));
+        ctx.set_timer(Liar { value: 3 }, Duration::from_millis(4)..=Duration::from_millis(5));
         ctx.set_timer(Liar { value: 4 }, Duration::from_millis(4));
     }
 

@@ -34,6 +34,7 @@ pub(crate) fn exit_code(verdict: &Verdict) -> ExitCode {
         Verdict::BudgetSpent(Budget::Depth | Budget::States | Budget::Time | Budget::Probes) => {
             ExitCode::BudgetSpent
         }
+        Verdict::Refused { .. } => ExitCode::Usage,
         Verdict::Canceled => ExitCode::Canceled,
         // A verdict that this crate does not know is not a success.
         _ => ExitCode::Internal,

@@ -86,7 +86,9 @@ impl Local {
             out.push(3);
         }
         match &self.durable {
-            Some(durable) => part(out, durable),
+            Some(durable) => {
+                part_with(out, durable, durable.undecodable().and_then(|_| durable.beyond_bytes()))
+            }
             None => out.push(0),
         }
         number(out, node_len);
@@ -107,11 +109,21 @@ pub(super) fn timer(out: &mut Vec<u8>, pending: &PendingTimer) {
     part(out, &pending.timer);
 }
 
+/// The flag in the mark of a payload whose bytes are followed by [a text](Payload::beyond_bytes).
+const HAS_TEXT: u8 = 8;
+
 /// Appends a payload; a mark keeps a worker's own timers apart from its client's.
 pub(super) fn part(out: &mut Vec<u8>, payload: &Payload) {
-    out.push(if payload.get::<NextCommand>().is_some() { 2 } else { 1 });
-    number(out, payload.bytes().len());
-    out.extend_from_slice(payload.bytes());
+    part_with(out, payload, payload.beyond_bytes());
+}
+
+fn part_with(out: &mut Vec<u8>, payload: &Payload, text: Option<&str>) {
+    let mark = if payload.get::<NextCommand>().is_some() { 2 } else { 1 };
+    out.push(if text.is_some() { mark | HAS_TEXT } else { mark });
+    for bytes in [payload.bytes()].into_iter().chain(text.map(str::as_bytes)) {
+        number(out, bytes.len());
+        out.extend_from_slice(bytes);
+    }
 }
 
 /// Reads the bytes that [`Local::encode`] appends to those of a node. They may come from a file of a stranger.
@@ -147,10 +159,17 @@ impl<'a> Reader<'a> {
 
     /// The mark of a payload and its bytes.
     pub(super) fn part(&mut self) -> Option<(u8, &'a [u8])> {
-        let [mark] = self.take()?;
+        let ([mark], part) = (self.take()?, self.counted()?);
+        if mark & HAS_TEXT != 0 {
+            self.counted()?;
+        }
+        Some((mark & !HAS_TEXT, part))
+    }
+
+    fn counted(&mut self) -> Option<&'a [u8]> {
         let len = self.number()?;
-        let (part, rest) = self.0.split_at_checked(len)?;
+        let (bytes, rest) = self.0.split_at_checked(len)?;
         self.0 = rest;
-        Some((mark, part))
+        Some(bytes)
     }
 }

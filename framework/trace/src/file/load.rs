@@ -119,7 +119,7 @@ enum Inconsistent {
     TooMany(usize, &'static str, usize),
     #[error("it has {0} predicates, but says of {1} whether they hold in a state")]
     Truth(usize, usize),
-    #[error("`{0}` crashes during something that is neither a message nor a timer")]
+    #[error("`{0}` crashes during a crash")]
     CrashDuring(String),
     #[error("`{0}` crashes while another node is at work")]
     CrashElsewhere(String),
@@ -252,7 +252,7 @@ impl TraceFile {
             Happening::Timer { timer, .. } => self.check_timer(timer)?,
             Happening::Crash { node, during: Some(interrupted) } => {
                 let event = &*interrupted.event;
-                if !matches!(event, Happening::Deliver { .. } | Happening::Timer { .. }) {
+                if matches!(event, Happening::Crash { .. }) {
                     return Err(Inconsistent::CrashDuring(node.escape_debug().to_string()));
                 }
                 self.check_event(event)?;

@@ -591,7 +591,9 @@ impl TraceFile {
     /// The verb for the restart of a node: it `starts` if it has not crashed before, as one that was added later.
     pub fn restarts(&self, node: &str) -> &'static str {
         let events = self.history.iter().chain(self.steps.iter().map(|step| &step.event));
-        let mut crashes = events.filter(|event| matches!(event, Happening::Crash { .. }));
+        let is_first_start = |event: &Happening| matches!(event, Happening::Crash { during: Some(during), .. } if matches!(*during.event, Happening::Restart { .. }));
+        let mut crashes =
+            events.filter(|event| matches!(event, Happening::Crash { .. }) && !is_first_start(event));
         if crashes.any(|event| self.node_of(event) == node) { "restarts" } else { "starts" }
     }
 

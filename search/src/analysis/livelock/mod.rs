@@ -35,6 +35,7 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
     }
     // Runs end where they reach the goal.
     let settings = settings.prune(goal.clone()).stuck_unless(goal.clone());
+    let starts = &State::with_crashes_in_init(starts, &settings);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,
         Err(results) => return *results,

@@ -7,7 +7,6 @@ use framework::testing::Locals;
 
 use super::components::ALONE;
 use crate::analysis::predecessors::Numbers;
-use crate::model::faults::Used;
 use crate::storage::space::{ComponentId, EventId};
 use crate::storage::visited::{StateIndex, record_of, shard_of};
 use crate::strategy::bfs::Bfs;
@@ -88,7 +87,7 @@ impl<'a> Region<'a> {
     fn steps(self, ids: &[ComponentId]) -> Vec<(Place, Option<StateIndex>)> {
         let (mut steps, mut after) = (Vec::new(), Vec::new());
         self.bfs.engine.space.for_each_step(ids, |node, event, successor| {
-            if self.bfs.engine.space.faults_of(event) != Used::CRASH
+            if !self.bfs.engine.space.crashes(event)
                 && !self.bfs.engine.space.loses_messages(ids, node, event)
             {
                 let to = successor

@@ -94,6 +94,7 @@ pub fn can_always_finish_within(
         ..settings.clone()
     };
     let undecided = |reason: String| FinishAnswer::NotDecided { reason, probe: None };
+    let starts = &State::with_crashes_in_init(starts, settings);
     let mut engine = match Engine::new(starts, &searched) {
         Ok(engine) => engine,
         Err(search) => {

@@ -3,13 +3,14 @@
 //! This is the obvious form, with one object per node. The engine has a more compact form for millions of states
 //! (`space`).
 
+pub(crate) mod init_crashes;
 mod network;
 
 use std::fmt;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crossbeam::channel::{self, RecvTimeoutError};
 use framework::Address;
@@ -23,7 +24,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::model::digest::{self, HandlerName};
 use crate::model::faults::Faults;
-use crate::model::handler::{CAUSES, try_debug};
+use crate::model::handler::{CAUSES, REPEATS, try_debug};
 use framework::testing::guard::{self, Panic};
 
 /// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
@@ -47,6 +48,12 @@ pub struct State {
     dropped: Arc<Vec<Envelope>>,
     history: Option<Arc<Link>>,
     depth: u32,
+    /// Whether it continues a [recorded run](Self::of_run), and not the nodes' `init`s.
+    pub(crate) is_recorded: bool,
+    /// The number of crashes in `init`, which are the first events of its history.
+    pub(crate) interrupted_inits: u32,
+    /// The initial state, if this one is a [further start](Self::with_crashes_in_init) of a search from there.
+    origin: Option<Arc<State>>,
     /// The supervision of every handler that runs in steps from here.
     supervision: &'static Supervision,
 }
@@ -204,7 +211,7 @@ impl State {
         let nodes = copied(system, supervision);
         std::thread::spawn(move || {
             // The receiver is gone if this took too long.
-            let _ = done.send(Self::run_inits_twice(&nodes, &at, supervision));
+            let _ = done.send(Self::run_checked_inits(&nodes, &at, supervision));
         });
         let poll = |pause| {
             Some(result.recv_timeout(pause))
@@ -231,14 +238,25 @@ impl State {
         })
     }
 
-    /// Runs every `init` twice: like any handler, it must be a function of the node.
-    fn run_inits_twice(
+    /// Runs every `init` several times: like any handler, it must be a function of the node.
+    fn run_checked_inits(
         system: &System,
         started: &AtomicUsize,
         supervision: &'static Supervision,
     ) -> Result<Self, StepError> {
-        let (state, again) =
-            (Self::run_inits(system, started, supervision)?, Self::run_inits(system, started, supervision)?);
+        let begun = Instant::now();
+        let state = Self::run_inits(system, started, supervision)?;
+        for _ in 0..2 * REPEATS {
+            state.compare_inits(&Self::run_inits(system, started, supervision)?)?;
+            if begun.elapsed() > INIT_TIME / 20 {
+                break;
+            }
+        }
+        Ok(state)
+    }
+
+    fn compare_inits(&self, again: &Self) -> Result<(), StepError> {
+        let (state, supervision) = (self, self.supervision);
         for (i, (local, other)) in state.locals.iter().zip(&again.locals).enumerate() {
             let _noted = note_init(supervision, state.addresses[i]);
             if supervision.try_debug {
@@ -262,7 +280,7 @@ impl State {
                 ))));
             }
         }
-        Ok(state)
+        Ok(())
     }
 
     /// Returns a state in the middle of a recorded run, with the messages that are on their way. It has no past.
@@ -286,6 +304,7 @@ impl State {
         let mut state = Self {
             initial: Arc::new(locals.clone()),
             locals,
+            is_recorded: true,
             ..Self::empty(addresses.into(), links, supervision)
         };
         for Envelope { from, to, message } in network {
@@ -307,6 +326,9 @@ impl State {
             dropped: Arc::default(),
             history: None,
             depth: 0,
+            is_recorded: false,
+            interrupted_inits: 0,
+            origin: None,
             supervision,
             addresses,
         }
@@ -450,30 +472,37 @@ impl State {
         events
     }
 
-    /// Returns the crashes and restarts that may happen here, if the budgets are not spent: for each node a crash, then
-    /// crashes in its handlers, or a restart.
+    /// Returns the crashes and restarts that may happen here, if the budgets are not spent: for each node a crash or a restart, then
+    /// crashes in its handlers. A crash in `recover` also uses a restart.
     ///
     /// # Errors
     ///
     /// When a handler panics or has no canonical bytes, which is only known by running it.
     pub fn fault_events(&self, faults: &Faults, delivery: &Delivery) -> Result<Vec<Event>, StepError> {
         let mut found = Vec::new();
-        let events = self.events(delivery);
+        let mut events = self.events(delivery);
         for (i, node) in self.addresses.iter().copied().enumerate() {
             let local = &self.locals[i];
             if !local.up {
                 found.push(Event::Restart { node });
-            } else if faults.may_crash(node, local.node.as_ref()) {
-                found.push(Event::Crash { node, during: None });
-                for event in events.iter().filter(|event| event.node() == node) {
-                    for persist in 0..self.interruptions(i, event)? {
-                        let during = Some(Interrupted { event: Box::new(event.clone()), persist });
-                        let crash = Event::Crash { node, during };
-                        match self.step(&crash, delivery) {
-                            Ok(_) => found.push(crash),
-                            Err(StepError::NoInterruption { .. }) => {}
-                            Err(error) => return Err(error),
-                        }
+                events.push(Event::Restart { node });
+            }
+            if !faults.may_crash(node, local.node.as_ref()) {
+                continue;
+            }
+            found.extend(local.may_crash(self.links).then_some(Event::Crash { node, during: None }));
+            for event in events.iter().filter(|event| event.node() == node) {
+                // A `recover` that fails does so in the restart itself.
+                let points = self
+                    .interruptions(i, event)
+                    .or_else(|error| if local.up { Err(error) } else { Ok(0) })?;
+                for persist in 0..points {
+                    let during = Some(Interrupted { event: Box::new(event.clone()), persist });
+                    let crash = Event::Crash { node, during };
+                    match self.step(&crash, delivery) {
+                        Ok(_) => found.push(crash),
+                        Err(StepError::NoInterruption { .. }) => {}
+                        Err(error) => return Err(error),
                     }
                 }
             }
@@ -501,12 +530,18 @@ impl State {
     /// When the event cannot happen here under these settings, or its handler panics.
     pub fn step(&self, event: &Event, delivery: &Delivery) -> Result<Self, StepError> {
         let i = self.can_happen(event, delivery)?;
-        let mut next = self.clone();
+        let mut next = Self { origin: None, ..self.clone() };
         next.consume(event);
+        if self.locals[i].up
+            && matches!(event.transition(), Transition::CrashIn { input: Input::Restart, .. })
+        {
+            next.unsend(i);
+            next.interrupted_inits += 1;
+        }
         let _noted = event.with_stimulus(|stimulus| self.note_step(i, event, stimulus))?;
-        next.run(i, event.transition())?;
+        let crashed = next.run(i, event.transition())?;
         if let Event::Crash { node, during: Some(interrupted) } = event
-            && next.locals[i].up
+            && !crashed
         {
             let (handler, persist) = (interrupted.event.handler(), interrupted.persist);
             return Err(StepError::NoInterruption { node: *node, handler, persist });
@@ -546,18 +581,20 @@ impl State {
         let local = &self.locals[i];
         match event {
             Event::Restart { .. } => {}
-            _ if !local.up => return Err(StepError::Down(node)),
-            Event::Crash { during: None, .. } => {}
             Event::Crash { during: Some(Interrupted { event, persist }), .. } => {
-                if event.node() != node || !matches!(**event, Event::Deliver(_) | Event::Fire { .. }) {
-                    return Err(StepError::NoInterruption {
-                        node,
-                        handler: event.handler(),
-                        persist: *persist,
-                    });
-                }
-                return self.can_happen(event, delivery);
+                return match **event {
+                    Event::Restart { node: other } if other == node && self.is_starting() => Ok(i),
+                    Event::Restart { .. } | Event::Deliver(_) | Event::Fire { .. }
+                        if event.node() == node =>
+                    {
+                        self.can_happen(event, delivery)
+                    }
+                    _ => Err(StepError::NoInterruption { node, handler: event.handler(), persist: *persist }),
+                };
             }
+            _ if !local.up => return Err(StepError::Down(node)),
+            Event::Crash { .. } if !local.may_crash(self.links) => return Err(StepError::Choosing(node)),
+            Event::Crash { .. } => {}
             Event::Deliver(envelope) => self.can_arrive(index(envelope.from)?, envelope, delivery)?,
             Event::Fire { timer: entry, .. } => {
                 let timer = || format!("{:?}", entry.timer);
@@ -595,22 +632,22 @@ impl State {
         }
     }
 
-    /// Runs a handler of node `i`, in place.
-    fn run(&mut self, i: usize, transition: Transition<'_>) -> Result<(), StepError> {
+    /// Runs a handler of node `i`, in place. Returns whether a crash interrupted it.
+    fn run(&mut self, i: usize, transition: Transition<'_>) -> Result<bool, StepError> {
         let address = self.addresses[i];
         let fault = |local: &Local, problem: String| {
             let handler = transition.input().map_or_else(|| "crash".to_owned(), Input::handler);
             HandlerFault::new(address, local.node.type_name(), handler, problem)
         };
         let mut local = Local::clone(&self.locals[i]);
-        let sent = match guard::catch(|| local.apply(address, transition)) {
-            Ok(Ok(applied)) => applied.sent,
+        let applied = match guard::catch(|| local.apply(address, transition)) {
+            Ok(Ok(applied)) => applied,
             Ok(Err(error)) => return Err(StepError::NotSerializable(fault(&local, error.to_string()))),
             Err(Panic { text }) => return Err(StepError::Panicked(fault(&self.locals[i], text))),
         };
-        self.send(i, sent);
+        self.send(i, applied.sent);
         self.locals[i] = Arc::new(local);
-        Ok(())
+        Ok(applied.is_interrupted)
     }
 
     /// Returns the canonical bytes: two states are the same exactly if these are equal.
@@ -629,6 +666,7 @@ impl State {
             for (to, message) in self.in_flight(i) {
                 framed(&mut out, to.to_string().as_bytes());
                 framed(&mut out, message.bytes());
+                message.beyond_bytes().into_iter().for_each(|text| framed(&mut out, text.as_bytes()));
             }
         }
         Ok(out)
@@ -638,11 +676,7 @@ impl State {
     /// both states share are not compared, so this is cheap for a step, which changes one node.
     pub fn is_same_state(&self, other: &Self) -> bool {
         let same_local = |(a, b): (&Arc<Local>, &Arc<Local>)| Arc::ptr_eq(a, b) || a.encode() == b.encode();
-        let same_sent = |(a, b): (&Sent, &Sent)| {
-            let mut pairs = a.iter().zip(b.iter());
-            a.ptr_eq(b)
-                || (a.len() == b.len() && pairs.all(|(a, b)| a.0 == b.0 && a.1.bytes() == b.1.bytes()))
-        };
+        let same_sent = |(a, b): (&Sent, &Sent)| a.ptr_eq(b) || (a.len() == b.len() && a.iter().eq(b.iter()));
         self.locals.len() == other.locals.len()
             && self.outboxes == other.outboxes
             && self.sent.iter().zip(&other.sent).all(same_sent)
@@ -660,7 +694,7 @@ impl State {
             Some(Arc::new(Link { event: event.clone(), before }))
         });
         let depth = self.depth + u32::try_from(events.len()).expect("a depth fits 32 bits");
-        let mut state = Self { locals, history, depth, ..self.clone() };
+        let mut state = Self { locals, history, depth, origin: None, ..self.clone() };
         state.clear_network();
         sent.into_iter().enumerate().for_each(|(i, sent)| state.send(i, sent));
         state

@@ -61,6 +61,12 @@ impl State {
         }
     }
 
+    /// Removes all messages of node `i`.
+    pub(super) fn unsend(&mut self, i: usize) {
+        self.sent[i] = Sent::default();
+        self.outboxes.get_mut(i).into_iter().for_each(|outbox| *outbox = Arc::default());
+    }
+
     pub(super) fn clear_network(&mut self) {
         self.sent.fill(Sent::default());
         self.outboxes.fill(Arc::default());

@@ -53,8 +53,10 @@ pub(crate) enum FaultyEvents {
     None,
     /// The first is a crash, the second a restart.
     CrashAndRestart,
-    /// Each is a crash in a handler. Crashes and restarts cannot be interrupted, so their bits do not count.
+    /// Each is a crash in a handler.
     All,
+    /// Each is a crash in a handler, and the second is one in `recover`, which also uses a restart.
+    AllAndRestart,
 }
 
 /// The places of the parts of a node's records. They change when there are more messages than words for them.

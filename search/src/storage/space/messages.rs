@@ -42,6 +42,7 @@ impl Messages {
         let unknown = to == self.nodes;
         let pair = &mut self.pairs[from * (self.nodes + 1) + to];
         let mut hash = xxh3_64_with_seed(message.bytes(), to as u64);
+        hash ^= message.beyond_bytes().map_or(0, |text| xxh3_64_with_seed(text.as_bytes(), 2));
         if unknown {
             hash ^= xxh3_64_with_seed(address.to_string().as_bytes(), 1);
         }
@@ -53,8 +54,8 @@ impl Messages {
         if let Some(number) = pair.by_content.find(hash, same) {
             return *number;
         }
-        let number = u32::try_from(pair.envelopes.len()).expect("fewer than 2^22 messages between two nodes");
-        assert!(number < 1 << 22, "fewer than 2^22 messages between two nodes");
+        let number = u32::try_from(pair.envelopes.len()).expect("fewer than 2^20 messages between two nodes");
+        assert!(number < 1 << super::BIT_BITS, "fewer than 2^20 messages between two nodes");
         pair.envelopes.push(envelope());
         pair.hashes.push(hash);
         pair.bytes += 160 + message.bytes().len() as u64;

@@ -35,6 +35,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 use crate::model::faults::{Faults, Ignored, Used};
 use crate::model::observe;
 use crate::model::state::State;
+use crate::model::unserialized::Unserialized;
 use crate::settings::Settings;
 pub(crate) use components::{
     ComponentId, Components, FaultyEvents, Layout, Source as MessageSource, Successor, count_ones, hash_in,
@@ -46,7 +47,7 @@ use outboxes::Outboxes;
 pub(crate) use resolve::{Fault, FaultKind, Miss};
 pub(crate) use symmetry::Symmetry;
 
-/// The most nodes a system may have: an event's number has 10 bits for the sender and what a crash interrupts.
+/// The most nodes a system may have: an event's number has 12 bits for the sender and what a crash interrupts.
 pub const NODES_MAX: usize = 250;
 
 /// An event at some node, as a number: its group and the number of the message or the own event.
@@ -55,9 +56,23 @@ pub const NODES_MAX: usize = 250;
 /// have the same groups again: the events of layer *p* + 1 are crashes in the handlers of those of the first, just
 /// before their call *p* of persist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(from = "u32", into = "u32")]
 pub(crate) struct EventId(u32);
 
-const BIT_BITS: u32 = 22;
+const BIT_BITS: u32 = 20;
+
+/// Files have a group's low 10 bits first, then its high 2 bits, which older checkpoints leave 0.
+impl From<EventId> for u32 {
+    fn from(EventId(id): EventId) -> Self {
+        (id >> BIT_BITS) << 22 | (id >> 30) << BIT_BITS | id & ((1 << BIT_BITS) - 1)
+    }
+}
+
+impl From<u32> for EventId {
+    fn from(stored: u32) -> Self {
+        Self((stored >> BIT_BITS) << 30 | (stored >> 22) << BIT_BITS | stored & ((1 << BIT_BITS) - 1))
+    }
+}
 
 /// The most groups of events.
 const GROUPS_MAX: usize = 1 << (32 - BIT_BITS);
@@ -80,7 +95,7 @@ impl EventId {
     }
 
     pub(crate) fn number(self) -> u32 {
-        self.0
+        self.into()
     }
 
     pub(crate) fn group(self) -> usize {
@@ -145,6 +160,8 @@ pub(crate) struct NodeSpace {
     /// By group and bit of an event, the number of inputs on which its handler ran, and of those on which it had an
     /// effect.
     runs: Vec<Vec<(u64, u64)>>,
+    /// The number of handler calls.
+    calls: u64,
     /// The approximate bytes of the locals.
     local_bytes: usize,
     pub(crate) components: Components,
@@ -161,6 +178,8 @@ pub(crate) struct Space {
     outboxes: Vec<Outboxes>,
     /// See [`State::coupling`].
     pub(crate) coupling: Option<&'static str>,
+    /// A state of the system, if some node may [choose](framework::Context::choose).
+    choosing: Option<State>,
     ignored: Ignored,
     /// `None` if nothing may crash or restart.
     pub(crate) faults: Option<FaultRules>,
@@ -187,7 +206,8 @@ pub(crate) struct Space {
 /// A problem of a system or a state that prevents a search.
 #[derive(Debug)]
 pub(crate) enum SpaceError {
-    TooManyNodes(usize),
+    /// The system is past a limit of the engine.
+    Limit(String),
     Encode(Address, EncodeError),
 }
 
@@ -197,7 +217,10 @@ impl Space {
         let faults = &settings.faults;
         let addresses = Arc::clone(&start.addresses);
         if addresses.len() > NODES_MAX {
-            return Err(SpaceError::TooManyNodes(addresses.len()));
+            return Err(SpaceError::Limit(format!(
+                "the system has {} nodes, and a search takes at most {NODES_MAX}",
+                addresses.len()
+            )));
         }
         let rules = (!faults.is_off()).then(|| FaultRules {
             settings: faults.clone(),
@@ -222,6 +245,7 @@ impl Space {
                 no_ops: Vec::new(),
                 transitions: AHashMap::new(),
                 runs: vec![Vec::new(); addresses.len() + 1],
+                calls: 0,
                 local_bytes: 0,
                 components: Components::default(),
                 salt: xxh3_64(address.to_string().as_bytes()),
@@ -236,6 +260,7 @@ impl Space {
                 .map(|_| Outboxes::default())
                 .collect(),
             coupling: start.coupling(),
+            choosing: start.locals.iter().any(|local| local.node.may_choose()).then(|| start.clone()),
             ignored: faults.ignored.clone(),
             layouts: Vec::new(),
             sources: Vec::new(),
@@ -301,7 +326,8 @@ impl Space {
         if group < self.own_group() || self.faults.is_none() {
             0
         } else if group > self.own_group() {
-            Used::CRASH
+            let is_restart = event.bit() == RESTART_BIT && self.base_group(event) == self.own_group();
+            Used::CRASH + if is_restart { Used::RESTART } else { 0 }
         } else {
             match event.bit() {
                 CRASH_BIT => Used::CRASH,
@@ -323,13 +349,9 @@ impl Space {
                 let spent = u64::from(!crash) << CRASH_BIT | u64::from(!restart) << RESTART_BIT;
                 !spent
             }
-            FaultyEvents::All => {
-                if crash {
-                    u64::MAX
-                } else {
-                    0
-                }
-            }
+            FaultyEvents::All | FaultyEvents::AllAndRestart if !crash => 0,
+            FaultyEvents::All => u64::MAX,
+            FaultyEvents::AllAndRestart => !(u64::from(!restart) << RESTART_BIT),
         }
     }
 
@@ -361,6 +383,11 @@ impl Space {
     ) -> Result<(), MonitorFault> {
         self.learn_outboxes(ids, node, event);
         self.show_monitors(ids, node, event, successor)
+    }
+
+    /// Returns whether an event ends with a crash.
+    pub(crate) fn crashes(&self, event: EventId) -> bool {
+        self.faults_of(event) >= Used::CRASH
     }
 
     /// Returns whether an event of the first layer is a crash.
@@ -444,6 +471,9 @@ impl Space {
         }
         self.widen();
         let mut ids = vec![0; self.width()];
+        if self.faults.is_some() {
+            ids[self.len()] = u32::from(state.crashes_in_init()) * Used::CRASH;
+        }
         for (i, (local, mut sent)) in parts.into_iter().enumerate() {
             if self.links.consume() {
                 ids[self.outbox_word(i)] = self.outbox_with(i, &std::mem::take(&mut sent));
@@ -467,7 +497,7 @@ impl Space {
         }
         let mut own_events: Vec<u32> = Vec::new();
         match may_crash {
-            Some(true) if local.up => own_events.push(CRASH_BIT as u32),
+            Some(true) if local.may_crash(self.links) => own_events.push(CRASH_BIT as u32),
             Some(_) if !local.up => own_events.push(RESTART_BIT as u32),
             _ => {}
         }
@@ -579,12 +609,13 @@ impl Space {
     /// Returns whether the budgets of faults allow an event in a state.
     #[inline]
     pub(crate) fn allows(&self, ids: &[ComponentId], event: EventId) -> bool {
-        let bit = match self.faults_of(event) {
+        let needed = match self.faults_of(event) {
             0 => return true,
-            Used::CRASH => CRASH_BIT,
-            _ => RESTART_BIT,
+            Used::CRASH => 1 << CRASH_BIT,
+            Used::RESTART => 1 << RESTART_BIT,
+            _ => 1 << CRASH_BIT | 1 << RESTART_BIT,
         };
-        self.within_budget(FaultyEvents::CrashAndRestart, ids) & (1 << bit) != 0
+        self.within_budget(FaultyEvents::CrashAndRestart, ids) & needed == needed
     }
 
     /// Returns a view of a state.
@@ -657,6 +688,27 @@ impl Space {
         )
     }
 
+    /// Returns [what is not serialized](Unserialized) in the states so far. Skipped fields are looked for in a sample of the locals.
+    pub(crate) fn unserialized(&self, start: &State) -> Vec<String> {
+        let mut found = Unserialized::of(start);
+        for (from, node) in self.nodes.iter().enumerate() {
+            for (id, LocalEntry { local, bytes, .. }) in node.locals.iter().enumerate() {
+                local.durable.iter().for_each(|durable| found.add_undecodable(durable));
+                if (id.is_power_of_two() || id + 1 == node.locals.len()) && bytes.len() < GROWTH_BYTES {
+                    found.add_local(local);
+                }
+            }
+            for event in &node.own_events {
+                if let OwnEvent::Timer(pending) = event {
+                    found.add_payload(&pending.timer);
+                }
+            }
+            let sent = (0..=self.len()).flat_map(|to| self.messages.between(from, to));
+            sent.for_each(|envelope| found.add_payload(&envelope.message));
+        }
+        found.into_list()
+    }
+
     /// Returns the approximate bytes in use.
     pub(crate) fn bytes(&self) -> u64 {
         let nodes: usize = self
@@ -677,8 +729,8 @@ impl Space {
 impl NodeSpace {
     /// Returns the number of a timer among the node's own events.
     fn intern_timer(&mut self, timer: &PendingTimer) -> u32 {
-        let next = u32::try_from(self.own_events.len()).expect("fewer than 2^22 different timers");
-        assert!(next < 1 << BIT_BITS, "fewer than 2^22 different timers");
+        let next = u32::try_from(self.own_events.len()).expect("fewer than 2^20 different timers");
+        assert!(next < 1 << BIT_BITS, "fewer than 2^20 different timers");
         *self.by_timer.entry(timer.clone()).or_insert_with(|| {
             self.own_events.push(OwnEvent::Timer(timer.clone()));
             next

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ahash::AHashMap;
+use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -19,14 +20,13 @@ const VIOLATED: ResidualId = ResidualId::MAX;
 /// A monitor that cannot judge a step: its name, and the reason.
 pub(crate) type MonitorFault = (String, String);
 
-/// A step of a client, as far as a monitor can distinguish it from others.
+/// A step, as far as a monitor can distinguish it from others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Observation {
     node: usize,
-    before: LocalId,
-    after: LocalId,
-    /// The event, if it is a crash in a handler: the effect of the complete handler matters.
-    interrupted: Option<EventId>,
+    event: EventId,
+    /// The locals before and after, if a client invokes, returns or crashes. Other steps can only begin a held command.
+    locals: Option<(LocalId, LocalId)>,
 }
 
 /// One monitor with its residuals in all states, and with the steps that it has seen.
@@ -34,6 +34,8 @@ pub(super) struct MonitorTable {
     monitor: Monitor,
     residuals: Vec<Arc<[u8]>>,
     hashes: Vec<u64>,
+    /// For each residual the clients whose commands it [holds back](observe).
+    waiting: Vec<Vec<Address>>,
     by_bytes: AHashMap<Arc<[u8]>, ResidualId>,
     steps: AHashMap<(ResidualId, Observation), ResidualId>,
     bytes: usize,
@@ -45,6 +47,7 @@ impl MonitorTable {
             monitor: monitor.clone(),
             residuals: Vec::new(),
             hashes: Vec::new(),
+            waiting: Vec::new(),
             by_bytes: AHashMap::new(),
             steps: AHashMap::new(),
             bytes: 0,
@@ -57,7 +60,8 @@ impl MonitorTable {
         }
         let id = ResidualId::try_from(self.residuals.len()).expect("fewer than 2^32 residuals");
         let residual: Arc<[u8]> = residual.into();
-        self.bytes += residual.len() + 120;
+        self.bytes += residual.len() + 160;
+        self.waiting.push(observe::waiting(&residual));
         self.hashes.push(xxh3_64_with_seed(&residual, 2));
         self.residuals.push(Arc::clone(&residual));
         self.by_bytes.insert(residual, id);
@@ -115,22 +119,40 @@ impl Space {
         ids.get(self.monitors_start()..)?.iter().position(|residual| *residual == VIOLATED)
     }
 
+    /// Returns the node whose message an event delivers, if a monitor looks at that node.
+    pub(crate) fn observed_sender(&self, event: EventId) -> Option<usize> {
+        Some(self.base_group(event)).filter(|sender| self.is_observed(*sender))
+    }
+
+    /// Returns whether a step may begin a command that a monitor holds back in a state.
+    #[inline]
+    pub(crate) fn may_begin_command(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
+        let waits = |client: usize| {
+            let mut tables = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+            tables.any(|(table, id)| {
+                table.waiting.get(*id as usize).is_some_and(|all| all.contains(&self.addresses[client]))
+            })
+        };
+        !self.monitors.is_empty()
+            && (self.is_observed(node) && waits(node) || self.observed_sender(event).is_some_and(waits))
+    }
+
     fn observation(
         &self,
+        ids: &[ComponentId],
         node: usize,
-        (before, after): (ComponentId, ComponentId),
         event: EventId,
+        successor: ComponentId,
     ) -> Option<Observation> {
-        if !self.is_observed(node) {
-            return None;
-        }
-        let (before, after) = (self.local_of(node, before), self.local_of(node, after));
         let mark = |local: LocalId| self.nodes[node].locals[local as usize].mark;
-        if mark(before) == mark(after) {
-            return None;
-        }
-        let interrupted = (self.layer_of(event).0 > 0).then_some(event);
-        Some(Observation { node, before, after, interrupted })
+        let locals =
+            self.is_observed(node).then(|| (self.local_of(node, ids[node]), self.local_of(node, successor)));
+        let locals = locals.filter(|(before, after)| mark(*before) != mark(*after) || self.crashes(event));
+        (locals.is_some() || self.may_begin_command(ids, node, event)).then_some(Observation {
+            node,
+            event,
+            locals,
+        })
     }
 
     /// Advances the monitors by a step. Returns `false` if one of them has to see the step first.
@@ -141,7 +163,7 @@ impl Space {
         event: EventId,
         successor: ComponentId,
     ) -> bool {
-        let Some(seen) = self.observation(node, (ids[node], successor), event) else { return true };
+        let Some(seen) = self.observation(ids, node, event, successor) else { return true };
         let first = self.monitors_start();
         self.monitors.iter().zip(&mut ids[first..]).all(|(table, word)| match table.after(*word, seen) {
             Some(next) => {
@@ -160,12 +182,13 @@ impl Space {
         event: EventId,
         successor: ComponentId,
     ) -> Result<(), MonitorFault> {
-        let Some(seen) = self.observation(node, (ids[node], successor), event) else { return Ok(()) };
+        let Some(seen) = self.observation(ids, node, event, successor) else { return Ok(()) };
         let happened = self.event(node, event);
         let first = self.monitors_start();
+        let (before, after) = (self.local_of(node, ids[node]), self.local_of(node, successor));
         let Self { monitors, nodes, addresses, .. } = self;
         let locals = &nodes[node].locals;
-        let (before, after) = (&locals[seen.before as usize].local, &locals[seen.after as usize].local);
+        let (before, after) = (&locals[before as usize].local, &locals[after as usize].local);
         for (table, word) in monitors.iter_mut().zip(&ids[first..]) {
             if table.after(*word, seen).is_some() {
                 continue;

@@ -8,9 +8,12 @@ use supervisor::Supervision;
 use super::components::{FaultyEvents, Source};
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
-use crate::model::handler::{Effect, Subject};
+use crate::model::handler::{Effect, REPEATS, Subject};
 use crate::results::{HandlerFault, Verdict};
 use crate::strategy::engine::pool::{Pool, Trial, not_returned};
+
+/// The number of a node's first handler calls that are [repeated](REPEATS).
+const FIRST_CALLS: u64 = 8;
 
 /// A step that is not known yet: an event at a component of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -31,6 +34,8 @@ pub(crate) enum FaultKind {
     Unsound,
     /// It panicked.
     Panicked,
+    /// It has more crash points than there are event numbers.
+    Refused,
 }
 
 impl FaultKind {
@@ -41,6 +46,7 @@ impl FaultKind {
             Self::Died => Verdict::HandlerDied(fault),
             Self::Unsound => Verdict::Nondeterministic(fault),
             Self::Panicked => Verdict::HandlerPanicked(fault),
+            Self::Refused => Verdict::Refused { reason: fault.to_string() },
         }
     }
 
@@ -57,6 +63,9 @@ pub(crate) struct Fault {
     pub(crate) kind: FaultKind,
     pub(crate) problem: String,
 }
+
+/// A handler call: a node, its local, and an event.
+type Call = (u32, LocalId, EventId);
 
 /// The effect of an event on a local of a node; `None` if it has none.
 pub(super) type WorkedOut = (u32, LocalId, EventId, Option<Transition>);
@@ -122,8 +131,9 @@ impl Space {
     /// Returns whether an event is known to change nothing at a local, whatever was sent before.
     pub(super) fn is_no_op(&self, i: usize, local: LocalId, event: EventId) -> bool {
         // Only a restart changes a node that is down.
-        if !self.nodes[i].locals[local as usize].local.up {
-            return event != EventId::new(self.own_group(), RESTART_BIT);
+        let is_restart = self.layer_of(event).1 == EventId::new(self.own_group(), RESTART_BIT);
+        if !self.nodes[i].locals[local as usize].local.up && !is_restart {
+            return true;
         }
         let layout = &self.layouts[i];
         let (word, bit) = layout.mask_bit(event);
@@ -194,21 +204,16 @@ impl Space {
         self.handler_calls += wanted.len() as u64;
         let groups: Vec<&[(u32, LocalId, EventId)]> =
             wanted.chunk_by(|a, b| (a.0, a.1) == (b.0, b.1)).collect();
-        let trials = groups
-            .iter()
-            .map(|group| {
-                let (node, local, _) = group[0];
-                let i = node as usize;
-                let entry = &self.nodes[i].locals[local as usize];
-                let subject = Subject {
-                    address: self.addresses[i],
-                    local: entry.local.clone(),
-                    bytes: entry.bytes.clone(),
-                };
-                Trial { subject, events: group.iter().map(|(_, _, event)| self.event(i, *event)).collect() }
-            })
-            .collect();
-        let effects = pool.try_all(trials, handler_time).map_err(|hung| groups[hung.trial][hung.event])?;
+        let mut effects = self.run_trials(&groups, pool, handler_time)?;
+        let sampled = self.sample(&groups, &effects);
+        let repeated: Vec<_> =
+            sampled.iter().map(|(group, place)| [groups[*group][*place]; REPEATS - 1]).collect();
+        let again =
+            self.run_trials(&Vec::from_iter(repeated.iter().map(|calls| &calls[..])), pool, handler_time)?;
+        for ((group, place), again) in sampled.into_iter().zip(again) {
+            let effect = &mut effects[group][place];
+            *effect = again.into_iter().fold(std::mem::replace(effect, Effect::None), Effect::and);
+        }
         let mut worked_out = Vec::with_capacity(wanted.len());
         for (group, effects) in groups.iter().zip(effects) {
             let (node, local, _) = group[0];
@@ -226,9 +231,19 @@ impl Space {
                     Effect::Panicked(problem) if self.ignored.has_panic(&problem) => {
                         self.no_op(i, local, *event)
                     }
+                    Effect::Change { interruptions, .. }
+                        if self.may_crash(i) && interruptions >= self.layers_max() =>
+                    {
+                        let (nodes, max) = (self.len(), self.layers_max() - 1);
+                        let problem = format!(
+                            "it calls `persist` {interruptions} times, and a search of {nodes} nodes can crash it before at most {max} calls"
+                        );
+                        self.problems.insert((i, local, *event), (FaultKind::Refused, problem));
+                        Some(Transition::Fault)
+                    }
                     Effect::Change { local: changed, sent, interruptions, .. } => {
                         if self.may_crash(i) {
-                            self.add_layers(interruptions);
+                            self.layers = self.layers.max(1 + interruptions);
                         }
                         let local =
                             changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));
@@ -262,10 +277,47 @@ impl Space {
         None
     }
 
-    /// Adds layers for crashes before the first `interruptions` calls of persist. If there are not enough numbers, a
-    /// handler is not interrupted before its last calls.
-    fn add_layers(&mut self, interruptions: usize) {
-        self.layers = self.layers.max((1 + interruptions).min(GROUPS_MAX / self.groups()));
+    fn layers_max(&self) -> usize {
+        GROUPS_MAX / self.groups()
+    }
+
+    /// Runs the handlers of groups of calls, each on one local. Returns an error for one that does not return.
+    fn run_trials(
+        &self,
+        groups: &[&[Call]],
+        pool: &mut Pool,
+        handler_time: Duration,
+    ) -> Result<Vec<Vec<Effect>>, Call> {
+        if groups.is_empty() {
+            return Ok(Vec::new());
+        }
+        let trial = |group: &&[Call]| {
+            let (node, local, _) = group[0];
+            let i = node as usize;
+            let entry = &self.nodes[i].locals[local as usize];
+            let subject = Subject {
+                address: self.addresses[i],
+                local: entry.local.clone(),
+                bytes: entry.bytes.clone(),
+            };
+            Trial { subject, events: group.iter().map(|(_, _, event)| self.event(i, *event)).collect() }
+        };
+        pool.try_all(groups.iter().map(trial).collect(), handler_time)
+            .map_err(|hung| groups[hung.trial][hung.event])
+    }
+
+    /// Returns the groups and places of the calls to [repeat](REPEATS): a node's first calls, and ever fewer of the later ones.
+    fn sample(&mut self, groups: &[&[Call]], effects: &[Vec<Effect>]) -> Vec<(usize, usize)> {
+        let mut sampled = Vec::new();
+        for (group, (calls, effects)) in groups.iter().zip(effects).enumerate() {
+            let count = &mut self.nodes[calls[0].0 as usize].calls;
+            for (place, effect) in effects.iter().enumerate() {
+                *count += 1;
+                let is_due = *count <= FIRST_CALLS || count.is_power_of_two();
+                sampled.extend((is_due && !matches!(effect, Effect::Unsound(_))).then_some((group, place)));
+            }
+        }
+        sampled
     }
 
     /// Returns the events, in the layers from `from` on, that interrupt an event of the first layer.
@@ -383,6 +435,7 @@ impl Space {
                                 FaultyEvents::CrashAndRestart
                             }
                             0 => FaultyEvents::None,
+                            _ if own_events && w == 0 => FaultyEvents::AllAndRestart,
                             _ => FaultyEvents::All,
                         },
                     }));

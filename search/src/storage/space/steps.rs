@@ -5,7 +5,7 @@
 use framework::testing::within_budget;
 
 use super::{ComponentId, EventId, OwnEvent, Space};
-use crate::model::faults::Used;
+use crate::model::deadlock;
 
 impl Space {
     /// Calls `visit` with every event that may happen in a state and is not known to change nothing: the node, the
@@ -69,7 +69,28 @@ impl Space {
 
     /// Returns whether a state can change: some event other than a crash may happen and is not known to change nothing.
     pub(crate) fn can_change(&self, ids: &[ComponentId]) -> bool {
-        !self.for_each_step(ids, |_, event, _| self.faults_of(event) == Used::CRASH)
+        !self.for_each_step(ids, |_, event, _| self.crashes(event))
+    }
+
+    /// Returns whether some node may choose.
+    pub(crate) fn has_choices(&self) -> bool {
+        self.choosing.is_some()
+    }
+
+    /// Returns whether an expanded state is [idle](deadlock::is_idle), and no restart is left. The outcomes of its choices belong to
+    /// later levels, so they are computed apart from the tables.
+    pub(crate) fn is_idle(&self, ids: &[ComponentId]) -> bool {
+        let opens_choice = |node: usize, event, successor: Option<ComponentId>| {
+            let is_choosing =
+                |id| self.nodes[node].locals[self.local_of(node, id) as usize].local.is_choosing();
+            self.faults_of(event) == 0 && !is_choosing(ids[node]) && successor.is_some_and(is_choosing)
+        };
+        !self.can_change(ids)
+            || self.choosing.as_ref().is_some_and(|system| {
+                self.for_each_step(ids, |node, event, next| {
+                    self.crashes(event) || opens_choice(node, event, next)
+                }) && deadlock::is_idle(&self.to_state(ids, system, &[]), &self.delivery)
+            })
     }
 
     /// Returns whether an event is a crash in the handler of an event whose outcome for a component is known, or of one
@@ -80,6 +101,6 @@ impl Space {
         let record = self.nodes[node].components.record(layout, id);
         let (word, bit) = (base.bit() / 64, 1_u64 << (base.bit() % 64));
         let (no_op, known) = (layout.no_op(base.group()), layout.known(base.group()));
-        layer > 0 && (self.faults_of(base) != 0 || (record[no_op + word] | record[known + word]) & bit != 0)
+        layer > 0 && (self.is_crash(base) || (record[no_op + word] | record[known + word]) & bit != 0)
     }
 }

@@ -238,10 +238,16 @@ fn is_same(a: Option<&Transition>, b: Option<&Transition>) -> bool {
 
 /// Returns the permutations of servers that may be alike: those of one type whose addresses differ in the number only.
 fn candidates(start: &State) -> Vec<Vec<usize>> {
-    let mut classes: BTreeMap<(&str, &str), Vec<usize>> = BTreeMap::new();
+    let mut classes: BTreeMap<(&str, &str, usize), Vec<usize>> = BTreeMap::new();
     for (i, (address, local)) in start.addresses().iter().zip(&start.locals).enumerate() {
         if address.number().is_some() && local.node.as_worker().is_none() {
-            classes.entry((address.label(), local.node.type_name())).or_default().push(i);
+            // The first node of a type stands for it, because the order of `TypeId`s differs between builds.
+            let first = start
+                .locals
+                .iter()
+                .take_while(|other| other.node.node_type() != local.node.node_type())
+                .count();
+            classes.entry((address.label(), local.node.type_name(), first)).or_default().push(i);
         }
     }
     let mut permutations: Vec<Vec<usize>> = vec![(0..start.addresses().len()).collect()];

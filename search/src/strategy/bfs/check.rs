@@ -119,7 +119,7 @@ impl Bfs<'_> {
         let mut is_symmetric = true;
         for state in outputs.iter().flat_map(|output| &output.still) {
             let ids = self.storage.components(*state);
-            if space.can_change(ids) {
+            if !space.is_idle(ids) {
                 continue;
             }
             let ends_here = may_end(ids);

@@ -195,7 +195,9 @@ impl Expander<'_> {
             let (ids, state) = (states.components(record), state_index(shard, record));
             let known = output.known.len();
             self.find_steps::<N>((tables, &mut records), ids, state, moved, output);
-            let still = output.known.len() == known || self.engine.space.faults.is_some();
+            let still = output.known.len() == known
+                || self.engine.space.faults.is_some()
+                || self.engine.space.has_choices();
             if still && self.engine.settings.stuck.is_some() {
                 output.still.push(state);
             }
@@ -288,7 +290,8 @@ impl Expander<'_> {
             let own = records[i];
             // Events that were possible at an earlier node before the last step are covered by the other order of the
             // two events. So only the messages that the last step sent there are tried.
-            let only_new = i < last_moved && !(table.observed && tables[last_moved].observed);
+            // A monitor sees the order of a client's step and any other, which may begin a command.
+            let only_new = i < last_moved && !table.observed && !tables[last_moved].observed;
             let events = if only_new { &table.by_sender[last_moved] } else { &table.events };
             // The known events before `counted`, which is the place of a successor in the row.
             let (mut rank, mut counted) = (0, table.known.start);

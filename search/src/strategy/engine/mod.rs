@@ -3,10 +3,9 @@
 pub(crate) mod pool;
 pub(crate) mod tally;
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use framework::testing::{Event, Outcome, ignored_fields};
+use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 use supervisor::{Activity, FatalInput};
@@ -15,6 +14,8 @@ use crate::analysis::profile::varied::most_varied;
 use crate::counterexample::shorten;
 use crate::model::deadlock;
 use crate::model::state::State;
+use crate::model::state::init_crashes::INIT_CRASHES_MAX;
+use crate::model::unserialized;
 use crate::results::{Budget, Coverage, HandlerFault, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers};
@@ -112,6 +113,12 @@ impl<'s> Engine<'s> {
         );
         let begun = Instant::now();
         let mut space = Space::new(&starts[0], settings).map_err(|error| failed(&starts[0], &error))?;
+        if starts.iter().filter(|start| start.crashes_in_init() > 0).count() > INIT_CRASHES_MAX {
+            let reason = format!(
+                "nodes can crash inside `init` in more than {INIT_CRASHES_MAX} ways; allow fewer crashes"
+            );
+            return Err(failed(&starts[0], &SpaceError::Limit(reason)));
+        }
         let mut ids = Vec::new();
         for start in starts {
             let mut words = space.intern(start).map_err(|error| failed(start, &error))?;
@@ -380,7 +387,7 @@ impl<'s> Engine<'s> {
             symmetry: self.symmetry(),
             faults: space.faults_text(),
             prunes: self.settings.pruned(&self.pruned),
-            ignored_fields: ignored(start),
+            ignored_fields: space.unserialized(start),
             growth: (0..space.len())
                 .filter_map(|i| Some(format!("{}.{}", space.addresses[i], space.nodes[i].growth()?)))
                 .collect(),
@@ -407,15 +414,9 @@ pub(crate) fn reported(settings: &Settings, report: impl FnOnce() -> Coverage) -
     })
 }
 
-/// Returns the fields that serde skips, in the nodes of a state.
+/// Returns the fields that serde skips in a state, and the types that cannot be decoded.
 pub(crate) fn ignored(start: &State) -> Vec<String> {
-    let mut ignored = BTreeSet::new();
-    for local in &start.locals {
-        let node = &local.node;
-        let fields = ignored_fields(&node.value(), &node.debug());
-        ignored.extend(fields.into_iter().map(|field| format!("{}.{field}", node.type_name())));
-    }
-    ignored.into_iter().collect()
+    unserialized::of_state(start)
 }
 
 /// Returns the verdict on a predicate that panicked, or that is known to end the process.
@@ -436,7 +437,7 @@ pub(crate) fn explained(
     settings: &Settings,
 ) -> (Option<Trace>, Verdict) {
     let Some(trace) = trace else { return (None, verdict) };
-    let (verdict, trace) = shorten(verdict, trace, settings);
+    let (verdict, trace) = shorten(verdict, trace.with_crashes_in_init(), settings);
     (Some(trace), verdict)
 }
 
@@ -448,13 +449,7 @@ pub(crate) fn default_threads() -> usize {
 /// Returns the results for a system that cannot be searched at all.
 pub(crate) fn failed(start: &State, error: &SpaceError) -> Box<Results> {
     let (node, problem) = match error {
-        SpaceError::TooManyNodes(count) => (
-            0,
-            format!(
-                "the system has {count} nodes, and a search takes at most {}",
-                crate::storage::space::NODES_MAX
-            ),
-        ),
+        SpaceError::Limit(reason) => return Box::new(Verdict::Refused { reason: reason.clone() }.into()),
         SpaceError::Encode(address, error) => {
             (start.addresses().iter().position(|a| a == address).unwrap_or(0), error.to_string())
         }

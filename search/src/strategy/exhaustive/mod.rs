@@ -168,6 +168,7 @@ impl<'s> BreadthFirst<'s> {
     /// one found is the result.
     fn search(self, starts: &[State], peers: &Peers, mut files: Option<&mut Files>) -> Fallible<Searched> {
         let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
+        let starts = &State::with_crashes_in_init(starts, self.settings);
         let (begun, mut known) = (std::time::Instant::now(), None);
         loop {
             let symmetry = self.settings.symmetry && plan.difference.is_none();

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ahash::{AHashMap, AHashSet};
 
 use super::effects::{Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
+use crate::storage::space::Space;
 
 /// Returns the inputs that must be known before a refinement: a message that was seen at a local state is still in the network
 /// at all later ones.
@@ -32,12 +33,19 @@ pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
 }
 
 /// Computes the coarsest classes for all known steps. Returns the local states whose classes have changed.
-pub(super) fn refine(effects: &mut Effects) -> Vec<Place> {
+pub(super) fn refine(effects: &mut Effects, space: &Space) -> Vec<Place> {
     let mut open: BTreeSet<Place> = std::mem::take(&mut effects.dirty);
     // New messages were classified by a guess, so their rows begin again. The other rows can only split.
     let mut refined: BTreeMap<Place, Vec<Class>> = open
         .iter()
-        .map(|place| (*place, by_effect(effects.row(*place), effects.sees_events[place.0])))
+        .map(|place| {
+            (
+                *place,
+                by_effect(effects.row(*place), |slot| {
+                    effects.is_single(space, effects.inboxes[place.0][slot])
+                }),
+            )
+        })
         .collect();
     // Later local states first: distinctions travel backwards.
     while let Some(place @ (node, _)) = open.pop_last() {
@@ -61,11 +69,13 @@ pub(super) fn refine(effects: &mut Effects) -> Vec<Place> {
 }
 
 /// Returns the classes of a row by immediate effect.
-fn by_effect(row: &Row, sees_events: bool) -> Vec<Class> {
+fn by_effect(row: &Row, is_single: impl Fn(usize) -> bool) -> Vec<Class> {
+    let mut singles = vec![false; row.classes.len()];
+    row.known().for_each(|(slot, class)| singles[usize::from(class)] |= is_single(slot));
     let mut numbers = AHashMap::new();
     let merged = row.classes.iter().enumerate().map(|(class, effects)| {
         let next = numbers.len() as Class;
-        *numbers.entry((effects, (sees_events && !effects.is_empty()).then_some(class))).or_insert(next)
+        *numbers.entry((effects, (singles[class] && !effects.is_empty()).then_some(class))).or_insert(next)
     });
     let merged: Vec<Class> = merged.collect();
     row.class_of.iter().map(|class| merged.get(usize::from(*class)).copied().unwrap_or(UNKNOWN)).collect()

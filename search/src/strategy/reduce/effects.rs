@@ -135,6 +135,12 @@ impl Effects {
         self.by_event.get(&(node, event)).copied()
     }
 
+    /// Returns whether a message with an effect is interchangeable with no other. One from a client may begin its command.
+    pub(super) fn is_single(&self, space: &Space, id: MessageId) -> bool {
+        let message = self.messages[usize::from(id)];
+        self.sees_events[usize::from(message.to)] || space.observed_sender(message.event).is_some()
+    }
+
     /// Splits a component into its local state and those of its messages that can be delivered.
     pub(super) fn split(
         &mut self,
@@ -245,7 +251,7 @@ impl Effects {
                 all.push((miss.event, self.effects_of(engine, miss)?));
             }
             match message {
-                Some(id) => self.classify(place, id, all.swap_remove(0).1),
+                Some(id) => self.classify(&engine.space, place, id, all.swap_remove(0).1),
                 None => {
                     self.bytes += all.len() * EFFECT_BYTES;
                     self.row_mut(place).own = Some(all);
@@ -302,18 +308,25 @@ impl Effects {
     }
 
     /// Puts a message into the first class with the same effects. Whether it stays there is for the next refinement.
-    fn classify(&mut self, place: Place, id: MessageId, effects: Vec<Effect>) {
-        let may_share = effects.is_empty() || !self.sees_events[place.0];
+    fn classify(&mut self, space: &Space, place: Place, id: MessageId, effects: Vec<Effect>) {
+        let row = self.row(place);
+        let is_single = |id: MessageId| !effects.is_empty() && self.is_single(space, id);
+        let may_join = |class: usize| {
+            let member = row.known().find(|(_, other)| usize::from(*other) == class);
+            effects.is_empty()
+                || !is_single(id) && member.is_none_or(|(slot, _)| !is_single(self.inboxes[place.0][slot]))
+        };
+        let class = (0..row.classes.len()).find(|class| row.classes[*class] == effects && may_join(*class));
+        let class = class.or(effects.is_empty().then_some(DEAD.into()));
         let row = &mut self.rows[place.0][place.1 as usize];
         if row.classes.is_empty() {
             row.classes.push(Vec::new());
         }
-        let class =
-            row.classes.iter().position(|class| may_share && *class == effects).unwrap_or_else(|| {
-                self.bytes += EFFECT_BYTES;
-                row.classes.push(effects);
-                row.classes.len() - 1
-            });
+        let class = class.unwrap_or_else(|| {
+            self.bytes += EFFECT_BYTES;
+            row.classes.push(effects);
+            row.classes.len() - 1
+        });
         let slot = usize::from(self.messages[usize::from(id)].slot);
         self.bytes += (slot + 1).saturating_sub(row.class_of.len()) * size_of::<Class>();
         row.set_class(slot, class as Class);
@@ -326,7 +339,7 @@ const EFFECT_BYTES: usize = 128;
 
 /// Returns a step, and then the crashes that may interrupt its handler.
 fn with_crashes(space: &Space, miss: Miss) -> impl Iterator<Item = Miss> {
-    let may_crash = space.may_crash(miss.node as usize) && space.faults_of(miss.event) == 0;
+    let may_crash = space.may_crash(miss.node as usize) && !space.crashes(miss.event);
     let layers = if may_crash { space.layers } else { 1 };
     (0..layers).map(move |layer| Miss { event: space.in_layer(miss.event, layer), ..miss })
 }

@@ -255,7 +255,7 @@ impl<'s> Reduced<'s> {
         if effects.learn(&mut self.engine, self.peers, classes::missing_inputs(effects))?.is_some() {
             return Err(fatal_on_speculation());
         }
-        let places = classes::refine(effects);
+        let places = classes::refine(effects, &self.engine.space);
         if places.is_empty() {
             return Ok(());
         }

@@ -1,7 +1,7 @@
 //! The messages of one state: their saturation, and the key by which subsumption compares them.
 
 use super::effects::{DEAD, Effect, Effects, Input, MessageId, UNKNOWN};
-use crate::storage::space::{ComponentId, EventId};
+use crate::storage::space::{ComponentId, EventId, Space};
 
 /// The number of new messages after which saturation stops: two stateless nodes can answer each other forever. The silent
 /// steps that are left are taken like all others.
@@ -105,11 +105,11 @@ impl Network {
         }
     }
 
-    /// Takes all silent steps, which send a new message and leave their local state unchanged, and computes the key. Calls
+    /// Takes all silent steps, which send a new message and leave their local state and the monitors unchanged, and computes the key. Calls
     /// `taken` with each step and the number of messages after it. The result is incomplete if inputs are added to `unknown`.
     pub(super) fn saturate(
         &mut self,
-        effects: &Effects,
+        (space, effects): (&Space, &Effects),
         ids: &[ComponentId],
         messages: &mut Vec<MessageId>,
         unknown: &mut Vec<Input>,
@@ -125,6 +125,7 @@ impl Network {
             if let Some(effect) = all.first()
                 && effect.to == Some(ids[node])
                 && before < limit
+                && !space.may_begin_command(ids, node, event)
             {
                 for &id in &effect.sent {
                     if present.insert(id.into()) {

@@ -43,7 +43,7 @@ impl Reduced<'_> {
         let at_start = messages.len();
         let (mut network, mut path) = (Network::default(), Vec::new());
         for (number, &step @ (node, event)) in steps.iter().enumerate() {
-            network.saturate(effects, &ids, &mut messages, &mut Vec::new(), |step, messages| {
+            network.saturate((space, effects), &ids, &mut messages, &mut Vec::new(), |step, messages| {
                 path.push(Taken { step, messages, is_needed: false });
             });
             if number + 1 == steps.len() {

@@ -204,7 +204,7 @@ impl Worker<'_> {
                 return false;
             }
             messages.clone_from(&candidate.messages);
-            network.saturate(effects, ids, &mut messages, &mut unknown, |_, _| {});
+            network.saturate((space, effects), ids, &mut messages, &mut unknown, |_, _| {});
             if !unknown.is_empty() {
                 out.unknown.extend(unknown.drain(..).map(|input| (input, origin)));
                 return true;

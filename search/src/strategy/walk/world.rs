@@ -9,7 +9,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::Outbox;
+use framework::model::{Input, Outbox};
 use framework::testing::{EncodeError, Envelope, Event, Local, Locals, PendingTimer, within_budget};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -301,6 +301,10 @@ impl<'r> World<'r> {
             }
             (_, Event::Fire { timer, .. }) => self.is_up(node) && self.can_afford(timer),
             (Sort::Restart, _) => !self.is_up(node) && self.may_restart(),
+            (_, Event::Crash { during: None, .. }) => {
+                self.local(node).may_crash(self.rules.links) && self.may_crash(node)
+            }
+            _ if self.restarts(step) => !self.is_up(node) && self.may_restart() && self.may_crash(node),
             _ => self.is_up(node) && self.may_crash(node),
         }
     }
@@ -336,9 +340,14 @@ impl<'r> World<'r> {
         self.rest.message_bytes += table::bytes_of(&self.table.envelope(message).message);
     }
 
+    /// Returns whether a move is a restart, or a crash in one.
+    fn restarts(&self, step: Move) -> bool {
+        step.sort > Sort::Timer && self.table[step].event.transition().input() == Some(Input::Restart)
+    }
+
     /// Appends a move to the path, and counts it if it is a fault.
     pub(crate) fn push(&mut self, step: Move) {
-        let (crashes, restarts) = (step.sort == Sort::Crash, step.sort == Sort::Restart);
+        let (crashes, restarts) = (step.sort == Sort::Crash, self.restarts(step));
         self.rest.used = self.rest.used.and(crashes.into(), restarts.into());
         self.path.push(step);
     }

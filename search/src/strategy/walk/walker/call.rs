@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use framework::model::Applied;
+use framework::model::{Applied, Transition};
 use framework::testing::{EncodeError, Event, Local, Sent, guard};
 use supervisor::Activity;
 
@@ -37,13 +37,21 @@ type Attempt = Result<Result<Called, EncodeError>, guard::Panic>;
 
 fn attempt(local: &mut Local, event: &Event, counts_interruptions: bool) -> Attempt {
     guard::catch(|| {
-        if counts_interruptions {
-            let Applied { sent, crash_points, .. } = local.apply(event.node(), event.transition())?;
+        let (node, transition) = (event.node(), event.transition());
+        let (Transition::Handle(input), false) = (transition, counts_interruptions) else {
+            let Applied { sent, crash_points, .. } = local.apply_lazily(node, transition)?;
             return Ok(Called { sent, persisted: false, interruptions: crash_points });
-        }
-        let unsaved = event.with_stimulus(|stimulus| local.handle_unsaved(event.node(), stimulus))?;
-        unsaved.sent.iter().try_for_each(|(_, message)| message.encoded().map(drop))?;
-        Ok(Called { sent: unsaved.sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
+        };
+        let unsaved = local.apply_unsaved(node, input)?;
+        let received = |(to, message): Sent| {
+            if to == node {
+                message.encoded().map(drop).map(|()| (to, message))
+            } else {
+                Ok((to, message.through_bytes()?))
+            }
+        };
+        let sent = unsaved.sent.into_iter().map(received).collect::<Result<_, _>>()?;
+        Ok(Called { sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
     })
 }
 

@@ -90,17 +90,16 @@ impl Walker<'_> {
         Ok(())
     }
 
-    /// Shows a step of a client to the monitors.
-    pub(super) fn show_monitors(&mut self, step: Move, before: &Local) -> Result<(), End> {
-        if !self.plan.observed[step.node()]
-            || observe::mark(before) == observe::mark(self.world.local(step.node()))
-        {
-            return Ok(());
-        }
+    /// Shows a step to the monitors. They need the node as it was only if it is their client.
+    pub(super) fn show_monitors(&mut self, step: Move, before: Option<&Local>) -> Result<(), End> {
         for (number, monitor) in self.plan.settings.monitors.iter().enumerate() {
             let (event, after) = (&self.world.table[step].event, self.world.local(step.node()));
-            match observe::step(monitor, &self.world.residuals[number], event.node(), (before, event, after))
-            {
+            match observe::step(
+                monitor,
+                &self.world.residuals[number],
+                event.node(),
+                (before.unwrap_or(after), event, after),
+            ) {
                 Err(reason) => return Err(self.panicked(monitor.name().to_owned(), reason)),
                 Ok(None) => {}
                 Ok(Some(seen)) if seen.outcome.is_ok() => {

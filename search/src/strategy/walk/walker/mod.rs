@@ -155,7 +155,7 @@ impl<'p> Walker<'p> {
             return Ok(Effects::default());
         }
         let (node, settings) = (step.node(), &self.plan.settings);
-        let interrupt = interrupt && step.sort <= Sort::Timer && self.world.may_crash(node);
+        let interrupt = interrupt && step.sort != Sort::Crash && self.world.may_crash(node);
         let fingerprint = if self.care > Care::Fast { Some(self.fingerprint(node)?) } else { None };
         let (was_checked, timers) =
             (self.world.facts(node).checked, self.world.local(node).timers.timers().len());
@@ -219,11 +219,11 @@ impl<'p> Walker<'p> {
             self.walked.depth = self.walked.depth.max(self.depth());
             self.walked.digest = mix(self.walked.digest, self.world.table[step].hash);
             self.walked.varied[node] |= changed || fingerprint.is_none();
-            if let Some(before) = before.filter(|_| is_watched) {
+            if let Some(before) = before.as_ref().filter(|_| is_watched) {
                 let messages = replaced.as_deref().unwrap_or_else(|| &self.world.messages()[..count]);
                 self.check_step(step, before.local(), messages, network)?;
-                self.show_monitors(step, before.local())?;
             }
+            self.show_monitors(step, before.as_ref().map(|before| before.local()))?;
             self.check_state(node)?;
         }
         Ok(Effects { happened: true, is_step, changed, network, interruptible, sent })

@@ -1,0 +1,79 @@
+//! Crashes inside `init`.
+//!
+//! The initial state already has the effects of every `init`, and an interrupted one has sent fewer messages. Searches rely on a
+//! network that only grows, so they do not take such a crash as a step: they also start from the states after it. A trace shows it
+//! as its first event.
+
+use std::sync::Arc;
+
+use framework::model::{Input, Transition, guard};
+use framework::testing::{Delivery, Event, Interrupted};
+
+use super::State;
+use crate::results::Trace;
+use crate::settings::Settings;
+
+/// The greatest number of states after crashes in `init` that a search starts from.
+pub(crate) const INIT_CRASHES_MAX: usize = 10_000;
+
+impl State {
+    /// Returns `starts`, then the states after all crashes in `init` that the settings allow. Stops beyond [`INIT_CRASHES_MAX`].
+    pub(crate) fn with_crashes_in_init(starts: &[Self], settings: &Settings) -> Vec<Self> {
+        let (mut all, budget) = (starts.to_vec(), settings.faults.max_crashes().into());
+        let budget = settings.max_depth.map_or(budget, |depth| depth.min(budget));
+        let Some(initial) = starts.iter().find(|start| budget > 0 && start.depth == 0 && start.is_starting())
+        else {
+            return all;
+        };
+        let (crashes, origin) = (initial.init_crashes(settings), Arc::new(initial.clone()));
+        let mut open = vec![(initial.clone(), 0)];
+        while let Some((state, first)) = open.pop().filter(|_| all.len() <= starts.len() + INIT_CRASHES_MAX) {
+            for (at, crash) in crashes.iter().enumerate().skip(first) {
+                // Crashes of different nodes commute, so they are taken in the order of the nodes.
+                let is_up = state.view().is_up(crash.node());
+                let Some(after) = is_up.then(|| state.step(crash, &Delivery::default()).ok()).flatten()
+                else {
+                    continue;
+                };
+                all.push(Self { origin: Some(Arc::clone(&origin)), ..after.clone() });
+                open.extend((after.depth < budget).then_some((after, at + 1)));
+            }
+        }
+        all
+    }
+
+    /// Returns the crashes that may make a difference in the `init` of a node.
+    fn init_crashes(&self, settings: &Settings) -> Vec<Event> {
+        let mut crashes = Vec::new();
+        for (&node, local) in self.addresses.iter().zip(&self.locals) {
+            if local.up && local.durable.is_some() && settings.faults.may_crash(node, local.node.as_ref()) {
+                let init = guard::catch(|| local.unstarted().apply(node, Transition::Handle(Input::Init)));
+                let points = init.ok().and_then(Result::ok).map_or(0, |applied| applied.crash_points);
+                let during =
+                    |persist| Some(Interrupted { event: Box::new(Event::Restart { node }), persist });
+                crashes.extend((0..points).map(|persist| Event::Crash { node, during: during(persist) }));
+            }
+        }
+        crashes
+    }
+
+    /// Returns whether nothing has happened but `init`s and crashes in them.
+    pub(crate) fn is_starting(&self) -> bool {
+        !self.is_recorded && self.depth == self.interrupted_inits
+    }
+
+    /// Returns the number of crashes that a search has used when it starts here.
+    pub(crate) fn crashes_in_init(&self) -> u16 {
+        self.origin.as_ref().map_or(0, |_| u16::try_from(self.depth).expect("it is within the budget"))
+    }
+}
+
+impl Trace {
+    /// Turns the crashes in `init` before the start into the first events.
+    pub(crate) fn with_crashes_in_init(self) -> Self {
+        let Some(origin) = &self.start.origin else { return self };
+        let crashes = self.start.history();
+        let found_len = crashes.len() + self.found_len;
+        Self { start: State::clone(origin), events: [crashes, self.events].concat(), found_len }
+    }
+}
