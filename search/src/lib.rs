@@ -88,7 +88,7 @@ mod settings;
 
 /// Pages on the questions that a search can answer.
 pub mod guide {
-    #[doc = include_str!("../docs/faults.md")]
+    /// Crashes and restarts are described in the manual, `docs/model.md`, and allowed by [`Faults`](crate::Faults).
     pub mod faults {}
     /// A [`Monitor`](framework::linearizability::Monitor) checks linearizability during a search; see
     /// `docs/linearizability.md`.

@@ -4,8 +4,8 @@
 #[doc = include_str!("../../../docs/guided-search.md")]
 mod guided_search {}
 
-#[doc = include_str!("../../../docs/handlers.md")]
-mod handlers {}
+#[doc = include_str!("../../../docs/model.md")]
+mod model {}
 
 #[doc = include_str!("../../../docs/healing.md")]
 mod healing {}
