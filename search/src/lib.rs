@@ -98,6 +98,8 @@ pub mod guide {
 pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
+pub use query::allocation::{Allocation, Turn};
+pub use query::auto::SearchTurn;
 pub use query::omission::Omission;
 pub use query::refusal::{Feature, Refusal};
 pub use query::report::{Conclusion, Details, QueryError, Report};

@@ -9,7 +9,7 @@ use testkit::{Drawn, Failed, Part, Reached, SearchTest, Test};
 
 pub(crate) fn tests<D: Design>(part: Part) -> Part {
     part.section(WITHOUT_SCENARIO)
-        .test(Test::search(25, "guided", GUIDED_CLAIM, drawn::<D, 0>).points(10).states(150_000))
+        .test(Test::search(25, "guided", GUIDED_CLAIM, drawn::<D, 0>).points(10).states(300_000))
         .test(
             Test::search(
                 26,
@@ -18,14 +18,13 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 drawn::<D, 6>,
             )
             .points(5)
-            .states(100_000),
+            .states(200_000),
         )
 }
 
 pub(crate) fn drawn<D: Design, const CRASHES: u16>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.guided(|search, random, number| {
-        let (servers, steps) =
-            [(2, 8_000), (3, 8_000), (1, 500), (2, 8_000), (4, 4_000), (5, 2_000)][number % 6];
+        let servers = [2, 3, 1, 2, 4, 5][number % 6];
         let clients = (1..).map(Address::client).zip(drawn_workloads(random, 2, 4, 60));
         let start = search.start(&system(&D::default(), servers, clients)?)?;
         search
@@ -33,7 +32,7 @@ pub(crate) fn drawn<D: Design, const CRASHES: u16>(search: &mut SearchTest) -> R
             .step_invariant(views_follow_each_other::<D::ViewServer>())
             .monitor(store_linearizable());
         let description = format!("{}, 2 clients", counted(servers, "server"));
-        Ok(Drawn::new(description, start, guidance::<D::ViewServer, D::Server>(), steps)
+        Ok(Drawn::of(description, start, guidance::<D::ViewServer, D::Server>())
             .crashes(CRASHES)
             .sparing(VIEW_SERVER))
     })

@@ -125,6 +125,15 @@ pub struct Healing {
     is_enough: Arc<OfConnected<bool>>,
     goal: Arc<OfConnected<Outcome>>,
     patience: Duration,
+    stability: Option<Stability>,
+}
+
+/// See [`Healing::then_stable`].
+#[derive(Clone)]
+struct Stability {
+    what: String,
+    window: Duration,
+    regime: Arc<OfConnected<Option<u64>>>,
 }
 
 impl Healing {
@@ -137,6 +146,7 @@ impl Healing {
             }),
             goal: Arc::new(|_, _| Outcome::holds()),
             patience: Duration::from_secs(30),
+            stability: None,
         }
     }
 
@@ -161,6 +171,29 @@ impl Healing {
     pub fn within(mut self, patience: Duration) -> Self {
         self.patience = patience;
         self
+    }
+
+    /// Also demands stability once the goal holds. The run continues while the other servers send but receive nothing, and `regime`,
+    /// such as the term of the leader, must at some point stay the same `Some` for `window`. `what` names it: "the leader".
+    #[must_use]
+    pub fn then_stable(
+        mut self,
+        what: impl Into<String>,
+        window: Duration,
+        regime: impl Fn(&View<'_>, &[Address]) -> Option<u64> + Send + Sync + 'static,
+    ) -> Self {
+        self.stability = Some(Stability { what: what.into(), window, regime: Arc::new(regime) });
+        self
+    }
+
+    /// Returns what has to stay and for how long, if [`then_stable`](Self::then_stable) demands that.
+    pub fn stability(&self) -> Option<(&str, Duration)> {
+        self.stability.as_ref().map(|stability| (stability.what.as_str(), stability.window))
+    }
+
+    /// Evaluates the regime that [`then_stable`](Self::then_stable) has set.
+    pub fn regime(&self, view: &View<'_>, connected: &[Address]) -> Option<u64> {
+        (self.stability.as_ref()?.regime)(view, connected)
     }
 
     /// Returns its name.

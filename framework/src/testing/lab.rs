@@ -197,6 +197,19 @@ pub trait Lab: Send + Sync {
         Guidance::default()
     }
 
+    /// Draws the options of one of the systems that `--strategy auto` searches, by name and without dashes: the lab's own, and common
+    /// ones such as `servers` and `crashes`. `number` counts the systems, and `below(n)` returns a random number below `n`. Options
+    /// that the user gave override these. By default there are none, and the user's system is the only one.
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        let _ = (given, number, below);
+        Vec::new()
+    }
+
     /// Builds a system.
     ///
     /// # Errors

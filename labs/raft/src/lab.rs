@@ -4,8 +4,8 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::clients_done;
 use framework::testing::{
-    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
-    System,
+    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario,
+    StepPredicate, Summary, System,
 };
 
 use crate::admin::AdminParser;
@@ -13,7 +13,10 @@ use crate::design::{Design, Handout, Reconfigurable, add_servers};
 use crate::inspect::{Inspect, Role};
 use crate::message::Message;
 use crate::options::Options;
-use crate::predicates::{Group, durable_state_is_current, durable_state_survives, some_leader, term_above};
+use crate::predicates::{
+    Group, durable_state_is_current, durable_state_survives, matching_entries_stay,
+    new_voters_have_caught_up, pre_votes_keep_the_term, some_leader, term_above,
+};
 use crate::server::RaftServer;
 
 /// Lab 3 as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
@@ -133,7 +136,22 @@ impl Lab for Raft {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         let group: Group<RaftServer> = Group::of(system).with_members(members);
         let has_clients = group.addresses().count() < system.len();
-        if has_clients { group.guidance() } else { group.election_guidance() }
+        let admin = options.own.get("admin").map_or("", String::as_str);
+        let members_stay = admin.split(';').all(|command| command.is_empty() || command.contains("TRANSFER"));
+        match (has_clients, members_stay && options.own("check-quorum") == Ok(true)) {
+            (true, true) => group.stable_guidance(),
+            (true, false) => group.guidance(),
+            (false, _) => group.election_guidance(),
+        }
+    }
+
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        crate::drawn::options(given, number, below)
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
@@ -185,7 +203,7 @@ impl Lab for Raft {
             invariants.extend(group.membership_invariants());
         }
         let mut step_invariants =
-            if options.own::<bool>("steps")? { group.step_invariants() } else { Vec::new() };
+            if options.own::<bool>("steps")? { step_invariants(&group, changes) } else { Vec::new() };
         match (options.own::<bool>("durable")?, options.own::<bool>("pipelining")?) {
             (true, false) => invariants.push(durable_state_is_current(&group)),
             // A leader saves entries late. What a crash may not take is the same.
@@ -196,6 +214,15 @@ impl Lab for Raft {
         }
         Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
     }
+}
+
+/// Returns all properties of steps, for a system with or without an `administrator`.
+fn step_invariants(group: &Group<RaftServer>, administrator: bool) -> Vec<StepPredicate> {
+    let mut invariants = group.step_invariants();
+    invariants.extend([matching_entries_stay::<RaftServer>(), pre_votes_keep_the_term::<RaftServer>()]);
+    invariants.extend(group.cause_invariants(administrator));
+    invariants.extend(administrator.then(|| new_voters_have_caught_up(group)));
+    invariants
 }
 
 fn index_above(index: u64) -> Predicate {
@@ -297,6 +324,11 @@ mod tests {
         last_applied never decreases
         snapshots never get older
         a crash loses no term, no vote and no committed entry
+        a follower removes only entries that its leader lacks
+        asking for pre-votes keeps the term
+        a vote goes to a server that has reached its term
+        a new term is one's own election or another server's term
+        a message of an earlier term changes no term and no role
         ");
     }
 

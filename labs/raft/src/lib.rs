@@ -7,6 +7,7 @@ mod admin;
 mod client;
 mod configuration;
 mod design;
+mod drawn;
 mod inspect;
 mod lab;
 mod message;
@@ -21,6 +22,7 @@ pub use admin::{
 pub use client::RaftClient;
 pub use configuration::Configuration;
 pub use design::{Design, Handout, Reconfigurable, add_servers, server_addresses, system};
+pub use drawn::drawn_changes;
 pub use inspect::{EntryKind, EntryView, Inspect, Role, SnapshotView};
 pub use lab::{Raft, summary};
 pub use message::*;

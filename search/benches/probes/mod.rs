@@ -1,6 +1,8 @@
 //! Compares the steps per second of random searches: the search on one and two threads, and Stateright's simulation over
 //! the same nodes.
 
+mod plain;
+
 use std::time::{Duration, Instant};
 
 use framework::testing::{Lab, LabOptions, Predicate, System};
@@ -78,8 +80,10 @@ fn of_the_lab() -> Case {
 pub(crate) fn run(quick: bool, selected: impl Fn(&str) -> bool) {
     let steps = if quick { 100_000 } else { 1_500_000 };
     say("\n# Random searches: steps per second\n");
-    say("| workload | depth | 1 thread | 2 threads | Stateright | × Stateright | events tried per step |");
-    say("|---|--:|--:|--:|--:|--:|--:|");
+    say(
+        "| workload | depth | 1 thread | 2 threads | plain loop | Stateright | × Stateright | events tried per step |",
+    );
+    say("|---|--:|--:|--:|--:|--:|--:|--:|");
     let mut judged = Vec::new();
     for case in cases().iter().filter(|case| selected(case.workload)) {
         let median = |mut rates: Vec<f64>| {
@@ -98,14 +102,19 @@ pub(crate) fn run(quick: bool, selected: impl Fn(&str) -> bool) {
             }
         }
         let (one, two) = (median(one), median(two));
+        let start = State::initial(&case.system).expect("the nodes start");
+        // The models' nodes run out of timers.
+        let plain = (!case.compared)
+            .then(|| per_second(steps, timed(true, || plain::walk(&start, case.depth, steps)).1));
         let peer = (!peer.is_empty()).then(|| median(peer));
         let times = peer.map_or("–".to_owned(), |peer| format!("{:.1}", one / peer));
         say(&format!(
-            "| {} | {} | {} | {} | {} | {times} | {tried:.2} |",
+            "| {} | {} | {} | {} | {} | {} | {times} | {tried:.2} |",
             case.workload,
             case.depth,
             short(one),
             short(two),
+            plain.map_or("–".to_owned(), short),
             peer.map_or("–".to_owned(), short),
         ));
         if let (Some((rate, times)), Some(peer)) = (case.targets, peer) {
@@ -125,11 +134,12 @@ pub(crate) fn run(quick: bool, selected: impl Fn(&str) -> bool) {
     }
 }
 
-/// Searches until so many states are taken, with all checks. Returns the steps per second, and the events tried per step.
+/// Searches until so many states are taken. Returns the steps per second, and the events tried per step.
 fn search(case: &Case, threads: usize, steps: u64) -> (f64, f64) {
     let start = State::initial(&case.system).expect("the nodes start");
     let settings = Settings { max_states: Some(steps), threads: Some(threads), ..case.settings.clone() };
-    let random = RandomDfs { seed: 1, probes: None };
+    // With a number of probes, only events that change something are steps, as in Stateright.
+    let random = RandomDfs { seed: 1, probes: case.compared.then_some(u64::MAX) };
     let (results, elapsed) =
         timed(threads == 1, || search::random_dfs(&start, &settings.max_depth(case.depth), random));
     assert_eq!(results.verdict, Verdict::BudgetSpent(Budget::States), "{}", case.workload);
@@ -138,9 +148,9 @@ fn search(case: &Case, threads: usize, steps: u64) -> (f64, f64) {
 
 /// Lets Stateright take so many steps. Returns its steps per second.
 ///
-/// A step is the same on both sides: an event that changes the state. Both draw another event when one changes nothing, both
-/// check the invariants after each step, and both begin again after `depth` steps. The first state of each path, which
-/// Stateright also counts, is not a step. Stateright draws all events alike, the search prefers messages that are new.
+/// A step is the same on both sides: an event that changes the state. Both draw another event when one changes nothing, and both
+/// begin again after `depth` steps. The first state of each path, which
+/// Stateright also counts, is not a step. Stateright draws all events alike, the search prefers messages that are new, and samples its checks.
 fn simulate(case: &Case, steps: u64) -> f64 {
     let mut model = SharedNodes::new(&case.system, &case.settings.invariants);
     model.steps_max = Some(case.depth);

@@ -3,6 +3,8 @@
 //! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
 //! its refusals.
 
+pub(crate) mod allocation;
+pub(crate) mod auto;
 pub(crate) mod keep_going;
 pub(crate) mod omission;
 pub(crate) mod refusal;
@@ -35,11 +37,14 @@ pub enum Strategy {
     Random,
     /// [Guided walks](crate::guided), which also check progress after healing.
     Guided,
+    /// Guided walks that get longer while they reach new abstract states, and a breadth-first search once they do not.
+    /// [`Query::run_systems`] spreads them over many systems.
+    Auto,
 }
 
 impl Strategy {
     /// Every strategy.
-    pub const ALL: &'static [Self] = &[Self::Bfs, Self::Random, Self::Guided];
+    pub const ALL: &'static [Self] = &[Self::Bfs, Self::Random, Self::Guided, Self::Auto];
 
     /// Returns its name in options, reports and traces.
     pub fn name(self) -> &'static str {
@@ -47,6 +52,7 @@ impl Strategy {
             Self::Bfs => "bfs",
             Self::Random => "random",
             Self::Guided => "guided",
+            Self::Auto => "auto",
         }
     }
 

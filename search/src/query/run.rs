@@ -29,6 +29,9 @@ impl Query {
     /// Without a start state, or with several for anything but a breadth-first search and [`Liveness::CanFinish`].
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
         self.validate()?;
+        if self.strategy == Strategy::Auto {
+            return self.run_auto(start);
+        }
         let mut settings = self.settings.clone();
         if self.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
@@ -70,7 +73,7 @@ impl Query {
                 let random = RandomDfs { seed: self.seed, probes: self.probes };
                 (random_dfs(only(starts), settings, random), Details::default())
             }
-            Strategy::Guided => {
+            Strategy::Guided | Strategy::Auto => {
                 let Guided { results, reach, recovered } =
                     guided(only(starts), settings, &self.guidance, self.seed);
                 (results, Details { reach: Some(reach), recovered, ..Details::default() })

@@ -82,7 +82,8 @@ impl fmt::Display for Stats {
         if self.elapsed.as_millis() >= 10 {
             write!(f, " ({} states/s)", rough(self.states_per_second()))?;
         }
-        if self.states >= 1000 {
+        // Walks keep no states.
+        if self.states >= 1000 && self.probes == 0 {
             write!(f, ", {:.0} bytes a state", self.bytes_per_state())?;
         }
         Ok(())

@@ -1,10 +1,13 @@
 //! Guided search: its findings against the enumerator, its independence of threads, and progress after healing.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use framework::testing::{Event, Guidance, Healing, Lab, LabOptions, Outcome, System, Workload};
+use framework::testing::{
+    Event, Guidance, Healing, Lab, LabOptions, Outcome, Predicate, System, View, Workload,
+};
 use framework::{Address, Client, Context, Node};
-use search::{Budget, Guided, Settings, State, Target, Verdict};
+use search::{Budget, Conclusion, Guided, Query, Settings, State, Strategy, Target, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::brute_force::{
@@ -233,4 +236,89 @@ fn no_progress_is_demanded_where_the_settings_forbid_it() {
         }),
     );
     assert_eq!((guided.results.verdict, guided.reach.healed), (Verdict::BudgetSpent(Budget::States), None));
+}
+
+/// Counts up forever, and keeps a static counter once it is far enough from the start for checks to be sampled.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter {
+    count: u64,
+    is_deterministic: bool,
+}
+
+impl Node for Counter {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        ctx.set_timer((), Duration::from_millis(10));
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<(), ()>) {
+        static CALLS: AtomicU64 = AtomicU64::new(0);
+        let is_late = !self.is_deterministic && self.count > 2_500;
+        self.count += if is_late { CALLS.fetch_add(1, Ordering::Relaxed) } else { 1 };
+        self.init(ctx);
+    }
+}
+
+fn counter(is_deterministic: bool) -> State {
+    let mut system = System::new();
+    system.add(SERVER, Counter { count: 0, is_deterministic }).unwrap();
+    State::initial(&system).unwrap()
+}
+
+/// Returns the results of a search whose only violations are deep inside a healing run, which samples its checks.
+fn count_on(start: &State, limit: u64) -> search::Results {
+    let below = Predicate::holds("below", move |view| view.node::<Counter>(SERVER).unwrap().count < limit);
+    let settings = Settings { invariants: vec![below; 20], minimize: false, ..Settings::default() };
+    let guidance = Guidance::default().with_healing(Healing::new("never").until(|_, _| false.into()));
+    search::guided(start, &settings.max_states(5_000), &guidance, 1).results
+}
+
+#[test]
+fn a_sampled_check_is_traced_back_to_the_first_bad_state() {
+    let results = count_on(&counter(true), 2_345);
+    assert_eq!((results.verdict.word(), results.trace.unwrap().events.len()), ("violated", 2_345));
+}
+
+#[test]
+fn a_handler_that_turns_nondeterministic_between_audits_is_named() {
+    let results = count_on(&counter(false), 2_600);
+    let Verdict::Nondeterministic(fault) = results.verdict else { panic!("{}", results.verdict) };
+    assert_eq!(fault.handler, "on_timer(())");
+}
+
+#[test]
+fn a_regime_has_to_settle_after_healing() {
+    let verdict = |settles_at: u64| {
+        let count = move |view: &View<'_>| view.node::<Counter>(SERVER).unwrap().count.min(settles_at);
+        let healing = Healing::new("stable").within(Duration::from_secs(5)).then_stable(
+            "the count",
+            Duration::from_secs(1),
+            move |view, _| Some(count(view)),
+        );
+        let settings = Settings::default().max_depth(10).max_states(3_000);
+        search::guided(&counter(true), &settings, &Guidance::default().with_healing(healing), 1)
+            .results
+            .verdict
+    };
+    assert_eq!(verdict(200), Verdict::BudgetSpent(Budget::States));
+    let unsettled = verdict(u64::MAX).to_string();
+    assert!(unsettled.starts_with("no progress: stable: the count never stays for 1s"), "{unsettled}");
+}
+
+#[test]
+fn auto_exhausts_a_small_system_and_leaves_a_large_one_undecided() {
+    let mut system = System::new();
+    system.add(SERVER, Server { bug: Bug::None, received: 0, applied: 0, duplicates: 0 }).unwrap();
+    system
+        .add_client(CLIENT, Asker { bug: Bug::None, outstanding: None }, Workload::commands([1, 2]))
+        .unwrap();
+    let mut query = Query::new(Settings::default().crashes(1).restarts(1).max_states(40_000));
+    query.strategy = Strategy::Auto;
+    assert_eq!(query.run(&system).unwrap().results.verdict, Verdict::Exhausted);
+    let large = query.run(&counter(true)).unwrap();
+    assert_eq!(large.conclusion, Conclusion::Undecided, "{large}");
 }

@@ -8,9 +8,8 @@ use testkit::{Drawn, Failed, Reached, SearchTest};
 
 use crate::Setup;
 
-/// The sizes of groups with their steps, in turn, so that every seed has all of them.
-const SIZES: [(u16, u64); 8] =
-    [(3, 8_000), (2, 2_000), (3, 8_000), (5, 32_000), (1, 500), (4, 8_000), (3, 8_000), (5, 32_000)];
+/// The sizes of groups, in turn, so that every seed has all of them.
+const SIZES: [u16; 8] = [3, 5, 2, 3, 5, 1, 4, 3];
 
 /// A group whose members stay, with up to `CRASHES` crashes in a walk.
 ///
@@ -21,9 +20,9 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
     search: &mut SearchTest,
 ) -> Result<Reached, Failed> {
     search.guided(|search, random, number| {
-        let (servers, steps) = SIZES[number % SIZES.len()];
+        let servers = SIZES[number % SIZES.len()];
         // What a crash loses shows in small groups.
-        let steps = if CRASHES > 0 && servers > 3 { steps.min(2_000) } else { steps };
+        let steps = if CRASHES > 0 && servers > 3 { 4_000 } else { u64::MAX };
         // Large groups are there for their many majorities, which short logs leave the most steps for.
         let (clients, length) = if servers == 5 { (2, 1) } else { random.pick(&[(2, 3), (3, 2)]) };
         let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 60))?;
@@ -54,8 +53,7 @@ pub fn changes<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<R
             .push(Workload::commands(changes.map(|value| KvCommand::Put { key: MEMBERS.to_owned(), value })));
         let setup = Setup::<D>::changing(members, servers, alpha, workloads)?;
         search.monitor(store_linearizable());
-        let drawn =
-            Drawn::new(description, setup.start(search)?, setup.group.guidance(), 2_000 * u64::from(servers));
+        let drawn = Drawn::of(description, setup.start(search)?, setup.group.guidance());
         Ok(drawn.crashes(random.pick(&[0, 6])))
     })
 }

@@ -7,7 +7,7 @@ use raft::predicates::{
     changes_happen_once, handover_stops_commands, matching_entries_stay, new_voters_have_caught_up,
     pre_votes_keep_the_term, reads_make_no_entries, snapshot_is_persisted,
 };
-use raft::{AdminParser, Design, Options, Reconfigurable};
+use raft::{AdminParser, Design, Options, Reconfigurable, drawn_changes};
 use search::Random;
 use storekit::{counted, drawn_workloads};
 use testkit::{Drawn, Failed, Reached, SearchTest};
@@ -31,12 +31,8 @@ pub fn elections<D: Design + Default>(search: &mut SearchTest) -> Result<Reached
         let setup = Setup::<D>::servers(servers)?;
         setup.group.election_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
         setup.group.election_step_invariants().into_iter().fold(&mut *search, SearchTest::step_invariant);
-        Ok(Drawn::new(
-            counted(servers, "server"),
-            setup.start(search)?,
-            setup.group.election_guidance(),
-            steps(servers),
-        ))
+        setup.group.cause_invariants(false).into_iter().fold(&mut *search, SearchTest::step_invariant);
+        Ok(Drawn::of(counted(servers, "server"), setup.start(search)?, setup.group.election_guidance()))
     })
 }
 
@@ -98,10 +94,12 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
         // A second administrator does not wait for the first one's change, and many of its commands are refused.
         let commands: Vec<Vec<String>> = if COMBINED && random.percent(25) {
             let transfers = [(); 2].map(|()| format!("TRANSFER:{}", 1 + random.below(servers.into())));
-            vec![drawn_changes(random, members, servers, false), transfers.into()]
+            vec![drawn_changes(&mut |limit| random.below(limit), members, servers, false), transfers.into()]
         } else {
             (0..random.pick(&[1, 1, 2]))
-                .map(|admin| drawn_changes(random, members, servers, COMBINED && admin == 0))
+                .map(|admin| {
+                    drawn_changes(&mut |limit| random.below(limit), members, servers, COMBINED && admin == 0)
+                })
                 .collect()
         };
         let setup = plan.administered::<D>(search, servers, &commands)?;
@@ -115,13 +113,9 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
     })
 }
 
-/// Returns the steps for one system.
-fn steps(servers: u16) -> u64 {
-    [300, 1_500, 4_000, 4_000, 6_000][usize::from(servers) - 1]
-}
-
 /// The drawn parameters of a system.
 struct Plan {
+    part: u8,
     members: u16,
     options: Options,
     workloads: Vec<KvWorkload>,
@@ -145,7 +139,7 @@ impl Plan {
         let (clients, length) =
             (if read_index { random.pick(&[1, 2]) } else { 2 }, if read_index { 4 } else { 3 });
         let workloads = drawn_workloads(random, clients, length, if read_index { 95 } else { 40 });
-        Self { members, options, workloads, crashes: if crashes { 6 } else { 0 } }
+        Self { part, members, options, workloads, crashes: if crashes { 6 } else { 0 } }
     }
 
     fn administered<D: Reconfigurable + Default>(
@@ -195,44 +189,16 @@ impl Plan {
         words.extend(snapshot_every.map(|every| format!("snapshot_every {every}")));
         words.extend(flags.iter().filter(|(_, is_on)| *is_on).map(|(name, _)| (*name).to_owned()));
         words.extend(commands.iter().map(|commands| commands.join(";")));
-        let servers = setup.group.addresses().count() as u16;
-        // Without options there are few different systems, so each gets more steps.
-        let factor = if self.options == Options::default() { u64::from(servers) } else { 1 };
-        Drawn::new(words.join(", "), start, setup.group.guidance(), factor * steps(servers))
-            .crashes(self.crashes)
+        setup
+            .group
+            .cause_invariants(!commands.is_empty())
+            .into_iter()
+            .fold(&mut *search, SearchTest::step_invariant);
+        // Later parts do not depend on part 7, so only its own test demands what check-quorum promises.
+        let is_stable = self.part == 7 && check_quorum;
+        let guidance = if is_stable { setup.group.stable_guidance() } else { setup.group.guidance() };
+        // With few crashes, a single server can be exhausted.
+        let crashes = if setup.group.addresses().count() == 1 { self.crashes.min(2) } else { self.crashes };
+        Drawn::of(words.join(", "), start, guidance).crashes(crashes)
     }
-}
-
-/// Draws commands that add, remove, demote and replace servers. A few have to be refused.
-fn drawn_changes(random: &mut Random, members: u16, servers: u16, transfers: bool) -> Vec<String> {
-    let (mut voters, mut learners): (Vec<u16>, Vec<u16>) = ((1..=members).collect(), Vec::new());
-    let mut commands = Vec::new();
-    while commands.len() < 5 {
-        let next: Vec<u16> = (1..=servers)
-            .filter(|server| random.percent(if voters.contains(server) { 50 } else { 75 }))
-            .collect();
-        if next.is_empty() || next == voters {
-            continue;
-        }
-        for server in (1..=servers).filter(|server| !voters.contains(server)) {
-            if !learners.contains(&server) && (next.contains(&server) || random.percent(50)) {
-                commands.push(format!("LEARN:{server}"));
-                learners.push(server);
-            }
-        }
-        let retain = random.percent(35);
-        let numbers: Vec<String> = next.iter().map(u16::to_string).collect();
-        commands.push(format!("{}:{}", if retain { "RETAIN" } else { "CHANGE" }, numbers.join(",")));
-        learners.extend(voters.iter().filter(|_| retain));
-        learners.retain(|learner| !next.contains(learner));
-        voters = next;
-        commands.extend(learners.pop_if(|_| random.percent(30)).map(|learner| format!("FORGET:{learner}")));
-        if transfers && random.percent(30) {
-            commands.push(format!("TRANSFER:{}", 1 + random.below(servers.into())));
-        }
-        if random.percent(10) {
-            commands.push("CHANGE:".to_owned());
-        }
-    }
-    commands
 }

@@ -41,7 +41,7 @@ pub fn movement<D: Design, const TRANSACTIONS: bool>(search: &mut SearchTest) ->
         let start = start::<D, _>(search, layout, operator, |client| client, workloads)?;
         search.monitor(transactions_linearizable());
         // A restarted shard master may commit its log only with the operator's next command.
-        Ok(Drawn::new(description, start, guidance::<D::Server>(servers), 3_000)
+        Ok(Drawn::new(description, start, guidance::<D::Server>(servers), 8_000)
             .crashes(random.pick(&[0, 0, 2]))
             .sparing(M1))
     })

@@ -7,7 +7,7 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::Guidance;
 use rustix::time::{ClockId, clock_gettime};
-use search::{Faults, Query, Random, Report, Settings, State, Strategy};
+use search::{Allocation, Faults, Query, Random, Report, Settings, State, Strategy};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
@@ -20,8 +20,8 @@ use crate::stage::{Covering, stage_record};
 /// The variable that turns a guided test into a measurement, such as `random,10`: a strategy and a limit in CPU seconds.
 const HUNT: &str = "TESTKIT_HUNT";
 
-/// The number of first systems, and the most steps for each. A shallow bug of one group size then does not wait for deep searches of others.
-const FIRST_PASS: (usize, u64) = (8, 1_000);
+/// The number of systems that a test draws at most to reach the stage of a trace.
+const REPLAYED_MAX: usize = 2_000;
 
 /// One system of a [guided](SearchTest::guided) test.
 #[derive(Clone, Debug)]
@@ -34,7 +34,13 @@ pub struct Drawn {
 }
 
 impl Drawn {
-    /// A system that is searched for up to `steps` steps. The description names the stage, so it should say what was drawn.
+    /// A system whose searches get longer while they reach new states. The description names the stage, so it should say what was
+    /// drawn.
+    pub fn of(description: impl Into<String>, start: State, guidance: Guidance) -> Self {
+        Self::new(description, start, guidance, u64::MAX)
+    }
+
+    /// The same for a system whose searches take at most `steps` steps each.
     pub fn new(description: impl Into<String>, start: State, guidance: Guidance, steps: u64) -> Self {
         Self {
             description: description.into(),
@@ -61,9 +67,9 @@ impl Drawn {
 }
 
 impl SearchTest {
-    /// Draws systems and searches each with [`search::guided`], until the test's [budget](crate::Test::states) of steps is spent.
+    /// Draws systems and searches them as an [`Allocation`] decides, until the test's [budget](crate::Test::states) of steps is spent.
     ///
-    /// `draw` gets the number of the system, from 0. The invariants and monitors that it adds apply to that system only. The goal
+    /// `draw` gets the number of the system, from 0, and the same random numbers for each of its searches. The invariants and monitors that it adds apply to that system only. The goal
     /// of the test is progress after healing, so the guidance needs such a property.
     ///
     /// # Errors
@@ -74,40 +80,59 @@ impl SearchTest {
         mut draw: impl FnMut(&mut Self, &mut Random, usize) -> Result<Drawn, Failed>,
     ) -> Result<Reached, Failed> {
         let (hunt, common) = (Hunt::of_environment()?, self.common.clone());
-        let mut random = Random::new(self.seed());
-        let (mut left, mut reached) = (self.context.states, None);
-        for number in 0.. {
-            if hunt.map_or(left == 0, |hunt| cpu_time() >= hunt.until) {
+        let is_replaying = self.context.is_replaying();
+        let mut allocation =
+            Allocation::new(if hunt.is_some() || is_replaying { u64::MAX } else { self.context.states });
+        // The generator as each system finds it.
+        let (mut generators, mut reached) = (vec![Random::new(self.seed())], None);
+        while let Some(turn) = allocation.next_turn() {
+            if hunt.is_some_and(|hunt| cpu_time() >= hunt.until)
+                || is_replaying && turn.system >= REPLAYED_MAX
+            {
                 break;
             }
-            let mut drawn = draw(self, &mut random, number)?;
-            if number < FIRST_PASS.0 {
-                drawn.steps = drawn.steps.min(FIRST_PASS.1);
+            let mut random = generators[turn.system].clone();
+            let drawn = draw(self, &mut random, turn.system)?;
+            let mut query = Query::new(std::mem::replace(&mut self.common, common.clone()));
+            (query.seed, query.guidance) = (random.below(u32::MAX as usize) as u64, drawn.guidance.clone());
+            generators.extend((turn.round == 0).then_some(random));
+            query.settings.faults = drawn.faults.clone();
+            query.settings.minimize &= hunt.is_none() && !self.context.verdict_only;
+            turn.apply(&mut query);
+            query.settings.max_states = Some(turn.states.min(drawn.steps));
+            if let Some(hunt) = hunt {
+                hunt.adapt(&mut query, &drawn.start);
             }
-            let steps = if hunt.is_some() { drawn.steps } else { drawn.steps.min(left) };
-            left = left.saturating_sub(steps);
-            let settings = std::mem::replace(&mut self.common, common.clone());
-            let mut settings = Settings { faults: drawn.faults.clone(), ..settings }.max_states(steps);
-            settings.minimize &= hunt.is_none() && !self.context.verdict_only;
-            let seed = random.below(u32::MAX as usize) as u64;
-            let recovered = self.guided_stage(number, &drawn, &settings, seed, hunt)?;
-            reached = reached.or(recovered);
+            let Some(report) = self.guided_stage(turn.system, &drawn, &query, hunt.is_some())? else {
+                continue;
+            };
+            allocation.record(turn, &report);
+            let recovered = drawn.guidance.healing().zip(report.details.recovered);
+            let stats = report.results.stats;
+            reached = reached.or(recovered.map(|(goal, state)| Reached {
+                goal: goal.name().to_owned(),
+                states: vec![state],
+                stats,
+            }));
         }
         let reason = "not decided: no healing run had anything to do, so progress was never checked";
         reached.ok_or_else(|| Failure::new(Judgement::Inconclusive, "not-decided", reason.to_owned()).into())
     }
 
+    /// Returns `None` if the test only runs to reach the stage of a trace.
     fn guided_stage(
         &mut self,
         number: usize,
         drawn: &Drawn,
-        settings: &Settings,
-        seed: u64,
-        hunt: Option<Hunt>,
-    ) -> Result<Option<Reached>, Failed> {
+        query: &Query,
+        is_timed: bool,
+    ) -> Result<Option<Report>, Failed> {
+        let settings = &query.settings;
         let crashes = if drawn.faults.is_off() { "" } else { ", crashes" };
         let name = format!("system {}: {}{crashes}", number + 1, drawn.description);
         let context = &mut self.context;
+        // A trace names its system, whichever of its searches found it.
+        context.begun.retain(|stage| stage.as_ref() != Some(&name));
         context.begin_stage(&name, settings.max_states);
         context.is_guided = true;
         let stage =
@@ -121,28 +146,23 @@ impl SearchTest {
             return Ok(None);
         }
         let begun = cpu_time();
-        let strategy = hunt.map_or(Strategy::Guided, |hunt| hunt.strategy);
-        let Report { mut results, details, omissions, .. } = search(strategy, drawn, settings, seed);
-        let recovered = details.recovered;
-        context.note_omissions(&omissions, settings);
-        if hunt.is_some() {
-            results.stats.elapsed = cpu_time() - begun;
+        let mut report = effort::run(query, std::slice::from_ref(&drawn.start));
+        // A breadth-first turn only adds to the walks of its system.
+        if query.strategy.samples() {
+            context.note_omissions(&report.omissions, settings);
         }
-        let failure = judge::covering_stage(&stage, &results, Covering::States(drawn.steps));
-        context.end_stage(StageRecord {
-            goal: recovered.is_some(),
-            ..stage_record(&name, &results, failure.as_ref())
-        });
+        if is_timed {
+            report.results.stats.elapsed = cpu_time() - begun;
+        }
+        let results = &report.results;
+        let failure = judge::covering_stage(&stage, results, Covering::States(results.stats.states));
+        let goal = report.details.recovered.is_some();
+        context.end_stage(StageRecord { goal, ..stage_record(&name, results, failure.as_ref()) });
         if let Some(failure) = failure {
-            corpus::keep(&stage, &results, &failure);
+            corpus::keep(&stage, results, &failure);
             return Err(failure.into());
         }
-        let reached = drawn.guidance.healing().zip(recovered);
-        Ok(reached.map(|(goal, state)| Reached {
-            goal: goal.name().to_owned(),
-            states: vec![state],
-            stats: results.stats,
-        }))
+        Ok(Some(report))
     }
 }
 
@@ -164,17 +184,18 @@ impl Hunt {
             || format!("`{HUNT}={text}`: expected `bfs`, `random` or `guided`, a comma, and seconds");
         hunt.map(Some).ok_or_else(|| Failed::because(advice()))
     }
-}
 
-fn search(strategy: Strategy, drawn: &Drawn, settings: &Settings, seed: u64) -> Report {
-    let mut query = Query::new(match strategy {
-        // A state costs about a tenth of a walk's step, so each system gets a similar time.
-        Strategy::Bfs => settings.clone().max_states(10 * drawn.steps),
-        Strategy::Random => settings.clone().max_depth(drawn.start.depth() + 200),
-        _ => settings.clone(),
-    });
-    (query.strategy, query.seed, query.guidance) = (strategy, seed, drawn.guidance.clone());
-    effort::run(&query, std::slice::from_ref(&drawn.start))
+    /// Replaces the strategy of a turn by the one that is measured.
+    fn adapt(self, query: &mut Query, start: &State) {
+        let settings = &mut query.settings;
+        match self.strategy {
+            // Each system gets a similar time as with walks.
+            Strategy::Bfs => settings.max_states = settings.max_states.map(|steps| 4 * steps),
+            Strategy::Random => settings.max_depth = Some(start.depth() + 200),
+            _ => return,
+        }
+        query.strategy = self.strategy;
+    }
 }
 
 fn cpu_time() -> Duration {

@@ -1,5 +1,6 @@
 //! The commands `search` and `doctor`: parse the command line, search, report.
 
+mod auto;
 mod examine;
 mod job;
 mod output;
@@ -7,7 +8,7 @@ mod output;
 use std::ffi::OsString;
 
 use framework::testing::Lab;
-use search::CancelToken;
+use search::{CancelToken, Strategy};
 use shell::{Console, ExitCode};
 use supervisor::{Activity, Supervision};
 
@@ -71,6 +72,9 @@ pub(crate) fn run(
     drop(noted);
     match job {
         Ok(job) => match verb {
+            Verb::Search if job.query.strategy == Strategy::Auto => {
+                auto::run(lab, job, &options::without_output_options(args), process, console)
+            }
             Verb::Search => job.run(&options::without_output_options(args), console),
             Verb::Doctor => job.examine(lab, console),
         },
@@ -307,6 +311,8 @@ mod tests {
     fn a_guided_search_reports_its_reach() {
         let (code, out, _) = run("search --strategy guided --max-states 500");
         assert!(code == 20 && out.contains("\n500 states") && out.contains("\nabstract states: "), "{out}");
+        let (code, out, _) = run("search --strategy auto");
+        assert!(code == 0 && out.starts_with("exhausted"), "{out}");
         let (_, out, _) = run("search --strategy guided --max-states 500 --json");
         let report: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert!(

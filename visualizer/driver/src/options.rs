@@ -191,7 +191,7 @@ fn with_search_options(command: Command) -> Command {
             search(valued("strategy", "STRATEGY"))
                 .value_parser(PossibleValuesParser::new(Strategy::ALL.iter().map(|strategy| strategy.name())))
                 .default_value("bfs")
-                .help("Exhaustive breadth-first search, random walks, or guided walks for deep safety and liveness bugs"),
+                .help("Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for guided walks of many systems"),
         )
         .arg(
             search(valued("max-depth", "N"))

@@ -1,5 +1,7 @@
 //! Guidance for searches without a scenario: which servers are similar, and what a group must achieve after healing.
 
+use std::time::Duration;
+
 use framework::testing::{Guidance, Healing, Outcome, Shape, View};
 use framework::{Address, Node};
 
@@ -7,6 +9,9 @@ use crate::admin::AdminResponse;
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
 use crate::predicates::{Group, term_at};
+
+/// The time for which a leader has to stay: several election timeouts of any design.
+const STABLE: Duration = Duration::from_secs(2);
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance for part 2: a connected majority elects a leader, and all of it is in that leader's term.
@@ -27,11 +32,29 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance for later parts. A connected majority also answers clients and finishes a membership change, and
     /// every connected member applies what the leader has committed.
     pub fn guidance(&self) -> Guidance {
+        Guidance::default().with_healing(self.healing()).abstracting(describe_shape::<N>)
+    }
+
+    /// Returns the same for a group with check-quorum whose members stay. A leader that a majority answers also stays, whatever
+    /// the other servers send. (Part 7)
+    pub fn stable_guidance(&self) -> Guidance {
+        let is_alone = self.servers.len() == 1;
+        let healing = self.healing().then_stable("the leader", STABLE, move |view, connected| {
+            let leaders =
+                among::<N>(view, connected).filter(|(_, node)| is_alone || node.role() == Role::Leader);
+            leaders.map(|(_, node)| node.current_term()).max()
+        });
+        // Candidates are the servers that can disturb a leader.
+        Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
+            describe_shape(node, shape.fact(node.role() == Role::Candidate));
+        })
+    }
+
+    fn healing(&self) -> Healing {
         let (group, same) = (self.clone(), self.clone());
-        let healing = Healing::new("a connected majority answers clients and catches up")
+        Healing::new("a connected majority answers clients and catches up")
             .when(move |view, connected| group.can_progress(view, connected))
-            .until(move |view, connected| same.caught_up(view, connected));
-        Guidance::default().with_healing(healing).abstracting(describe_shape::<N>)
+            .until(move |view, connected| same.caught_up(view, connected))
     }
 
     /// Returns whether every correct implementation makes progress with these nodes.

@@ -1,7 +1,7 @@
 //! The effects that one event must not have on a server.
 
-use framework::Node;
-use framework::testing::{Event, Outcome, StepPredicate};
+use framework::testing::{Event, Outcome, Step, StepPredicate};
+use framework::{Address, Node};
 
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
@@ -229,4 +229,83 @@ pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
         Outcome::fails(format!("{server} only asks for pre-votes, but went from term {old} to term {new}"))
             .blaming(server, "current_term")
     })
+}
+
+impl<N: Node + Inspect> Group<N> {
+    /// Returns the properties about why a vote, a term or a role may change. A message cannot have a later term than its sender has
+    /// now, so they need no knowledge of messages. With an `administrator`, a command that any server forwards may depose a leader.
+    pub fn cause_invariants(&self, administrator: bool) -> Vec<StepPredicate> {
+        let mut invariants = vec![votes_follow_requests::<N>(), self.terms_have_a_source()];
+        invariants.extend((!administrator).then(stale_servers_change_nothing::<N>));
+        invariants
+    }
+
+    /// A server's term rises by an election of its own, or to a term that another server has reached. (Figure 2, All Servers)
+    fn terms_have_a_source(&self) -> StepPredicate {
+        let group = self.clone();
+        StepPredicate::new("a new term is one's own election or another server's term", move |step| {
+            let Some((server, before, after)) = changed::<N>(step) else { return Outcome::holds() };
+            let term = after.current_term();
+            let has_it = |other| {
+                other != server
+                    && group.look(step.after, other).is_some_and(|node| node.current_term() >= term)
+            };
+            if term <= before.current_term()
+                || after.voted_for() == Some(server)
+                || group.addresses().any(has_it)
+            {
+                return Outcome::holds();
+            }
+            Outcome::fails(format!("{server} went to term {term} without standing for election, and no other server has reached it"))
+                .blaming(server, "current_term")
+        })
+    }
+}
+
+/// A vote goes to a server that has reached its term. (Figure 2, RequestVote, receiver 1)
+fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::new("a vote goes to a server that has reached its term", |step| {
+        let behind = || {
+            let (server, before, after) = changed::<N>(step)?;
+            let (candidate, term) = (after.voted_for()?, after.current_term());
+            let is_new = (before.voted_for(), before.current_term()) != (Some(candidate), term);
+            let reached = is_new.then(|| step.after.node::<N>(candidate))??.current_term();
+            (reached < term).then(|| {
+                Outcome::fails(format!(
+                    "{server} voted in term {term} for {candidate}, which is only in term {reached}"
+                ))
+                .blaming(server, "voted_for")
+            })
+        };
+        behind().unwrap_or_else(Outcome::holds)
+    })
+}
+
+/// A message from a server in an earlier term changes neither term nor role. Only pre-votes count across terms. (Section 5.1)
+fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate {
+    StepPredicate::new("a message of an earlier term changes no term and no role", |step| {
+        let disturbed = || {
+            let Event::Deliver(envelope) = step.event else { return None };
+            let (server, before, after) = changed::<N>(step)?;
+            let (old, new) = ((before.role(), before.current_term()), (after.role(), after.current_term()));
+            let sender = (old != new && old.0 != Role::PreCandidate)
+                .then(|| step.after.node::<N>(envelope.from))??;
+            let (from, term) = (envelope.from, sender.current_term());
+            (term < old.1).then(|| {
+                let change = format!("from {:?} in term {} to {:?} in term {}", old.0, old.1, new.0, new.1);
+                Outcome::fails(format!(
+                    "{server} went {change} on a message from {from}, which is only in term {term}"
+                ))
+                .blaming(server, "role")
+                .blaming(server, "current_term")
+            })
+        };
+        disturbed().unwrap_or_else(Outcome::holds)
+    })
+}
+
+/// Returns the server of a step, before and after it, if it is up in both states.
+fn changed<'a, N: Node>(step: &Step<'a>) -> Option<(Address, &'a N, &'a N)> {
+    let server = step.event.node();
+    Some((server, step.before.node(server)?, step.after.node(server)?))
 }

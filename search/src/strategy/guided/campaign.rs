@@ -17,6 +17,9 @@ const BARREN_MAX: u32 = 1_000;
 /// The share of events that goes to healing runs.
 const HEALING_PERCENT: u64 = 30;
 
+/// The share of healing runs that go on to check stability, which takes several times as many events as progress.
+const LINGER_PERCENT: usize = 30;
+
 /// The most healing runs after one walk.
 const HEALINGS_MAX: u32 = 4;
 
@@ -76,14 +79,21 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         if 100 * *healing_calls > HEALING_PERCENT * calls || run > 0 && cursor.is_spent() {
             break;
         }
-        if run > 0 {
+        let lingers = property.stability().is_some() && cursor.walker.random.percent(LINGER_PERCENT);
+        if run > 0 || lingers {
             cursor.walker.check_invariants()?;
             let random = &mut cursor.walker.random;
-            let level = random.pick(&[Level::Step, Level::Pair, Level::Whole]);
+            // A server that is cut off right after a rare kind of message is the likeliest to misbehave.
+            let levels = if lingers {
+                [Level::Kind, Level::Kind, Level::Step]
+            } else {
+                [Level::Step, Level::Pair, Level::Whole]
+            };
+            let level = random.pick(&levels);
             let Some(saved) = cursor.archive.draw(level, random) else { break };
             cursor.restore(&saved);
         }
-        let healed = healing::check(cursor, property);
+        let healed = healing::check(cursor, property, lingers);
         *healing_calls += cursor.walker.walked.calls - calls;
         if matches!(healed, Err(Stop::Search(_))) {
             return healed;

@@ -284,7 +284,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
     /// Offers the current state to the archive after a step that changed a shape, and checks it if it is novel.
     fn record(&mut self, step: Move, before: &Shape) -> Result<(), End> {
         let (is_small, node) = (self.scope().is_le(), step.node());
-        let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
+        let Self { walker, guidance, archive, in_flight, shapes, ranks, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         // Shapes hide what a node has lost in a crash, and its next step may repair that.
@@ -310,6 +310,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
             is_novel |= visit(Level::Pair, feature([after, &nodes[other]].into_iter(), ranks));
         }
         visit(Level::Whole, whole);
+        if guidance.healing().is_some_and(|property| property.stability().is_some()) {
+            visit(Level::Kind, cause);
+        }
         if is_small {
             visit(Level::Small, whole);
         }

@@ -15,7 +15,7 @@ use crate::strategy::walk::rules::Rules;
 use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::survey::Trial;
 use crate::strategy::walk::table::{self, Move, Sort};
-use crate::strategy::walk::walker::Stop;
+use crate::strategy::walk::walker::{Stop, Walker};
 
 /// The multiple of its deadline for which a stall must persist. Among the many runs of a search, random timeouts make a few miss
 /// the deadline by chance.
@@ -54,10 +54,16 @@ pub(super) fn property<'g>(guidance: &'g Guidance, rules: &Rules) -> Option<&'g 
         .filter(|_| rules.liveness && rules.delivers.iter().flatten().chain(&rules.fires).all(|on| *on))
 }
 
-/// Heals the current state in a drawn way. The trace of a finding ends where the healing begins.
-pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing) -> Result<(), Stop> {
-    let connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
-    let trial = Trial { connected, seed: cursor.walker.random.next() };
+/// Heals the current state in a drawn way, and checks stability too if it `lingers`. The trace of a finding ends where the healing begins.
+pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing, lingers: bool) -> Result<(), Stop> {
+    let mut connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
+    // The server that has just acted is the likeliest to disturb the others from outside.
+    if let Some(last) = cursor.last().map(Move::node).filter(|last| lingers && !cursor.is_client(*last))
+        && let Some(outsider) = cursor.servers.iter().find(|server| !connected[**server])
+    {
+        connected.swap(last, *outsider);
+    }
+    let trial = Trial { connected, lingers, seed: cursor.walker.random.next() };
     let (prefix, patience) =
         (cursor.walker.world.path.len(), property.patience().saturating_mul(CONFIRMATION));
     if run(cursor, property, &trial, patience)?.is_some() {
@@ -108,8 +114,7 @@ pub(super) fn run(
     loop {
         let (next, walker) = (run.fair.pop(), &*cursor.walker);
         let events_max = if run.fair.now() / OVERDUE.0 > deadline { OVERDUE.1 } else { EVENTS_MAX };
-        let is_full = walker.is_too_large() || walker.world.table.bytes() > 2 * table::BYTES_MAX;
-        let is_spent = run.fair.events >= events_max || is_full;
+        let is_spent = run.fair.events >= events_max || is_full(walker);
         let is_over = next.is_none() || run.fair.now() > if is_spent { deadline } else { patience };
         // Judging only before timers saves most evaluations, and skips states in the middle of an exchange.
         let is_due = judged.is_none_or(|(steps, reshaped)| {
@@ -131,6 +136,10 @@ pub(super) fn run(
                             .blaming(client, "results")
                     }
                 };
+            if outcome.is_ok() && trial.lingers {
+                next.map_or(Ok(()), |step| run.take(cursor, step))?;
+                return run.linger(cursor, property, &connected, (deadline, patience));
+            }
             if outcome.is_ok() {
                 return Ok(None);
             }
@@ -144,6 +153,10 @@ pub(super) fn run(
             _ => return Err(Stop::Walk),
         }
     }
+}
+
+fn is_full(walker: &Walker<'_>) -> bool {
+    walker.is_too_large() || walker.world.table.bytes() > 2 * table::BYTES_MAX
 }
 
 fn in_context(outcome: &Outcome, connected: &[Address], patience: Duration) -> Outcome {
@@ -178,6 +191,55 @@ impl Run {
         let mut run = Self { fair, awaited, events: Vec::new() };
         run.fair.pop_urgent().map_or(Ok(()), |step| run.take(cursor, step))?;
         Ok(run)
+    }
+
+    /// Continues with the other servers on one-way links, until the regime has stayed the same for its window. A few changes are
+    /// forgiven: an outsider may have had the right to cause them before it was cut off.
+    fn linger(
+        mut self,
+        cursor: &mut Cursor<'_, '_>,
+        property: &Healing,
+        connected: &[Address],
+        (deadline, patience): (Duration, Duration),
+    ) -> Result<Option<Stall>, Stop> {
+        let Some((what, window)) = property.stability() else { return Ok(None) };
+        let addresses = &cursor.walker.plan.rules.addresses;
+        let outsiders: Vec<usize> = cursor
+            .servers
+            .iter()
+            .copied()
+            .filter(|server| !connected.contains(&addresses[*server]))
+            .collect();
+        outsiders.iter().for_each(|outsider| self.fair.admit_deaf(&mut cursor.walker.world, *outsider));
+        let (begun, first) = (self.fair.now(), self.fair.events);
+        let (mut regime, mut since) = (None, begun);
+        while let Some(step) = self.fair.pop() {
+            let (now, walker) = (self.fair.now(), &*cursor.walker);
+            let present = walker.ask(property.name(), |view| property.regime(view, connected))?;
+            if present != regime || present.is_none() {
+                (regime, since) = (present, now);
+            } else if now - since >= window {
+                return Ok(None);
+            }
+            let (waited, events) = ((now - begun).saturating_sub(window), self.fair.events - first);
+            if waited > patience || waited / OVERDUE.0 > deadline && events >= OVERDUE.1 {
+                let names: Vec<String> =
+                    outsiders.iter().map(|outsider| addresses[*outsider].to_string()).collect();
+                let outside = if names.is_empty() {
+                    String::new()
+                } else {
+                    format!(" while {} can only send", names.join(", "))
+                };
+                let outcome = Outcome::fails(format!("{what} never stays for {window:?}{outside}"));
+                let outcome = in_context(&outcome, connected, deadline);
+                return Ok(Some(Stall { outcome, events: self.events, deadlocked: false }));
+            }
+            if events >= EVENTS_MAX || is_full(walker) || walker.is_over() {
+                return Err(Stop::Walk);
+            }
+            self.take(cursor, step)?;
+        }
+        Ok(None)
     }
 
     /// Takes an event, and the urgent ones after it.

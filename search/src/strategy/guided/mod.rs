@@ -76,7 +76,30 @@ impl fmt::Display for Reach {
     }
 }
 
-#[doc = include_str!("../../../docs/guided.md")]
+/// Looks for bugs deep in a system that is too large to exhaust, without a scenario; see `docs/guided-search.md`.
+///
+/// With a [`Healing`](framework::testing::Healing) property, some walks end with a fair run that must make progress. A failure is a
+/// [`Verdict::Livelock`](crate::Verdict::Livelock), whose `round` is 0 if the run has no exact cycle.
+///
+/// [`max_states`](Settings::max_states) counts steps; without it or a time limit, the budget is [`GUIDED_STEPS`]. A healing run that
+/// has begun is finished, even past that budget or [`max_depth`](Settings::max_depth). State invariants and the determinism of
+/// handlers are checked on a sample of the steps, and a finding is confirmed by a replay with all checks. The result depends on the
+/// seed and not on the number of threads. A search without a finding proves nothing, and ends with a spent budget.
+///
+/// ```
+/// use framework::testing::{Guidance, Healing, Lab, LabOptions};
+/// use search::{Settings, State};
+///
+/// let own = [("pings".to_owned(), "3".to_owned())].into();
+/// let scenario = pingpong::PingPong.scenario(&LabOptions { own, ..LabOptions::default() })?;
+/// let settings = Settings { invariants: scenario.invariants, ..Settings::default() }.max_states(2_000);
+/// let guidance = Guidance::default().with_healing(Healing::new("clients are answered"));
+///
+/// let found = search::guided(&State::initial(&scenario.system)?, &settings, &guidance, 7);
+/// assert_eq!(found.results.verdict.word(), "budget-states");
+/// assert!(found.reach.healed > Some(0) && !found.reach.growing);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, seed) {

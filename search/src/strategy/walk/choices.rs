@@ -98,7 +98,7 @@ mod tests {
         let weight = |place| (*choices.get(place), if choices.is_fresh(place) { FRESH } else { 1 });
         let mut items: Vec<(char, usize)> = (0..choices.open).map(weight).collect();
         items.sort_unstable();
-        assert_eq!(choices.weight(usize::MAX), items.iter().map(|(_, weight)| weight).sum());
+        assert_eq!(choices.weight(usize::MAX), items.iter().map(|(_, weight)| weight).sum::<usize>());
         items
     }
 

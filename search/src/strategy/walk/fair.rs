@@ -20,6 +20,8 @@ const STORM: usize = 5_000;
 pub(crate) struct FairRun {
     /// For each node, whether it takes part.
     pub(crate) connected: Vec<bool>,
+    /// For each node, whether no message of another reaches it.
+    deaf: Vec<bool>,
     /// The restarts and open choices, which happen before time passes.
     urgent: VecDeque<Move>,
     /// The other future events, by time and then by age.
@@ -39,6 +41,7 @@ impl FairRun {
     pub(crate) fn new(world: &mut World<'_>, connected: Vec<bool>, in_flight: &[Move], seed: u64) -> Self {
         let mut run = Self {
             scheduled: vec![Vec::new(); connected.len()],
+            deaf: vec![false; connected.len()],
             connected,
             urgent: VecDeque::new(),
             agenda: BTreeMap::new(),
@@ -55,6 +58,12 @@ impl FairRun {
             }
         }
         run
+    }
+
+    /// Lets an outsider take part over one-way links: it sends, but receives nothing.
+    pub(crate) fn admit_deaf(&mut self, world: &mut World<'_>, node: usize) {
+        (self.connected[node], self.deaf[node]) = (true, true);
+        self.wake(world, node);
     }
 
     fn wake(&mut self, world: &mut World<'_>, node: usize) {
@@ -136,7 +145,8 @@ impl FairRun {
                 && !self.links.consume()
                 && self.agenda.values().any(|other| *other == message)
         };
-        if self.connected.get(message.node()) == Some(&true) && !is_storm() {
+        let (from, to) = message.link();
+        if self.connected.get(to) == Some(&true) && (!self.deaf[to] || from == to) && !is_storm() {
             let latency =
                 if self.links.keep_order() { LATENCY.0 } else { self.random.between(LATENCY.0, LATENCY.1) };
             self.add(latency, message);

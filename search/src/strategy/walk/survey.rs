@@ -12,6 +12,8 @@ const ABSTRACT_MAX: usize = 1_000_000;
 pub(crate) struct Trial {
     /// For each node, whether it is connected.
     pub(crate) connected: Vec<bool>,
+    /// Whether it goes on to check stability.
+    pub(crate) lingers: bool,
     pub(crate) seed: u64,
 }
 

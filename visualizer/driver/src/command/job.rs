@@ -179,7 +179,7 @@ fn validate(lab: &dyn Lab, request: &Request, scenario: &Scenario, query: &Query
 }
 
 /// Reports that a search has no results.
-fn failed(error: &QueryError, console: &mut Console<'_>) -> ExitCode {
+pub(super) fn failed(error: &QueryError, console: &mut Console<'_>) -> ExitCode {
     let here = format!("{}/", console.here.display());
     let (advice, code) = match error {
         QueryError::Lost(_) => (
