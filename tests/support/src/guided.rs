@@ -7,7 +7,7 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::Guidance;
 use rustix::time::{ClockId, clock_gettime};
-use search::{Allocation, Faults, Query, Random, Report, Settings, State, Strategy};
+use search::{Allocation, Faults, Query, Random, Report, State, Strategy};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
