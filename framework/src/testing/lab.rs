@@ -10,7 +10,7 @@ use crate::model::any_node::AnyNode;
 use crate::model::system::System;
 use crate::payload::Payload;
 use crate::testing::guidance::Guidance;
-use crate::testing::predicate::{Outcome, Predicate, StepPredicate};
+use crate::testing::predicate::{Outcome, Predicate, Rule, StepPredicate};
 use crate::value::Value;
 
 /// An option of one lab, in addition to those that all labs have, such as `--pings`.
@@ -207,6 +207,12 @@ pub trait Lab: Send + Sync {
         below: &mut dyn FnMut(usize) -> usize,
     ) -> Vec<(&'static str, String)> {
         let _ = (given, number, below);
+        Vec::new()
+    }
+
+    /// The rules that name the first wrong step of a counterexample in that system.
+    fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
+        let _ = (options, system);
         Vec::new()
     }
 

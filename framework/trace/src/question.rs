@@ -7,6 +7,8 @@
 //!
 //! Every answer checks that the path leads to the same state again; otherwise a handler is not deterministic.
 
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 
 use crate::file::{MessageId, Network, Options, Step, TraceFile};
@@ -18,6 +20,37 @@ pub const RERUN: &str = "--rerun";
 pub const DEBUG: &str = "--debug-job";
 /// The function that such a process calls just before the handler of the job's last event.
 pub const BREAKPOINT: &str = "replayer::debug::before_handler";
+
+/// The request to a process with [`DEBUG`] to repeat all events of its job, and to save what they did and which code they ran.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Counting {
+    /// The folder of all files.
+    pub folder: PathBuf,
+    /// The events around which the coverage counters are [saved](Self::snapshots).
+    pub events: Vec<usize>,
+    /// An event whose counts include a restart of its node.
+    pub restart_after: Option<usize>,
+}
+
+impl Counting {
+    /// The environment variable that has the request, as JSON.
+    pub const VARIABLE: &str = "LAB_COUNTING";
+    /// The file with the live counters.
+    pub const LIVE: &str = "live.profraw";
+    /// The file with one JSON object of effects for each event that could happen.
+    pub const EFFECTS: &str = "effects.jsonl";
+
+    /// A request without a restart.
+    pub fn new(folder: PathBuf, events: Vec<usize>) -> Self {
+        Self { folder, events, restart_after: None }
+    }
+
+    /// The copies of the counters before and after an event.
+    pub fn snapshots(&self, event: usize) -> [PathBuf; 2] {
+        ["before", "after"].map(|when| self.folder.join(format!("{event}-{when}.profraw")))
+    }
+}
 
 /// The system of a question.
 #[derive(Clone, Debug, Serialize, Deserialize)]

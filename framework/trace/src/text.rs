@@ -1,9 +1,11 @@
 //! A trace as plain text: the events, one by one in short lines, and the reason for the failure.
 
+mod diagnosis;
+
 use std::fmt::{Display, Write as _};
 use std::io;
 
-use framework::testing::{Event, Payload};
+use framework::testing::Event;
 use rustix::termios::tcgetwinsize;
 
 use crate::file::EXPLORED;
@@ -16,6 +18,12 @@ use crate::values::{Entry, ValueId, Values};
 
 /// The largest number of changed fields shown for one event.
 const CHANGES_MAX: usize = 3;
+/// The same where lines are not cut.
+const CHANGES_UNCUT: usize = 12;
+/// The longest text of a message or a timer, and of a changed value, where lines are not cut.
+const HEADLINE_MAX: usize = 400;
+/// The largest number of log lines below the level of a warning that are shown for one event.
+const LOGGED_MAX: usize = 3;
 /// The width of a value in a changed field; doubled if there is only one.
 const VALUE_WIDTH: usize = 32;
 /// The longest text of a value, also where lines are not cut.
@@ -77,7 +85,7 @@ impl Layout {
     /// The width of the value of a changed field, which may be the only one.
     fn value_width(&self, is_only_one: bool) -> usize {
         match (self.width, is_only_one) {
-            (UNCUT, _) => VALUE_MAX,
+            (UNCUT, _) => HEADLINE_MAX,
             (_, true) => 2 * VALUE_WIDTH,
             (_, false) => VALUE_WIDTH,
         }
@@ -110,6 +118,7 @@ pub fn verdict(trace: &TraceFile) -> String {
 pub fn body(trace: &TraceFile, layout: &Layout) -> Vec<String> {
     let mut tail = Vec::new();
     let model = Model::new(trace.clone());
+    tail.extend(diagnosis::lines(&model, layout));
     let why = why(&model, layout);
     if !why.is_empty() {
         tail.push("Why:".to_owned());
@@ -129,7 +138,18 @@ pub fn body(trace: &TraceFile, layout: &Layout) -> Vec<String> {
 
 /// Only the events, those of earlier stages first: the way to a state that is not a finding.
 pub fn way(trace: &TraceFile, layout: &Layout) -> Vec<String> {
-    story(trace, layout, None, (0, 0))
+    let mut lines = story(trace, layout, None, (0, 0));
+    lines.extend(wrong_step(trace, layout));
+    lines
+}
+
+/// The first wrong step and its locations, if a rule was broken on the way to a failure that no event shows.
+pub fn wrong_step(trace: &TraceFile, layout: &Layout) -> Vec<String> {
+    if trace.wrong_step().is_none() {
+        return Vec::new();
+    }
+    let model = Model::new(trace.clone());
+    [diagnosis::lines(&model, layout), places(&model, layout)].concat()
 }
 
 /// The events of earlier stages, a line between, and the events of the trace, in the lines that are left. Those of the trace have
@@ -250,14 +270,14 @@ fn events(count: usize) -> String {
 /// The sentence about an event. Only the message or the timer in it is ever shortened.
 struct Headline {
     start: String,
-    /// The message or timer in full, if it is not too long for a line of its own, and in brief.
-    value: Option<(Option<String>, String)>,
+    /// The message or timer, ever more abridged.
+    value: Vec<String>,
     end: String,
 }
 
 impl Headline {
     fn plain(text: String) -> Self {
-        Self { start: text, value: None, end: String::new() }
+        Self { start: text, value: Vec::new(), end: String::new() }
     }
 
     fn followed_by(self, end: &str) -> Self {
@@ -266,10 +286,10 @@ impl Headline {
 
     fn within(&self, width: usize) -> String {
         let Self { start, value, end } = self;
-        let Some((full, brief)) = value else { return format!("{start}{end}") };
+        let Some(shortest) = value.last() else { return format!("{start}{end}") };
         let room = width.saturating_sub(length(start) + length(end)).max(12);
-        let full = full.as_ref().filter(|full| length(full) <= room);
-        let value = full.cloned().unwrap_or_else(|| fit(brief, room));
+        let value =
+            value.iter().find(|text| length(text) <= room).cloned().unwrap_or_else(|| fit(shortest, room));
         format!("{start}{value}{end}")
     }
 }
@@ -448,21 +468,17 @@ fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
 /// The sentence about an event of a run, in at most `width` columns if possible.
 pub fn event(event: &Event, width: usize) -> String {
     let mut pool = Values::default();
-    let text = |payload: &Payload, pool: &mut Values| {
-        let value = pool.add(&payload.value());
-        (value, payload.kind())
-    };
     let (event, end) = match event {
         Event::Crash { during: Some(interrupted), .. } => (&*interrupted.event, crashes(interrupted.persist)),
         event => (event, String::new()),
     };
     let headline = match event {
         Event::Deliver(envelope) => {
-            let (value, kind) = text(&envelope.message, &mut pool);
-            received(&pool, (value, &kind), &envelope.from, &envelope.to)
+            let value = pool.add(&envelope.message.value());
+            received(&pool, value, &envelope.from, &envelope.to)
         }
         Event::Fire { node, timer } => {
-            let (value, _) = text(&timer.timer, &mut pool);
+            let value = pool.add(&timer.timer.value());
             fired(&pool, &Timer::of(timer, value), node)
         }
         other => Headline::plain(other.to_string()),
@@ -475,7 +491,7 @@ fn headline(trace: &TraceFile, number: usize, event: &Happening) -> Headline {
     let headline = match event {
         Happening::Deliver { message } => {
             let message = &trace.messages[*message as usize];
-            received(&trace.pool, (message.value, &message.kind), &message.from, &message.to)
+            received(&trace.pool, message.value, &message.from, &message.to)
         }
         Happening::Timer { node, timer } => fired(&trace.pool, timer, node),
         Happening::Crash { node, during: None } => Headline::plain(format!("{node} crashes")),
@@ -488,21 +504,28 @@ fn headline(trace: &TraceFile, number: usize, event: &Happening) -> Headline {
     Headline { start: format!("{number:>2}. {}", headline.start), ..headline }
 }
 
-fn received(pool: &Values, message: (ValueId, &str), from: &dyn Display, to: &dyn Display) -> Headline {
+fn received(pool: &Values, message: ValueId, from: &dyn Display, to: &dyn Display) -> Headline {
     let (start, end) = (format!("{to} receives "), format!(" from {from}"));
-    Headline { start, value: Some(values(pool, message)), end }
+    Headline { start, value: values(pool, message), end }
 }
 
 fn fired(pool: &Values, timer: &Timer, node: &dyn Display) -> Headline {
-    let ((start, end), value) = (timer.verbs(), values(pool, (timer.value, &timer.kind)));
-    Headline { start: format!("{node}{start}"), value: Some(value), end: end.to_owned() }
+    let ((start, end), value) = (timer.verbs(), values(pool, timer.value));
+    Headline { start: format!("{node}{start}"), value, end: end.to_owned() }
 }
 
-/// A message or timer of a kind in full, unless it is very long, and in brief.
-fn values(pool: &Values, (value, kind): (ValueId, &str)) -> (Option<String>, String) {
-    let full = label::full(pool, value, VALUE_MAX);
-    let is_whole = length(&full) < VALUE_MAX;
-    (is_whole.then_some(full), label::brief(pool, value, kind, VALUE_MAX))
+/// A message or timer in the lengths that a line may have room for, the longest first.
+fn values(pool: &Values, value: ValueId) -> Vec<String> {
+    let mut texts = vec![label::abridged(pool, value, HEADLINE_MAX)];
+    // Until a text is cut, rather than abridged.
+    while let Some(shorter) =
+        texts.last().map(|last| label::abridged(pool, value, length(last).saturating_sub(1)))
+        && !shorter.is_empty()
+        && !shorter.ends_with('…')
+    {
+        texts.push(shorter);
+    }
+    texts
 }
 
 /// The end of the sentence for a node that crashes in a handler.
@@ -548,9 +571,12 @@ fn changed(
 
 fn change_texts(pool: &Values, changes: &[(bool, Part)], layout: &Layout) -> Vec<String> {
     let width = layout.value_width(changes.len() == 1);
-    let shown = changes.iter().take(CHANGES_MAX);
+    // Changes of the durable state come last, and mostly repeat those of the fields.
+    let of_fields = changes.iter().filter(|(_, change)| !change.key.starts_with("durable")).count();
+    let most = if layout.width == UNCUT { of_fields.clamp(CHANGES_MAX, CHANGES_UNCUT) } else { CHANGES_MAX };
+    let shown = changes.iter().take(most);
     let mut texts: Vec<String> = shown.map(|(_, change)| change_text(pool, change, width)).collect();
-    let more = changes.len().saturating_sub(CHANGES_MAX);
+    let more = changes.len().saturating_sub(most);
     if more > 0 {
         texts.push(format!("… and {more} more"));
     }
@@ -558,7 +584,7 @@ fn change_texts(pool: &Values, changes: &[(bool, Part)], layout: &Layout) -> Vec
 }
 
 fn change_text(pool: &Values, change: &Part, width: usize) -> String {
-    let text = |id: ValueId| short(pool, id, width);
+    let text = |id: ValueId| label::abridged(pool, id, width);
     let path = if change.key.is_empty() { String::new() } else { format!("{}: ", change.path()) };
     match (change.before, change.after) {
         (Some(before), Some(after)) => format!("{path}{} → {}", text(before), text(after)),
@@ -664,7 +690,7 @@ fn why(model: &Model, layout: &Layout) -> Vec<String> {
                 // The content of `Some` is enough.
                 let id = if let Some(Entry::Some(inner)) = trace.pool.entry(id) { *inner } else { id };
                 let room = room.saturating_sub(blamed.name.len() + 3);
-                format!("{} = {}", blamed.name, short(&trace.pool, id, room))
+                format!("{} = {}", blamed.name, label::abridged(&trace.pool, id, room))
             }
             _ => blamed.text(),
         };
@@ -685,21 +711,18 @@ fn why(model: &Model, layout: &Layout) -> Vec<String> {
     lines
 }
 
-/// A value on one line of at most `width` characters: in full, or else without the names of fields.
-fn short(pool: &Values, id: ValueId, width: usize) -> String {
-    let full = label::full(pool, id, width.saturating_add(1));
-    if length(&full) <= width {
-        return full;
-    }
-    let name = if let Some(Entry::Record(name, _)) = pool.entry(id) { name } else { "" };
-    label::brief(pool, id, name, width)
-}
-
 /// The lines that a handler printed, to stand below its event.
 fn prints(step: &Step) -> Vec<String> {
-    let more = step.log.len().saturating_sub(PRINTS_MAX);
+    let mut logged = 0;
+    let is_shown = |line: &&String| {
+        let is_chatter = ["TRACE ", "DEBUG ", "INFO "].iter().any(|level| line.starts_with(level));
+        logged += usize::from(is_chatter);
+        !is_chatter || logged <= LOGGED_MAX
+    };
+    let shown: Vec<&String> = step.log.iter().filter(is_shown).take(PRINTS_MAX).collect();
+    let more = step.log.len() - shown.len();
     let more = (more > 0).then(|| format!("… and {more} more in the viewer"));
-    step.log.iter().take(PRINTS_MAX).chain(&more).map(|line| format!("{INDENT}| {line}")).collect()
+    shown.into_iter().chain(&more).map(|line| format!("{INDENT}| {line}")).collect()
 }
 
 /// The source locations to read first. A path is never cut, so that it stays a link.
@@ -818,6 +841,6 @@ mod tests {
         assert_eq!(fit("a\u{1b}[2Jb\u{202e}", 20), "a\u{fffd}[2Jb\u{fffd}");
         let mut pool = Values::default();
         let list = pool.add(&Value::List((0..1000).map(Value::Int).collect()));
-        assert_eq!(short(&pool, list, 12), "[0, 1, 2, 3…");
+        assert_eq!(label::abridged(&pool, list, 12), "[0, 1, 2, 3…");
     }
 }

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::{env, fs, process};
 
-use trace::question::{DEBUG, Job};
+use trace::question::{Counting, DEBUG, Job};
 
 use super::ground::{Ground, failure};
 use super::resolve::Resolver;
@@ -19,6 +19,11 @@ pub fn debug_job() -> Option<Job> {
 /// Repeats the events of a job, passes the [breakpoint](trace::question::BREAKPOINT) before the last one, and exits.
 /// `silence` hides the output of earlier handlers until it is dropped.
 pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<supervisor::Capture>) -> ! {
+    if let Ok(request) = env::var(Counting::VARIABLE) {
+        let counting =
+            serde_json::from_str(&request).map_err(|error| format!("`{}`: {error}", Counting::VARIABLE));
+        exit(ground.and_then(|ground| super::count::count(&ground, job, &counting?)));
+    }
     exit(ground.and_then(move |ground| {
         let mut before = job.clone();
         let last = before.way.steps.pop().ok_or("the trace has no event")?;

@@ -7,8 +7,12 @@
 //! | `resolve.rs` | finds the event of the running system for an event of a file |
 //! | `perform.rs`, `seek.rs`, `orders.rs` | the answers |
 //! | `debug.rs` | runs one handler for a debugger |
+//! | `count.rs` | saves the effects and the coverage counters of each event |
+//! | `explain.rs` | finds the first step that breaks an explaining rule |
 
+mod count;
 mod debug;
+mod explain;
 mod ground;
 mod orders;
 mod perform;
@@ -16,5 +20,6 @@ mod resolve;
 mod seek;
 
 pub use debug::{debug, debug_job};
+pub use explain::{explain, first_wrong_step};
 pub use ground::{Ground, delivery_of};
 pub use perform::perform;

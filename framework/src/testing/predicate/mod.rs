@@ -2,7 +2,9 @@
 
 mod consistency;
 mod part;
+mod rule;
 mod standard;
+mod trial;
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,11 +18,13 @@ use crate::testing::workload::Worker;
 
 pub use consistency::sequentially_consistent;
 pub use part::Part;
+pub use rule::{Breach, Execution, Rule};
 pub use standard::{
     Quantifier, all_results_match, all_results_same, any_results_match, client_done, client_has_results,
     clients_done, contains_envelope_matching, contains_message_matching, none_decided, result_predicate,
     results_have_kind, results_ok, results_predicate,
 };
+pub use trial::with_first_options;
 
 /// A field of a node that a predicate points at: `server2.log[3]`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

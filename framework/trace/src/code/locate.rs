@@ -86,7 +86,7 @@ fn names(path: &str) -> Vec<String> {
 }
 
 /// Reads the sources of a lab, of the labs that it depends on, and of the crates and files that had effects.
-fn read(root: &Path, lab: &str, seen: &BTreeSet<String>) -> BTreeMap<String, String> {
+pub(super) fn read(root: &Path, lab: &str, seen: &BTreeSet<String>) -> BTreeMap<String, String> {
     let list = |folder: &str| -> Vec<String> {
         let entries = fs::read_dir(root.join(folder)).into_iter().flatten().flatten();
         let entries = entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink()));

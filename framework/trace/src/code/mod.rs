@@ -1,8 +1,11 @@
 //! Links events to the lab's source code.
 //!
 //! The locations of sends, timers, `persist` and panics are exact. Those of handlers and of field writes are inferred from the
-//! source text when a trace is recorded, because safe Rust has no hook for them.
+//! source text when a trace is recorded, because safe Rust has no hook for them. A replay with coverage counters later
+//! replaces them by the lines that [ran](add_executed).
 
+mod executed;
+mod hazards;
 mod locate;
 mod scan;
 mod suspects;
@@ -10,6 +13,8 @@ mod suspects;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
+pub use executed::{Executed, add_executed};
+pub use hazards::hazards;
 pub use locate::{handlers, locate};
 pub use suspects::suspects;
 

@@ -1,7 +1,7 @@
 //! Finds functions, calls, match arms and assignments in Rust source by its tokens. A full parser would lengthen every
 //! student's first build, and a wrong guess only costs a hint.
 
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
 /// The tokens of more than one character that matter here.
 const OPERATORS: [&str; 10] = ["::", "=>", "->", "==", "!=", "<=", ">=", "+=", "-=", "|="];
@@ -34,7 +34,7 @@ pub(super) struct Arm<'t, 'a> {
     pub(super) body: &'t [Token<'a>],
 }
 
-fn tokens(text: &str) -> Vec<Token<'_>> {
+pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
     let (mut tokens, mut rest, mut line) = (Vec::new(), text, 1);
     while !rest.is_empty() {
         let (token, after) = rest.split_at(rest.ceil_char_boundary(length(rest)));
@@ -122,6 +122,20 @@ pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
     found
 }
 
+/// Returns each `if` and `while` whose body begins on a later line: the lines of its condition, and the first line of its body.
+pub(super) fn branches(body: &[Token<'_>]) -> Vec<(RangeInclusive<usize>, usize)> {
+    let branch = |at: usize| {
+        let mut open = next(body, at + 1, &["{", "=>"]);
+        // The braces of a pattern, as in `if let Reply { term } = message {`.
+        while word(body, open) == "{" && word(body, next(body, open + 1, &[]) + 1) == "=" {
+            open = next(body, next(body, open + 1, &[]) + 1, &["{", "=>"]);
+        }
+        let (brace, first) = (body.get(open).filter(|token| token.text == "{")?, body.get(open + 1)?);
+        (first.line > brace.line).then_some((body[at].line..=brace.line, first.line))
+    };
+    (0..body.len()).filter(|at| matches!(body[*at].text, "if" | "while")).filter_map(branch).collect()
+}
+
 /// The type in the header of an `impl`: the last word outside angle brackets.
 fn implemented<'a>(head: &[Token<'a>]) -> &'a str {
     let (mut depth, mut name) = (0, "");
@@ -164,7 +178,13 @@ pub(super) fn arms<'t, 'a>(body: &'t [Token<'a>], variant: &str) -> Vec<Arm<'t, 
         let is_guarded = body[at..arrow].iter().any(|token| token.text == "if");
         Some(Arm { line: body[at].line, is_guarded, body: &body[arrow..end] })
     };
-    (0..body.len()).filter(|at| body[*at].text == variant).filter_map(arm).collect()
+    // A pattern in `matches!` only tests the variant.
+    let is_tested = |at: usize| {
+        (0..at).any(|from| {
+            body[from].text == "matches" && word(body, from + 2) == "(" && at < next(body, from + 3, &[])
+        })
+    };
+    (0..body.len()).filter(|at| body[*at].text == variant && !is_tested(*at)).filter_map(arm).collect()
 }
 
 /// Returns the lines that assign to a field or call a mutating method on it.

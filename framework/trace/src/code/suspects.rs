@@ -1,8 +1,9 @@
 //! Chooses the few source locations that a failure report names.
 
+use std::collections::BTreeSet;
+
 use crate::file::{Happening, Site, SiteKind};
 use crate::model::Model;
-use crate::values::Entry;
 
 /// The largest number of locations.
 const SUSPECTS_MAX: usize = 5;
@@ -14,11 +15,16 @@ const EVENTS_MAX: usize = 200;
 /// The event that breaks an invariant is often correct and only exposes an earlier fault. So the list spreads over distinct
 /// functions: those of the failing event, of the events that set the blamed fields, and of the events before them.
 pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
-    if !model.is_failure() || model.file().verdict.is_absence() || !model.has_sites() {
+    let wrong = model.file().wrong_step();
+    if !model.is_failure() || (model.file().verdict.is_absence() && wrong.is_none()) || !model.has_sites() {
         return Vec::new();
     }
+    let executed = executed(model);
+    if !executed.is_empty() {
+        return executed;
+    }
     let why = model.why();
-    let last = model.number(why.step);
+    let last = wrong.map_or(model.number(why.step), |wrong| wrong.event);
     let blamed: Vec<&str> =
         why.blamed.iter().filter_map(|b| b.field.as_ref()).map(|f| root(&f.path)).collect();
     let event = |number: usize| match model.step(model.step_called(number)) {
@@ -27,8 +33,7 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     };
     let is_client = |number: &usize| {
         let node = model.file().node(model.file().node_of(event(*number))).unwrap_or_default();
-        let fields = model.pool().entry(model.state(node, 0).fields);
-        matches!(fields, Some(Entry::Record(name, _)) if name == "ClientWorker" || name == "InteractiveClient")
+        model.is_client(node)
     };
     let earlier = || (1..last).rev().take(EVENTS_MAX);
     let involved = why.meetings.iter().take(1).map(|meeting| meeting.second);
@@ -101,6 +106,21 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
         }
     }
     chosen
+}
+
+/// The ranked lines that the suspect events ran, if they were recorded. The first event gets two places for each of another's.
+fn executed(model: &Model) -> Vec<(usize, &Site)> {
+    let mut all = Vec::new();
+    for (order, number) in model.suspect_events().into_iter().enumerate() {
+        let sites = model.sites(number).iter().filter(|site| site.kind == SiteKind::Suspect).enumerate();
+        all.extend(sites.map(|(rank, site)| {
+            (if order == 0 { 2 * rank } else { 4 * rank + 2 * order + 1 }, number, site)
+        }));
+    }
+    all.sort_by_key(|(place, ..)| *place);
+    let mut known = BTreeSet::new();
+    all.retain(|(.., site)| known.insert((&site.file, site.line)));
+    all.into_iter().take(SUSPECTS_MAX).map(|(_, number, site)| (number, site)).collect()
 }
 
 /// The first field of a path.

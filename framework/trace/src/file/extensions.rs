@@ -1,8 +1,9 @@
-//! The optional top-level fields `test`, `links` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
+//! The optional top-level fields `test`, `links`, `wrong` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
 //! malformed one counts as missing.
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use framework::testing::Links;
@@ -12,11 +13,12 @@ use super::TraceFile;
 
 const TEST: &str = "test";
 const LINKS: &str = "links";
+const WRONG: &str = "wrong";
 const CODE: &str = "code";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
 const CODE_MAX: usize = 640 << 10;
 /// The largest number of locations of one event.
-const SITES_MAX: usize = 40;
+const SITES_MAX: usize = 100;
 
 /// The test that saved a trace. Running it up to this stage or run builds the system again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,6 +43,36 @@ impl TestOrigin {
     }
 }
 
+/// The first event of a trace that broke an explaining rule. Events are numbered from 1, those of the history first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct WrongStep {
+    /// The event.
+    pub event: usize,
+    /// The name of the rule.
+    pub rule: String,
+    /// What was broken.
+    pub reason: String,
+    /// The event that sent its message, if the bug may be in either handler.
+    pub sender: Option<usize>,
+    /// Words that identifiers in the code for the rule are likely to contain, separated by spaces.
+    pub keywords: String,
+}
+
+impl WrongStep {
+    /// A breach without a sender and without keywords.
+    pub fn new(event: usize, rule: &str, reason: &str) -> Self {
+        Self {
+            event,
+            rule: rule.to_owned(),
+            reason: reason.to_owned(),
+            sender: None,
+            keywords: String::new(),
+        }
+    }
+}
+
 /// The relation of a source line to an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -61,6 +93,10 @@ pub enum SiteKind {
     Handler,
     /// A call of `set_timer`.
     Timer,
+    /// A line that ran and is worth reading first; the subject says what it did. Those of an event are in order of suspicion.
+    Suspect,
+    /// A function that ran; the subject lists its executed lines, as in `12-15,17`.
+    Ran,
 }
 
 /// A source location of an event.
@@ -87,6 +123,14 @@ impl Site {
         Self { kind, file: file.to_owned(), line, function: String::new(), subject, digest: String::new() }
     }
 
+    /// The ranges of lines that ran, if this is a function that [ran](SiteKind::Ran).
+    pub fn executed(&self) -> impl Iterator<Item = RangeInclusive<usize>> {
+        self.subject.split(',').filter(|_| self.kind == SiteKind::Ran).filter_map(|range| {
+            let (first, last) = range.split_once('-').unwrap_or((range, range));
+            Some(first.parse().ok()?..=last.parse().ok()?)
+        })
+    }
+
     /// Describes the line: `on_request sends Reply`.
     pub fn action(&self) -> String {
         let verb = match self.kind {
@@ -97,6 +141,8 @@ impl Site {
             SiteKind::Callee | SiteKind::Handler if self.subject.is_empty() => "begins",
             SiteKind::Callee | SiteKind::Handler => "handles",
             SiteKind::Timer => "sets timer",
+            SiteKind::Suspect => return format!("{} {}", self.function, self.subject).trim().to_owned(),
+            SiteKind::Ran => "runs lines",
         };
         format!("{} {verb} {}", self.function, self.subject).trim().to_owned()
     }
@@ -147,6 +193,24 @@ impl TraceFile {
             Some(test) => self.unknown.insert(TEST.to_owned(), serde_json::json!(test)),
             None => self.unknown.remove(TEST),
         };
+    }
+
+    /// The first event that broke an explaining rule, if the trace has that event.
+    pub fn wrong_step(&self) -> Option<WrongStep> {
+        let events = 1..=self.history.len() + self.steps.len();
+        let mut wrong = WrongStep::deserialize(self.unknown.get(WRONG)?).ok()?;
+        wrong.sender = wrong.sender.filter(|sender| events.contains(sender));
+        (events.contains(&wrong.event) && self.verdict.kind != super::EXPLORED).then_some(wrong)
+    }
+
+    /// Whether explaining rules have judged the trace, whether or not one was broken.
+    pub fn is_judged(&self) -> bool {
+        self.unknown.contains_key(WRONG)
+    }
+
+    /// Records that explaining rules have judged the trace, and the first event that broke one.
+    pub fn set_wrong_step(&mut self, wrong: Option<&WrongStep>) {
+        self.unknown.insert(WRONG.to_owned(), serde_json::json!(wrong));
     }
 
     /// The source locations of each event of the history, then of each step.

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::values::{ValueId, Values};
 
-pub use extensions::{Site, SiteKind, Sites, TestOrigin};
+pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep};
 pub use load::TraceFileError;
 pub(crate) use load::embedded;
 

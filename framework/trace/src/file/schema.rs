@@ -10,11 +10,13 @@ fn the_schema_is_current() {
     let mut generator = schemars::SchemaGenerator::default();
     let test = generator.subschema_for::<super::TestOrigin>();
     let code = generator.subschema_for::<super::extensions::Code>();
+    let wrong = generator.subschema_for::<Option<super::WrongStep>>();
     let mut schema = generator.into_root_schema_for::<TraceFile>();
     let properties = schema.get_mut("properties").unwrap();
     properties["test"] = test.into();
     let links: Vec<&str> = framework::testing::Links::ALL.iter().map(|links| links.name()).collect();
     properties["links"] = serde_json::json!({ "description": "The guarantees of the links.", "enum": links });
+    properties["wrong"] = wrong.into();
     properties["code"] = code.into();
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {

@@ -13,6 +13,19 @@ enum Style {
     Full,
     /// `Accept 1 A`
     Brief,
+    /// `Accept { number: 1, values: […] }`: full, down to so many levels.
+    Levels(usize),
+}
+
+/// The most levels that an abridged value shows.
+const LEVELS_MAX: usize = 4;
+
+/// The text of a value in at most `max` characters, with the names of its fields: inner levels are left out before it is cut.
+pub fn abridged(pool: &Values, id: ValueId, max: usize) -> String {
+    let styled = |style, max| text(max, |out| Writer { pool, style, out }.value(id, true));
+    let styles = [Style::Full].into_iter().chain((1..=LEVELS_MAX).rev().map(Style::Levels));
+    let mut texts = styles.map(|style| styled(style, max.saturating_add(1)));
+    texts.find(|text| text.chars().count() <= max).unwrap_or_else(|| styled(Style::Levels(1), max))
 }
 
 /// The text of a value, at most `max` characters. Only the part of the value that is shown is visited.
@@ -96,6 +109,30 @@ impl Writer<'_> {
     }
 
     fn value(&mut self, id: ValueId, outermost: bool) -> fmt::Result {
+        let Style::Levels(levels) = self.style else { return self.whole(id, outermost) };
+        let elided = match self.pool.entry(id) {
+            // A variant that wraps a record is no level, and of `Vote(Vote { .. })` one name is enough.
+            Some(Entry::Record(name, fields)) => match &fields[..] {
+                [(field, inner)] if field == "0" => {
+                    let repeats =
+                        matches!(self.pool.entry(*inner), Some(Entry::Record(other, _)) if other == name);
+                    return if repeats { self.value(*inner, outermost) } else { self.whole(id, outermost) };
+                }
+                [] => return self.whole(id, outermost),
+                _ => "{…}",
+            },
+            Some(Entry::List(items)) if !items.is_empty() => "[…]",
+            Some(Entry::Map(entries)) if !entries.is_empty() => "{…}",
+            _ => return self.whole(id, outermost),
+        };
+        let Some(below) = levels.checked_sub(1) else { return self.out.write_str(elided) };
+        self.style = Style::Levels(below);
+        let written = self.whole(id, outermost);
+        self.style = Style::Levels(levels);
+        written
+    }
+
+    fn whole(&mut self, id: ValueId, outermost: bool) -> fmt::Result {
         let brief = self.style == Style::Brief;
         match self.pool.entry(id) {
             None => self.out.write_str("?"),

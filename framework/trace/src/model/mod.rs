@@ -11,6 +11,7 @@
 //! | the events that are possible next, and those that are not | [`pending::messages`], [`pending::timers`] |
 //! | the truth of each predicate | [`Model::predicates`] |
 //! | why a predicate is false | [`why::Why`] |
+//! | where to look for the bug | [`Model::culprit`] |
 //! | a drawing | [`spacetime`] |
 //!
 //! Steps are numbered from 1 within a trace; step 0 is its start. People see [`Model::number`]s, which also count the events of
@@ -19,6 +20,7 @@
 //! A model has one sequence of steps. A viewer that executes handlers creates one for each branch, with [`Model::along`].
 
 pub mod cause;
+pub mod culprit;
 pub mod diff;
 pub mod expression;
 pub mod field;

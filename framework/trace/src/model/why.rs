@@ -197,7 +197,7 @@ mod tests {
         server2: leader Some(server2), phase Leader { progress: {server1: Progress {…, since 6
         server1: leader Some(server1), phase Leader { progress: {server2: Progress {…, since 5
         ");
-        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"in VariantServer, what changed last stands for `role`");
+        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"VariantServer has no field `role`, so this shows the field that changed last");
         assert_eq!((why.past.as_slice(), why.outside.as_slice()), (&[1, 2, 3, 4, 5, 6][..], &[][..]));
         let voter = model.node_called("server3").unwrap();
         let meeting = &why.meetings[0];
@@ -215,7 +215,7 @@ mod tests {
         server2: saved.term 5, saved.vote None, commit 1, more, since 16
         server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
         ");
-        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"in VariantServer, what changed last stands for `commit_index` or `log`");
+        insta::assert_snapshot!(why.substitutes(&model).unwrap(), @"VariantServer has no field `commit_index` or `log`, so this shows the field that changed last");
         // Server2 got its entry at step 4, and server1 its own by step 12; neither depends on the other.
         for step in [4, 12, 14, 16] {
             assert!(why.past.contains(&step), "{step} of {:?}", why.past);
@@ -239,21 +239,21 @@ mod tests {
         // There is one `vote`, but every entry has a `term`.
         insta::assert_snapshot!(blaming(&["vote"]), @r"
         server1.saved.vote = Some(server1), since 5
-        in VariantServer, `saved.vote` stands for `vote`
+        VariantServer has no field `vote`, so this shows `saved.vote`
         ");
         insta::assert_snapshot!(blaming(&["slots[0].term"]), @r"
         server1.saved.slots[0].term = 5, since 12
-        in VariantServer, `saved.slots[0].term` stands for `slots[0].term`
+        VariantServer has no field `slots[0].term`, so this shows `saved.slots[0].term`
         ");
         insta::assert_snapshot!(blaming(&["term", "role"]), @r"
         server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
-        in VariantServer, what changed last stands for `role` or `term`
+        VariantServer has no field `role` or `term`, so this shows the field that changed last
         ");
         insta::assert_snapshot!(blaming(&["saved.vote", "saved.nothing", ""]), @r#"
         server1: commit 1, applied 1, phase.progress[server3].next 2, more, since 14
         server1.saved = Saved { term: 5, vote: Some(server1), slots: [Slot { term: 5, command: Some(AmoCommand { client: client1, sequence: 1, command: Append { key: "k", value: "client1" } }) }], commit: 0 }, since 12
         server1.saved.vote = Some(server1), since 5
-        in VariantServer, `saved` stands for `saved.nothing`
+        VariantServer has no field `saved.nothing`, so this shows `saved`
         "#);
     }
 }

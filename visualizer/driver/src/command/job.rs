@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use framework::testing::predicate::clients_done;
+use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
 use search::{
     Budget, CancelToken, Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings,
@@ -29,6 +29,7 @@ pub(super) struct Job<'a> {
     pub(super) request: Request,
     pub(super) scenario: Scenario,
     pub(super) query: Query,
+    pub(super) rules: Vec<Rule>,
     /// Assumptions that the user should know.
     pub(super) notes: Vec<String>,
 }
@@ -50,7 +51,8 @@ impl<'a> Job<'a> {
         let links = Some(scenario.system.links()).filter(|links| links.consume());
         let notes =
             alone.into_iter().chain(links.map(|links| format!("assumed that links are {links}"))).collect();
-        Ok(Self { lab: lab.name(), request, scenario, query, notes })
+        let rules = lab.rules(&request.lab, &scenario.system);
+        Ok(Self { lab: lab.name(), request, scenario, query, rules, notes })
     }
 
     /// Searches and reports. The arguments start the same search in another process.

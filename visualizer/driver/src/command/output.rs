@@ -37,7 +37,7 @@ impl<'a> Output<'a> {
 
     fn write_one(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
         let (Job { query, request, .. }, report) = (self.job, self.report);
-        let found = query.record(&report.results, self.origin());
+        let found = self.record(&report.results);
         let way = if found.is_none() { query.record_missed(report, self.origin()) } else { None };
         let trace = found.as_ref().or(way.as_ref());
         let mut report = report.clone();
@@ -77,7 +77,7 @@ impl<'a> Output<'a> {
         let failures: Vec<&Results> = self.report.failures().collect();
         let (mut lines, mut paths) = (Vec::new(), Vec::new());
         for (number, failure) in (1..).zip(&failures) {
-            let trace = self.job.query.record(failure, self.origin());
+            let trace = self.record(failure);
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
             lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
             lines.extend(self.trace_lines(trace.as_ref(), path.as_deref(), console.width));
@@ -126,6 +126,14 @@ impl<'a> Output<'a> {
             bounds: request.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect(),
             ..json::Report::new(lab, &request.command, query.strategy.name(), results, code)
         }
+    }
+
+    /// The trace of a finding, with its first wrong step.
+    fn record(&self, results: &search::Results) -> Option<TraceFile> {
+        let Job { query, rules, .. } = self.job;
+        let mut file = query.record(results, self.origin())?;
+        replayer::explain(&mut file, results.trace.as_ref()?, rules, query.settings.supervision);
+        Some(file)
     }
 
     /// Explains a missed goal. `way` leads to the nearest state or into a trap, and is saved at `path`.

@@ -105,13 +105,13 @@ fn last_changes(model: &Model, node: usize, step: usize) -> String {
     texts.join(", ")
 }
 
-/// The sentence about substitutes for fields that a node lacks: ``in Server, `entries` stands for `log` ``.
+/// The sentence about substitutes for fields that a node lacks: ``Server has no field `log`, so this shows `entries` ``.
 pub fn substitutes(model: &Model, blamed: &[Blamed]) -> Option<String> {
     let mut by_type: BTreeMap<&str, BTreeMap<String, BTreeSet<&str>>> = BTreeMap::new();
     for blamed in blamed.iter().filter(|blamed| !blamed.stands_for.is_empty()) {
         let Some(field) = &blamed.field else { continue };
         let substitute = match field.path.as_str() {
-            "" => "what changed last".to_owned(),
+            "" => "the field that changed last".to_owned(),
             path => format!("`{path}`"),
         };
         let names = by_type.entry(model.type_name(field.node)).or_default().entry(substitute).or_default();
@@ -120,11 +120,11 @@ pub fn substitutes(model: &Model, blamed: &[Blamed]) -> Option<String> {
     let of_type = |substitutes: BTreeMap<String, BTreeSet<&str>>| {
         let text = |(substitute, names): (String, BTreeSet<&str>)| {
             let names: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
-            format!("{substitute} stands for {}", names.join(" or "))
+            format!("no field {}, so this shows {substitute}", names.join(" or "))
         };
-        substitutes.into_iter().map(text).collect::<Vec<_>>().join(", and ")
+        substitutes.into_iter().map(text).collect::<Vec<_>>().join("; and ")
     };
-    let texts = by_type.into_iter().map(|(name, substitutes)| format!("in {name}, {}", of_type(substitutes)));
+    let texts = by_type.into_iter().map(|(name, substitutes)| format!("{name} has {}", of_type(substitutes)));
     let text = texts.collect::<Vec<_>>().join("; ");
     (!text.is_empty()).then_some(text)
 }

@@ -1,0 +1,169 @@
+//! Explaining rules: they read a whole counterexample and name its first wrong step.
+//!
+//! A rule never decides a verdict, so it may be stricter than an invariant, and may use what no state has: the past, and the state of
+//! a message's sender when it sent it. It must still hold for every correct implementation.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::{Outcome, Predicate, Step, StepPredicate};
+use crate::address::Address;
+use crate::testing::{Envelope, Event, View};
+
+/// A path from the initial state of a system. Events are numbered from 1; 0 stands for the nodes' `init`.
+pub struct Execution<'a> {
+    states: Vec<View<'a>>,
+    events: Vec<(&'a Event, Option<usize>)>,
+}
+
+impl<'a> Execution<'a> {
+    /// Starts a path.
+    pub fn new(initial: View<'a>) -> Self {
+        Self { states: vec![initial], events: Vec::new() }
+    }
+
+    /// Appends an event and the state after it. `sent_at` is the event that first sent the message which it delivers.
+    pub fn push(&mut self, event: &'a Event, sent_at: Option<usize>, after: View<'a>) {
+        self.events.push((event, sent_at));
+        self.states.push(after);
+    }
+
+    /// The number of the last event.
+    pub fn last(&self) -> usize {
+        self.events.len()
+    }
+
+    /// An event.
+    pub fn event(&self, number: usize) -> &'a Event {
+        self.events[number - 1].0
+    }
+
+    /// The state after an event.
+    pub fn after(&self, number: usize) -> &View<'a> {
+        &self.states[number]
+    }
+
+    /// The message that an event handles, and the event that first sent it. A choice continues the handler that reached it.
+    pub fn received(&self, number: usize) -> Option<(&'a Envelope, usize)> {
+        let events = &self.events[..number];
+        let node = events.last()?.0.node();
+        let is_choice = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice());
+        let (event, sent_at) = events.iter().rfind(|(event, _)| event.node() == node && !is_choice(event))?;
+        let event = match event {
+            Event::Crash { during: Some(interrupted), .. } => &*interrupted.event,
+            event => *event,
+        };
+        if let Event::Deliver(envelope) = event { Some((envelope, (*sent_at)?)) } else { None }
+    }
+
+    /// The events at a node up to and including `number`.
+    pub fn events_at(&self, node: Address, number: usize) -> impl DoubleEndedIterator<Item = usize> {
+        (1..=number).filter(move |number| self.event(*number).node() == node)
+    }
+
+    /// Whether an event changed the fields of its node.
+    pub fn changed(&self, number: usize) -> bool {
+        let node = self.event(number).node();
+        let fields = |number: usize| self.after(number).any_node(node).map(|node| node.value());
+        fields(number - 1) != fields(number)
+    }
+}
+
+impl fmt::Debug for Execution<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.events.fmt(f)
+    }
+}
+
+/// A step that broke a rule.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Breach {
+    /// The wrong event. It may precede the one at which the rule noticed it.
+    pub event: usize,
+    /// What was broken, in the protocol's terms. It never gives the fix.
+    pub reason: String,
+    /// The event that sent the wrong event's message, if the bug may be in either handler.
+    pub sender: Option<usize>,
+}
+
+impl Breach {
+    /// Blames an event.
+    pub fn at(event: usize, reason: impl Into<String>) -> Self {
+        Self { event, reason: reason.into(), sender: None }
+    }
+
+    /// Adds that the message may have been wrong, which this event sent.
+    #[must_use]
+    pub fn or_sender(self, sender: usize) -> Self {
+        Self { sender: (sender > 0).then_some(sender), ..self }
+    }
+}
+
+type Check = dyn Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync;
+
+/// A rule of a protocol that each event must keep.
+#[derive(Clone)]
+pub struct Rule {
+    name: String,
+    keywords: &'static str,
+    check: Arc<Check>,
+}
+
+impl Rule {
+    /// Creates a rule. `check` judges one event, and may assume that no earlier one broke a rule.
+    pub fn new(
+        name: impl Into<String>,
+        check: impl Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync + 'static,
+    ) -> Self {
+        Self { name: name.into(), keywords: "", check: Arc::new(check) }
+    }
+
+    /// The rule that every step keeps a step invariant.
+    pub fn of_steps(invariant: StepPredicate) -> Self {
+        Self::new(invariant.name().to_owned(), move |path, number| {
+            let step =
+                Step { before: path.after(number - 1), event: path.event(number), after: path.after(number) };
+            breach(number, &invariant.check(&step))
+        })
+    }
+
+    /// The rule that no step makes an invariant false. Only for an invariant that correct steps cannot break after an earlier bug.
+    pub fn of_states(invariant: Predicate) -> Self {
+        Self::new(invariant.name().to_owned(), move |path, number| {
+            breach(number, &invariant.check(path.after(number)))
+        })
+    }
+
+    /// Sets the words, separated by spaces, that identifiers in the code for this rule are likely to contain. Executed lines with
+    /// them are listed first.
+    #[must_use]
+    pub fn about(self, keywords: &'static str) -> Self {
+        Self { keywords, ..self }
+    }
+
+    /// Its name.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The words of [`about`](Self::about).
+    pub fn keywords(&self) -> &'static str {
+        self.keywords
+    }
+
+    /// Judges one event of a path.
+    pub fn check(&self, path: &Execution<'_>, number: usize) -> Option<Breach> {
+        (self.check)(path, number)
+    }
+}
+
+fn breach(number: usize, outcome: &Outcome) -> Option<Breach> {
+    (!outcome.is_ok()).then(|| Breach::at(number, outcome.reason()))
+}
+
+impl fmt::Debug for Rule {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}
