@@ -176,7 +176,8 @@ fn t06<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let mut cluster = busy::<D>(test, Network::reliable)?;
     for _ in 0..8 {
         for group in 1..=3 {
-            let failed = server(group, cluster.draw(3));
+            // The stand-in for lab 3 cannot replace its leader, the first server.
+            let failed = server(group, cluster.draw(3).max(if shardedstore::IS_IDEAL { 2 } else { 1 }));
             cluster.run.network(|network| network.node(failed, false));
         }
         cluster.run.run_for(secs(2))?;

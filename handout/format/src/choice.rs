@@ -19,6 +19,9 @@ pub struct Choice {
 }
 
 impl Choice {
+    /// The alternative that is no lab, but a stand-in that comes with the lab which offers it.
+    pub const IDEAL: &str = "ideal";
+
     /// Returns the choice that a file of the course offers, if any.
     pub fn of(path: &str, bytes: &[u8]) -> Option<Self> {
         if !path.starts_with("labs/") || !path.ends_with("/Cargo.toml") {
@@ -42,6 +45,13 @@ impl Choice {
     /// Returns the labs to choose from.
     pub fn labs(&self) -> impl Iterator<Item = &str> {
         self.options.iter().map(|(lab, _)| lab.as_str())
+    }
+
+    /// Returns whether the course grades submissions on the [stand-in](Self::IDEAL): `ideal-earns-points = true`.
+    pub fn ideal_earns_points(&self) -> bool {
+        let setting =
+            |line: &str| line.split('#').next().unwrap_or_default().split_whitespace().collect::<String>();
+        self.manifest.lines().any(|line| setting(line) == "ideal-earns-points=true")
     }
 
     /// Returns the lab that the manifest is built on.

@@ -18,6 +18,9 @@ pub use timer::{CLIENT_RETRY, HEARTBEAT_INTERVAL, LEADER_TIMEOUT, Timer};
 /// The context of these nodes' handlers: they send messages and set timers through it.
 pub type Context = framework::Context<Message, Timer>;
 
+/// Whether this is lab 4's stand-in for a replicated log.
+pub const IS_IDEAL: bool = false;
+
 /// A server of a group.
 pub type Replica = PaxosServer;
 

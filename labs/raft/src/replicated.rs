@@ -43,6 +43,9 @@ pub use timer::{CLIENT_RETRY, ELECTION_TIMEOUT, HEARTBEAT_INTERVAL, Timer};
 /// The context of these nodes' handlers: they send messages and set timers through it.
 pub type Context = framework::Context<Message, Timer>;
 
+/// Whether this is lab 4's stand-in for a replicated log.
+pub const IS_IDEAL: bool = false;
+
 /// A server of a group.
 pub type Replica = RaftServer;
 

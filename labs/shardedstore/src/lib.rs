@@ -28,6 +28,7 @@ pub use timer::{CLIENT_RETRY, Timer};
 pub use workload::{MasterParser, StoreParser, StoreWorkload};
 
 pub use shardgroup::{StoreCommand, StoreResponse};
+pub use shardgroup_replica::IS_IDEAL;
 pub use shardmaster::{Configuration, MasterCommand, MasterResponse, SHARDS, shard_of};
 
 /// The context of this lab's handlers: they send messages and set timers through it.

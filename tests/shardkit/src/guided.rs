@@ -23,6 +23,8 @@ const SHARDS: [u16; 3] = [1, 10, 5];
 pub fn movement<D: Design, const TRANSACTIONS: bool>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.guided(|search, random, number| {
         let (groups, servers) = LAYOUTS[number % LAYOUTS.len()];
+        // The stand-in for lab 3 cannot replace a leader that is cut off.
+        let servers = if shardedstore::IS_IDEAL { 1 } else { servers };
         let layout = Layout { groups, servers };
         let shards = &SHARDS[..random.pick(if TRANSACTIONS { &[2, 3, 3] } else { &[1, 1, 2] })];
         let orders = drawn_orders(random, groups, shards);

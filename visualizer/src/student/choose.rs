@@ -12,7 +12,11 @@ pub(crate) fn definition() -> Command {
     Command::new("choose")
         .about(lab::about("choose"))
         .after_help("`cargo lab submit` hands the choice in, and `cargo lab update` keeps it.")
-        .arg(Arg::new("lab").value_name("LAB").help("`raft` or `paxos` [default: print the current choice]"))
+        .arg(
+            Arg::new("lab")
+                .value_name("LAB")
+                .help("`raft`, `paxos`, or the stand-in `ideal` [default: print the current choice]"),
+        )
 }
 
 /// Sets or prints the choice of the copy around the current folder.
@@ -41,6 +45,7 @@ fn choose(here: &Path, wanted: Option<&str>) -> Result<Vec<String>, String> {
                 continue;
             };
             offered = labs.iter().filter(|lab| choice.labs().any(|other| other == *lab)).cloned().collect();
+            offered.extend(choice.labs().find(|lab| *lab == Choice::IDEAL).map(str::to_owned));
             let chosen = wanted.unwrap_or(choice.current());
             if !offered.iter().any(|lab| lab == chosen) {
                 continue;
@@ -49,7 +54,10 @@ fn choose(here: &Path, wanted: Option<&str>) -> Result<Vec<String>, String> {
                 fs::write(&file, choice.switched_to(chosen))
                     .map_err(|error| format!("cannot write `{path}`: {error}"))?;
             }
-            lines.push(format!("{lab} is built on {chosen}"));
+            let is_unpaid = chosen == Choice::IDEAL && !choice.ideal_earns_points();
+            let note =
+                if is_unpaid { "; in this course it is graded on your lab 3 all the same" } else { "" };
+            lines.push(format!("{lab} is built on {chosen}{note}"));
         }
     }
     lines.dedup();

@@ -131,12 +131,18 @@ impl GradedTree {
             let stated = copy.get(path).and_then(|bytes| choice.stated_in(bytes));
             let solved: Vec<&str> =
                 choice.labs().filter(|lab| self.has_solved(lab, handout, course)).collect();
+            let is_refused = stated == Some(Choice::IDEAL) && !choice.ideal_earns_points();
             let chosen = match (stated, solved.as_slice()) {
-                (Some(stated), _) if stated != choice.current() => stated,
+                (Some(stated), _) if stated != choice.current() && !is_refused => stated,
                 (_, [only]) => only,
                 _ => choice.current(),
             };
-            if !handout.labs.iter().any(|lab| lab == chosen) {
+            if is_refused {
+                self.notes.push(format!(
+                    "{lab} is graded on {chosen}: the stand-in `ideal` earns no points in this course"
+                ));
+            }
+            if chosen != Choice::IDEAL && !handout.labs.iter().any(|lab| lab == chosen) {
                 self.doubts.push(format!("{lab} is built on {chosen}, which this handout lacks"));
                 continue;
             }
@@ -151,7 +157,7 @@ impl GradedTree {
             }
             if chosen != choice.current() {
                 let why = if stated == Some(chosen) { "" } else { ", the only alternative that is written" };
-                self.notes.push(format!("{lab} is built on {chosen}{why}"));
+                self.notes.extend((!is_refused).then(|| format!("{lab} is built on {chosen}{why}")));
                 self.written.insert(path.clone(), manifest);
             }
         }

@@ -1,6 +1,7 @@
 //! The graded tree of a course with two interchangeable labs, and a third that is built on either.
 
 use super::{Files, GradedTree};
+use crate::choice::Choice;
 use crate::handout::Handout;
 use crate::hash::hash;
 
@@ -98,6 +99,24 @@ fn a_choice_is_stated_or_inferred() {
     ] {
         let tree = graded(copy);
         assert_eq!((text(&tree, REPLICA), tree.doubts.len()), (expected, doubts), "{copy:?}");
+    }
+}
+
+#[test]
+fn the_course_decides_whether_the_stand_in_is_graded() {
+    for earns in [false, true] {
+        let offer =
+            format!("other = \"../ideal/src/replicated.rs\"\nideal-earns-points = {earns}\n{MANIFEST}");
+        let choice = Choice::of(REPLICA, offer.as_bytes()).unwrap();
+        let on_ideal = choice.switched_to(Choice::IDEAL);
+        let course = Files::from([(REPLICA.to_owned(), offer.into_bytes())]);
+        // The student's own setting does not count.
+        let copy = Files::from([(REPLICA.to_owned(), on_ideal.replace("false", "true").into_bytes())]);
+        let mut tree = GradedTree { labs: ["store".to_owned()].into(), ..GradedTree::default() };
+        let handout = Handout { labs: vec!["raft".to_owned(), "store".to_owned()], ..Handout::default() };
+        tree.choose(&handout, &course, &copy);
+        assert_eq!(text(&tree, REPLICA), earns.then_some(&*on_ideal));
+        assert_eq!(tree.notes.iter().any(|note| note.contains("earns no points")), !earns);
     }
 }
 

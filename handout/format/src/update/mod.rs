@@ -127,7 +127,7 @@ impl Update {
         for (path, file) in files {
             if let Some(choice) = Choice::of(path, &file.bytes)
                 && let Some(lab) = fs::read(self.copy.join(path)).ok().and_then(|own| choice.stated_in(&own))
-                && handout.labs.iter().any(|known| known == lab)
+                && (lab == Choice::IDEAL || handout.labs.iter().any(|known| known == lab))
             {
                 file.bytes = choice.switched_to(lab).into_bytes();
             }
