@@ -2,9 +2,9 @@
 
 use clientserver::appends_linearizable;
 use framework::Address;
-use framework::testing::{Outcome, Predicate};
+use framework::testing::{Call, Event, Outcome, Predicate, collect_calls};
 use raft::predicates::{has_command, has_role, in_term_after, leads, leads_after, term_above, voted};
-use raft::{Design, Options, Role};
+use raft::{Design, ELECTION_TIMEOUT, Options, Role};
 use raftkit::{
     C1, C2, S1, S2, S3, Script, Setup, after_a_timer, appends, latest_term, only, without_pending,
 };
@@ -205,9 +205,12 @@ pub(crate) fn refused<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let stage = search.stage("server3 stands again and again").delivery(net).invariant(stays.clone());
     stage.prune(term_above::<D::Server>(term + 3)).exhaust().from(&led)?;
     // Two heartbeats are closer together than two timeouts, but the first timeout may come right before the next heartbeat.
-    let stage = search.stage("server3 stands right after a timer of server2 has fired").delivery(net);
-    let stage = stage.invariant(stays).prune(term_above::<D::Server>(term + 3));
-    stage.exhaust().from(&after_a_timer(&led, S2)?[..])?;
+    let early = after_an_early_timer(&sent, &led)?;
+    if !early.is_empty() {
+        let stage = search.stage("server3 stands right after a timer of server2 has fired").delivery(net);
+        let stage = stage.invariant(stays).prune(term_above::<D::Server>(term + 3));
+        stage.exhaust().from(&early[..])?;
+    }
     // server3 refuses messages of the leader, which learns the reason; otherwise server3 would refuse them forever.
     let mut script = Script::<D::Server>::new(search);
     let later = in_term_after::<D::Server>(S3, term + 1);
@@ -222,6 +225,17 @@ pub(crate) fn refused<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     )?;
     refuses_entries::<D>(&mut script, &led)?;
     succeed::<D, _>(&mut script, "server1 is gone, and server2 is leader", S2, &[S2, S3], &led)
+}
+
+/// The states after a timer of `server2` that may fire less than an election timeout after the leader's last message, which is
+/// still in the network of `sent`. A server that sets a timer on that message, as with `reset_timer`, measures the timeout with it.
+fn after_an_early_timer(sent: &State, led: &State) -> Result<Vec<State>, Failed> {
+    let (heard, calls) = collect_calls(|| raftkit::deliver_all(sent, S1, S2));
+    let restarts = heard.map(|_| calls.iter().any(|(call, _)| *call == Call::SetTimer))?;
+    let is_timeout = |event: &Event| matches!(event, Event::Fire { timer, .. } if !timer.is_choice() && timer.length.at_least() >= *ELECTION_TIMEOUT.start());
+    let mut states = after_a_timer(led, S2)?;
+    states.retain(|state| !restarts || !state.history()[led.depth() as usize..].iter().any(is_timeout));
+    Ok(states)
 }
 
 /// `server3` lacks an entry that `server1` expects it to have. It refuses the next ones, and hears from its leader all the

@@ -27,7 +27,7 @@ pub(crate) fn a_change_is_undone<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &with_noop(), [appends(&["x"])], &admins)?;
     setup.changes_and_steps(search);
     let change = joint(&OLD, &NEW);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let followed = has_learner::<D::Server>(S2, S5).and(&knows::<D::Server>(S2, &settled(&OLD)));
@@ -63,7 +63,7 @@ pub(crate) fn restarts_in_between<D: Reconfigurable + Default>(
     setup.changes_and_steps(search);
     setup.durable(search);
     let (change, after) = (joint(&OLD, &NEW), settled(&NEW));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let ready = without_pending(&ready);
@@ -110,7 +110,7 @@ pub(crate) fn crashes_in_between<D: Reconfigurable + Default>(
     setup.changes(search);
     setup.durable(search);
     let (change, after) = (joint(&OLD, &[S2, S3, S4]), settled(&[S2, S3, S4]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let ready = without_pending(&ready);
@@ -153,7 +153,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     setup.durable(search);
     let new = [S1, S2, S4];
     let (change, after) = (joint(&OLD, &new), settled(&new));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 is leader", S1, &[S1, S2], &start)?;
     let net = only(&[S1, S2, A1], &[S1, A1]);
@@ -227,7 +227,7 @@ pub(crate) fn a_snapshot_undoes_a_change<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &options, workloads, &[admin])?;
     setup.changes(search);
     let change = joint(&OLD, &NEW);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let ready = without_pending(&ready);
@@ -257,7 +257,7 @@ pub(crate) fn one_change_at_a_time<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &with_noop(), [], &admins)?;
     setup.changes_and_steps(search);
     let (first, second) = (joint(&OLD, &[S1, S2, S3, S4]), joint(&[S1, S2, S3, S4], &[S1, S2]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let ready = without_pending(&ready);
@@ -307,7 +307,7 @@ fn requests_once<D: Reconfigurable + Default>(
     search: &mut SearchTest,
     setup: &Setup<D>,
 ) -> Result<Reached, Failed> {
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2], &start)?;
     let net = || only(&[S1, S2, A1], &[S1, A1]);
@@ -365,7 +365,7 @@ pub(crate) fn administrators_are_told<D: Reconfigurable + Default>(
     setup.changes(search);
     search.invariant(told_the_truth::<D::Server>(&OLD));
     let (change, after) = (joint(&OLD, &[S2, S3, S4]), settled(&[S2, S3, S4]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let ready = without_pending(&ready);
@@ -436,7 +436,7 @@ fn diverge<D: Reconfigurable + Default>(
     search.monitor(appends_linearizable());
     let [first, second] = plan.changes;
     let change = joint(plan.old, first);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let majority = [S1, S2, S3];
     let led = script.elect("server1 is leader", S1, &majority, &start)?;
@@ -551,7 +551,7 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let setup = Setup::<D>::changing(3, 4, &with_noop(), workloads, &admins)?;
     setup.changes_and_steps(search);
     search.monitor(appends_linearizable());
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let net = only(&[S1, S2, S4, A1], &[S1, A1]);

@@ -25,7 +25,7 @@ pub(crate) fn the_next_leader_finishes<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes_and_steps(search);
     let (change, after) = (joint(&OLD, &[S3, S4, S5]), settled(&[S3, S4, S5]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let begun = script.change_begun(S1, &[S4, S5], &change, &ready)?;
@@ -76,7 +76,7 @@ pub(crate) fn the_leader_leaves<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 4, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes_and_steps(search);
     let after = settled(&[S2, S3, S4]);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let net = || only(&[S1, S2, S4, A1], &[S1, A1]);
@@ -127,7 +127,7 @@ pub(crate) fn the_whole_group_is_replaced<D: Reconfigurable + Default>(
     search.monitor(appends_linearizable());
     let new = [S4, S5, S6];
     let (change, after) = (joint(&OLD, &new), settled(&new));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 leads", S1, &[S1, S2], &start)?;
     let net = only(&[S1, S2, C1], &[S1, C1]);
@@ -170,7 +170,7 @@ fn a_removed_server<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 3, options, [appends(&["x"])], &[&["CHANGE:1,2"]])?;
     setup.changes(search);
     let after = settled(&[S1, S2]);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 is leader", S1, &[S1, S2], &start)?;
     a_change_deposes_nobody(&mut script, &joint(&OLD, &[S1, S2]), &led)?;
@@ -231,7 +231,7 @@ pub(crate) fn voters_become_learners<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 3, &with_noop(), [appends(&["x"])], &[&["RETAIN:1"]])?;
     setup.changes_and_steps(search);
     let (change, after) = (joint(&OLD, &[S1]), settled(&[S1]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 leads", S1, &[S1, S2], &start)?;
     let net = only(&[S1, S2, A1], &[S1, A1]);
@@ -269,7 +269,7 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 4, &with_noop(), [appends(&["x"])], &admins)?;
     setup.changes(search);
     let (change, after) = (joint(&OLD, &[S2, S3, S4]), settled(&[S2, S3, S4]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let entered = script.change_begun(S1, &[S4], &change, &ready)?;

@@ -25,7 +25,7 @@ pub(crate) fn a_change_commits<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 4, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes_and_steps(search);
     let (change, after) = (joint(&OLD, &[S1, S2, S3, S4]), settled(&[S1, S2, S3, S4]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4], &start)?;
     let three = || only(&[S1, S2, S4, A1], &[S1, A1]);
@@ -56,7 +56,7 @@ pub(crate) fn no_two_majorities<D: Reconfigurable + Default>(
     setup.changes(search);
     search.monitor(appends_linearizable());
     let change = joint(&OLD, &[S3, S4, S5]);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S3, &[S2, S3], &[S4, S5], &start)?;
     let ready = without_pending(&ready);
@@ -105,7 +105,7 @@ pub(crate) fn the_old_majority_is_over<D: Reconfigurable + Default>(
     setup.changes(search);
     search.monitor(appends_linearizable());
     let (change, after) = (joint(&OLD, &[S3, S4, S5]), settled(&[S3, S4, S5]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S3, &[S2, S3], &[S4, S5], &start)?;
     let begun = script.change_begun(S3, &[S4, S5], &change, &ready)?;
@@ -147,7 +147,7 @@ pub(crate) fn candidates_need_their_configuration<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &with_noop(), [], &[admin])?;
     setup.changes(search);
     let (change, after) = (joint(&OLD, &[S3, S4, S5]), settled(&[S3, S4, S5]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let alone = script.change_begun(S1, &[S4, S5], &change, &ready)?;
@@ -203,7 +203,7 @@ pub(crate) fn learners_do_not_count<D: Reconfigurable + Default>(
     let admin: &[&str] = &["LEARN:4", "LEARN:5"];
     let setup = Setup::<D>::changing(3, 5, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes(search);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let ready = without_pending(&ready);
@@ -255,7 +255,7 @@ fn needed_without_knowing<D: Reconfigurable + Default>(
     setup: &Setup<D>,
 ) -> Result<Reached, Failed> {
     let (change, after) = (joint(&[S1, S2], &OLD), settled(&OLD));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S3], &start)?;
     let ready = without_pending(&ready);
@@ -301,7 +301,7 @@ pub(crate) fn catch_up_first<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 4, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes(search);
     let change = joint(&OLD, &[S1, S2, S3, S4]);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 is leader", S1, &[S1, S2], &start)?;
     let net = only(&[S1, S2, A1, C1], &[S1, A1, C1]);
@@ -329,7 +329,7 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(3, 5, &options, [appends(&["x"]), get], &[admin])?;
     setup.changes(search);
     let change = joint(&OLD, &[S1, S4, S5]);
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S4, S5], &start)?;
     let net = only(&[S1, S4, S5, A1], &[S1, A1]);

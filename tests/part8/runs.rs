@@ -40,7 +40,7 @@ impl<D: Reconfigurable + Default> Talk<D> {
     ) -> Result<Self, Failed> {
         let setup = Setup::<D>::changing(members, count, options, workloads, &[])?;
         let settings = setup.watch_changes(test.simulated()).invariant(results_ok());
-        let mut run = test.start(&setup.system, settings)?;
+        let mut run = test.rules(setup.group.rules()).start(&setup.system, settings)?;
         let servers = server_addresses(count);
         let admin = run.add_interactive(A1, D::default().admin(&servers))?;
         elect::<D::Server>(&mut run, &server_addresses(members), 0)?;
@@ -473,7 +473,7 @@ pub(crate) fn members_come_and_go<D: Reconfigurable + Default>(test: &mut RunTes
         .check(Check::EveryEvents(5))
         .network(Network::unreliable)
         .schedule(nemesis.schedule(test.seed(), length));
-    let mut run = test.start(&setup.system, settings)?;
+    let mut run = test.rules(setup.group.rules()).start(&setup.system, settings)?;
     let admin = run.add_interactive(A1, D::default().admin(&servers))?;
     let learn = AdminCommand::AddLearner;
     let steps = [

@@ -25,7 +25,7 @@ pub(crate) fn one_replaces_the_other<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(1, 2, &with_noop(), [appends(&["x"])], &[&["LEARN:2", "CHANGE:2"]])?;
     setup.changes_and_steps(search);
     let (change, after) = (joint(&[S1], &[S2]), settled(&[S2]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2], &start)?;
     let both = only(&[S1, S2, A1], &[S1, A1]);
@@ -76,7 +76,7 @@ pub(crate) fn only_one_can_finish<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(1, 2, &with_noop(), [], &[&["LEARN:2", "CHANGE:2"]])?;
     setup.changes(search);
     let (change, after) = (joint(&[S1], &[S2]), settled(&[S2]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2], &start)?;
     let mut last = None;
@@ -133,7 +133,7 @@ pub(crate) fn one_grows_to_three<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(1, 3, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes(search);
     let (change, after) = (joint(&[S1], &[S1, S2, S3]), settled(&[S1, S2, S3]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2, S3], &start)?;
     let all = || only(&[S1, S2, S3, A1], &[S1, A1]);
@@ -171,7 +171,7 @@ pub(crate) fn one_of_two_is_exchanged<D: Reconfigurable + Default>(
     let setup = Setup::<D>::changing(2, 3, &with_noop(), [appends(&["x"])], &[admin])?;
     setup.changes(search);
     let (change, after) = (joint(&[S1, S2], &[S1, S3]), settled(&[S1, S3]));
-    let start = search.start(&setup.system)?;
+    let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1, S2], &[S3], &start)?;
     let entered = script.change_begun(S1, &[S3], &change, &ready)?;

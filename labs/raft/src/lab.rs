@@ -2,7 +2,7 @@
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
-use framework::testing::predicate::clients_done;
+use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario,
     StepPredicate, Summary, System,
@@ -152,6 +152,11 @@ impl Lab for Raft {
         below: &mut dyn FnMut(usize) -> usize,
     ) -> Vec<(&'static str, String)> {
         crate::drawn::options(given, number, below)
+    }
+
+    fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
+        let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        Group::<RaftServer>::of(system).with_members(members).rules()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

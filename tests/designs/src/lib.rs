@@ -83,7 +83,7 @@ impl Case {
         if self.expected == Expected::Table {
             return table::compare(self.name, &part);
         }
-        let (records, all) = (run(number)?, part.points());
+        let (records, all) = (run(number, self.expected == Expected::AllPoints)?, part.points());
         let earned: u32 = records.iter().map(|test| test.earned).sum();
         if records.is_empty() {
             return Err("the suite has no tests".into());
@@ -132,11 +132,12 @@ pub fn main(cases: &[Case]) -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
 
-/// Runs the suite of a case in a process of its own.
-fn run(number: usize) -> Result<Vec<TestRecord>, Failed> {
+/// Runs the suite of a case in a process of its own. On a correct design, no explaining rule may fire.
+fn run(number: usize, is_correct: bool) -> Result<Vec<TestRecord>, Failed> {
     let out = env::temp_dir().join(format!("designs-{}-{number}", std::process::id()));
     let mut command = Command::new(env::current_exe()?);
     command.env(CASE, number.to_string()).env("TESTKIT_OUT", &out).env("TESTKIT_FAILURES", "off");
+    command.envs(is_correct.then_some(("TESTKIT_AUDIT", "1")));
     // Failures as on a terminal.
     command.env("COLUMNS", "100");
     if let Ok(seed) = env::var("DESIGNS_SEED") {

@@ -1,10 +1,10 @@
 //! Groups of servers of a design, with clients, and the properties of their states.
 
 use clientserver::KvWorkload;
-use framework::Address;
-use framework::testing::{System, View};
+use framework::testing::{Predicate, System, View};
+use framework::{Address, Node};
 use raft::predicates::{Group, durable_state_is_current, logs_are_compacted, snapshot_is_persisted};
-use raft::{Design, Options, add_servers, system};
+use raft::{Design, Inspect, Options, Role, add_servers, system};
 use runner::{Run, Settings};
 use search::State;
 use testkit::{Aimless, Failed, RunTest, SearchTest, Stage};
@@ -71,9 +71,27 @@ impl<D: Design + Default> Setup<D> {
     /// When a node cannot be started or does nothing, or a server already is leader: a goal that holds before the first
     /// event would be worthless.
     pub fn start(&self, search: &mut SearchTest) -> Result<State, Failed> {
-        let start = search.start(&self.system)?;
+        let start = self.start_changing(search)?;
         self.check_beginning(&start.view())?;
         Ok(start)
+    }
+
+    /// The same for a group whose members change: a spare server needs no timer, and a single voter may lead at once.
+    ///
+    /// # Errors
+    ///
+    /// When a node cannot be started.
+    pub fn start_changing(&self, search: &mut SearchTest) -> Result<State, Failed> {
+        storekit::decided(&self.initial(search)?)
+    }
+
+    /// The initial state with the choices of `init` still open, for guided searches.
+    ///
+    /// # Errors
+    ///
+    /// When a node cannot be started.
+    pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
+        search.rules(self.group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)
     }
 
     /// Starts a run, and checks its initial state.
@@ -82,7 +100,7 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// As [`start`](Self::start).
     pub fn run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
-        let run = test.start(&self.system, settings)?;
+        let run = test.rules(self.group.rules()).start(&self.system, settings)?;
         run.inspect(|view| self.check_beginning(view))?;
         Ok(run)
     }
@@ -91,7 +109,10 @@ impl<D: Design + Default> Setup<D> {
     /// acts.
     fn check_beginning(&self, view: &View<'_>) -> Result<(), Failed> {
         let acts = |node: Address| {
-            !view.timers(node).is_empty() || view.any_envelope(|envelope| envelope.from == node)
+            // A node whose `init` waits for a choice is not up yet.
+            !view.is_up(node)
+                || !view.timers(node).is_empty()
+                || view.any_envelope(|envelope| envelope.from == node)
         };
         if let Some((client, _)) = self.clients.iter().find(|(client, _)| !acts(*client)) {
             return Err(Failed::because(format!(
@@ -176,4 +197,18 @@ impl<D: Design + Default> Setup<D> {
         let settings = settings.invariants(self.group.invariants());
         self.group.step_invariants().into_iter().fold(settings, Settings::step_invariant)
     }
+}
+
+/// The states in which a server has started an election since `start`, or has stepped down without a later term.
+fn disturbs<N: Node + Inspect>(start: &State, server: Address) -> Option<Predicate> {
+    let (role, term) = start.view().node::<N>(server).map(|node| (node.role(), node.current_term()))?;
+    Some(Predicate::holds(format!("a timer of {server} has changed its role"), move |view| {
+        view.node::<N>(server).is_some_and(|node| match (node.role(), node.current_term()) {
+            now if now == (role, term) => false,
+            (Role::Follower, now) => role != Role::Follower && now == term,
+            // A candidate may win the election that it began before the stage.
+            (Role::Leader, now) => now != term,
+            _ => true,
+        })
+    }))
 }

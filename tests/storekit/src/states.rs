@@ -6,10 +6,31 @@ use framework::testing::{Event, Workload};
 use search::{Delivery, Settings, State};
 use testkit::Failed;
 
+/// The largest number of choices in a row.
+const CHOICES_MAX: usize = 1_000;
+
 /// A client that appends these values to one key, `k`.
 pub fn appends(values: &[&str]) -> KvWorkload {
     let append = |value: &&str| KvCommand::Append { key: "k".to_owned(), value: (*value).to_owned() };
     Workload::commands(values.iter().map(append).collect::<Vec<_>>())
+}
+
+/// The state in which no handler waits for a choice: each has taken its first option. A scenario needs nodes that have started,
+/// and the other options would multiply the states of all its stages; runs and guided searches draw them.
+///
+/// # Errors
+///
+/// When a handler panics, or never stops choosing.
+pub fn decided(state: &State) -> Result<State, Failed> {
+    let mut delivery = Delivery::default();
+    delivery.network(false).timers(false);
+    let is_choice = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice());
+    let mut state = state.clone();
+    for _ in 0..CHOICES_MAX {
+        let Some(choice) = state.events(&delivery).into_iter().find(is_choice) else { return Ok(state) };
+        state = state.step(&choice, &delivery)?;
+    }
+    Err(Failed::because(format!("a handler still chooses after {CHOICES_MAX} choices of the first option")))
 }
 
 /// Delivers all messages from `from` to `to` once each, in a fixed order. The content of the messages does not matter:
@@ -21,10 +42,10 @@ pub fn appends(values: &[&str]) -> KvWorkload {
 pub fn deliver_all(state: &State, from: Address, to: Address) -> Result<State, Failed> {
     let mut delivery = Delivery::default();
     delivery.network(false).link(from, to, true).timers(false);
-    let mut state = state.clone();
+    let mut state = decided(state)?;
     for event in state.events(&delivery) {
         if matches!(&event, Event::Deliver(envelope) if (envelope.from, envelope.to) == (from, to)) {
-            state = state.step(&event, &delivery)?;
+            state = decided(&state.step(&event, &delivery)?)?;
         }
     }
     Ok(state)
@@ -38,9 +59,11 @@ pub fn deliver_all(state: &State, from: Address, to: Address) -> Result<State, F
 pub fn after_a_timer(state: &State, server: Address) -> Result<Vec<State>, Failed> {
     let mut delivery = Delivery::default();
     delivery.network(false).timers(false).node_timers(server, true);
+    let state = &decided(state)?;
     let events = state.events(&delivery).into_iter();
     let fired = events.filter(|event| matches!(event, Event::Fire { node, .. } if *node == server));
-    let states: Vec<State> = fired.map(|event| state.step(&event, &delivery)).collect::<Result<_, _>>()?;
+    let states: Vec<State> =
+        fired.map(|event| decided(&state.step(&event, &delivery)?)).collect::<Result<_, _>>()?;
     if states.is_empty() {
         return Err(Failed::because(format!(
             "no timer of {server} is set, so it will never stand for election"
@@ -57,7 +80,7 @@ pub fn after_a_timer(state: &State, server: Address) -> Result<Vec<State>, Faile
 pub fn crash_and_restart(state: &State, server: Address) -> Result<State, Failed> {
     let delivery = Delivery::default();
     let down = state.step(&Event::Crash { node: server, during: None }, &delivery)?;
-    Ok(down.step(&Event::Restart { node: server }, &delivery)?)
+    decided(&down.step(&Event::Restart { node: server }, &delivery)?)
 }
 
 /// Lets these servers crash and restart, `count` times in all, at any moment, even inside a handler: for

@@ -8,6 +8,7 @@ use framework::testing::guard;
 use supervisor::{Capture, Child, Supervision};
 use trace::question::{Job, RERUN, Reply, Setup};
 
+use crate::audit::audit;
 use crate::channel;
 use crate::context::{Context, HANDLER_TIME, Reporter};
 use crate::corpus;
@@ -103,6 +104,7 @@ fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> 
         is_guided: false,
         begun: Vec::new(),
         replay: None,
+        rules: Vec::new(),
     }
 }
 
@@ -114,7 +116,12 @@ fn run_body(test: &Test, context: Context, hung: Option<supervisor::FatalInput>)
     let mut run_test = RunTest::new(context.clone(), Retry { hung, again });
     let result = guard::catch(|| match test.body {
         Body::Unit(body) => body(&mut UnitTest { seed }),
-        Body::Run(body) => body(&mut run_test),
+        Body::Run(body) => body(&mut run_test).and_then(|()| {
+            audit(&run_test.context, || {
+                let trace = run_test.ending.trace().filter(|trace| trace.left_out == 0)?;
+                Some((trace.system.clone(), trace.events().map(|timed| timed.event.clone()).collect()))
+            })
+        }),
         Body::Search(body) => body(&mut SearchTest::new(context)).map(drop),
     });
     if let Some(replay) = run_test.context.due_replay() {

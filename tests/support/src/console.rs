@@ -48,6 +48,8 @@ pub(crate) struct Console {
     quiet: bool,
     live: Option<ProgressBar>,
     one_by_one: bool,
+    /// The `todo!`s whose blocks were printed.
+    unwritten: Vec<String>,
 }
 
 impl Console {
@@ -65,6 +67,7 @@ impl Console {
             quiet: args.quiet || args.format == Some(FormatSetting::Terse),
             live: (io::stderr().is_terminal() && !args.nocapture).then(live_line),
             one_by_one: true,
+            unwritten: Vec::new(),
         }
     }
 
@@ -124,6 +127,12 @@ impl Console {
             text.push_str(&format!("test {} ... ", record.test));
         }
         text.push_str(&format!("{word}{}\n", line_end(record)));
+        if let Some(todo) = todo_of(record) {
+            if self.unwritten.contains(&todo) {
+                return self.print(&text);
+            }
+            self.unwritten.push(todo);
+        }
         for line in &record.block {
             text.push_str(&format!("{line}\n"));
         }
@@ -146,18 +155,25 @@ impl Console {
             live.finish_and_clear();
         }
         let mut lines = vec![String::new()];
-        if records.len() > 1 {
+        let todos: Vec<String> = records.iter().filter_map(todo_of).collect();
+        if records.len() > 1 && todos.len() < records.len() {
             lines.extend(table(part, records));
             lines.push(String::new());
         }
         // Somebody who has written nothing yet needs no failure to begin with.
         let hint = part.hint.filter(|_| filtered_out == 0 && records.iter().all(|record| record.earned == 0));
-        match hint {
-            Some(hint) => {
+        // The one that stops most tests; of equally many, that of the first test.
+        let stopped = |todo: &String| todos.iter().filter(|other| *other == todo).count();
+        match (todos.iter().rev().max_by_key(|todo| stopped(todo)), hint) {
+            (Some(todo), _) => {
+                let tests = counted(stopped(todo) as u64, "test");
+                lines.extend(wrapped(&format!("{tests} stopped at a `todo!`. Begin there: {todo}"), WIDTH));
+            }
+            (None, Some(hint)) => {
                 let text = format!("{}: nothing passes yet. Begin with {hint}.", part.title);
                 lines.extend(wrapped(&text, WIDTH));
             }
-            None => lines.extend(begin_with(part, records)),
+            (None, None) => lines.extend(begin_with(part, records)),
         }
         let handout = handout.map(|handout| {
             let word = |key: &str| handout.get(key).and_then(|word| word.as_str()).unwrap_or("?").to_owned();
@@ -169,6 +185,15 @@ impl Console {
         self.print(&lines.join("\n"));
         self.print("\n");
     }
+}
+
+/// The `todo!` at which a test stopped: `file:line: text`.
+fn todo_of(record: &TestRecord) -> Option<String> {
+    let (_, rest) = record.message.as_ref()?.split_once("not yet implemented")?;
+    let (text, place) = rest.rsplit_once(", at ")?;
+    let mut place = place.split(':');
+    let (file, line) = (place.next()?, place.next()?);
+    Some(format!("{file}:{line}{text}"))
 }
 
 fn live_line() -> ProgressBar {

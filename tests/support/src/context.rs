@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use format::StageRecord;
+use framework::testing::predicate::Rule;
 use search::{Omission, Settings, State};
 use supervisor::{Child, Supervision};
 use trace::TraceFile;
@@ -54,6 +55,8 @@ pub(crate) struct Context {
     pub(crate) begun: Vec<Option<String>>,
     /// The question of a viewer, if the test only runs to answer it.
     pub(crate) replay: Option<Arc<Replay>>,
+    /// The explaining rules of the present system.
+    pub(crate) rules: Vec<Rule>,
 }
 
 impl Context {

@@ -16,6 +16,8 @@ use crate::text::depth_covered;
 
 /// The number of lines about the trace in a failure; some lines of advice may follow.
 const TRACE_LINES: usize = 30;
+/// The usual number of lines about the first wrong step.
+const DIAGNOSIS_LINES: usize = 4;
 
 /// Judges a stage with goals, which passes when one is found.
 pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
@@ -248,6 +250,7 @@ pub(crate) fn save_trace(
         };
         file.verdict.reason.clone_from(&failure.message);
     }
+    replayer::explain(&mut file, results.trace.as_ref()?, &context.rules, context.supervision);
     file.set_test(context.test_origin());
     failure.trace = context.save_trace(&file);
     // With those of earlier stages: somebody has to read them, too.
@@ -261,6 +264,7 @@ pub(crate) fn events_of(context: &Context, file: &TraceFile) -> Vec<String> {
     let places = trace::code::suspects(&trace::Model::new(file.clone())).len();
     let extra =
         places + usize::from(places > 0) + file.steps.iter().map(|step| step.log.len()).sum::<usize>();
+    let extra = extra + if file.is_judged() { DIAGNOSIS_LINES } else { 0 };
     let max_lines = TRACE_LINES + if file.steps.len() < TRACE_LINES { extra } else { 0 };
     text::body(file, &Layout { max_lines, ..layout(context) })
 }
@@ -270,7 +274,7 @@ fn way_of(context: &Context, file: &TraceFile) -> Vec<String> {
     text::way(file, &layout(context))
 }
 
-fn layout(context: &Context) -> Layout {
+pub(crate) fn layout(context: &Context) -> Layout {
     Layout { width: context.width, max_lines: TRACE_LINES, next: Vec::new() }
 }
 

@@ -13,7 +13,7 @@ use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
 use crate::failed::Failure;
-use crate::judge::{events_of, save_trace};
+use crate::judge::{events_of, layout, save_trace};
 use crate::run_test::RunTest;
 
 /// The greatest number of steps in a saved trace. Of more events it has the last ones as steps: a step has the whole node after it, and all
@@ -91,6 +91,9 @@ fn describe(
                         counted(saved, "event")
                     ));
                 }
+                failure
+                    .lines
+                    .extend(file.iter().flat_map(|file| text::wrong_step(file, &layout(&test.context))));
                 if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
                     failure.say("The viewer shows what the handlers printed, under each step.");
                 }

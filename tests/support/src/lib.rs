@@ -44,6 +44,7 @@
 //! - [`Failed`]: the failure of a test. [`TestRecord`]: its record.
 //! - [`main`]: the command line, the environment, the files.
 
+mod audit;
 mod channel;
 mod child;
 mod console;
@@ -78,6 +79,6 @@ pub use harness::main;
 pub use part::{Body, Part, Test};
 pub use run_test::RunTest;
 pub use script::Script;
-pub use search_test::{Explored, Reached, SearchTest, Starts};
+pub use search_test::{Disturbs, Explored, Reached, SearchTest, Starts};
 pub use stage::{Aimless, Covering, Perhaps, Stage, StillPossible, ToGoal};
 pub use unit_test::UnitTest;

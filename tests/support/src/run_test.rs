@@ -8,6 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use framework::testing::System;
+use framework::testing::predicate::Rule;
 use runner::{Ending, Mode, Observer, Run, Running, RunningHandler, Settings};
 use search::State;
 use supervisor::{Activity, FatalInput, Noted, Supervision};
@@ -63,6 +64,12 @@ impl RunTest {
     pub(crate) fn initial(&self) -> Result<State, String> {
         let system = self.ending.trace().map_or(&self.system, |trace| &trace.system);
         State::supervised(system, self.context.supervision).map_err(|error| error.to_string())
+    }
+
+    /// Sets the rules that name the first wrong step if a later run fails. They decide nothing.
+    pub fn rules(&mut self, rules: Vec<Rule>) -> &mut Self {
+        self.context.rules = rules;
+        self
     }
 
     /// The seed of the test; printed when it fails.

@@ -2,7 +2,9 @@
 
 use std::ops::Deref;
 
+use framework::Address;
 use framework::linearizability::Monitor;
+use framework::testing::predicate::Rule;
 use framework::testing::{Predicate, StepPredicate, System};
 use search::{Settings, State, Stats};
 
@@ -18,7 +20,13 @@ pub struct SearchTest {
     pub(crate) context: Context,
     /// The settings of every later stage.
     pub(crate) common: Settings,
+    /// See [`lend_timers`](Self::lend_timers).
+    pub(crate) disturbs: Option<Disturbs>,
 }
+
+/// Given the start of a stage and a node, the states in which the timers of that node have done more than finish deferred work;
+/// `None` if its timers must stay off.
+pub type Disturbs = fn(&State, Address) -> Option<Predicate>;
 
 impl SearchTest {
     pub(crate) fn new(context: Context) -> Self {
@@ -30,7 +38,7 @@ impl SearchTest {
             supervision: context.supervision,
             ..Settings::default()
         };
-        Self { context, common }
+        Self { context, common, disturbs: None }
     }
 
     /// The seed of random probes, and of all other random choices in the test.
@@ -62,6 +70,20 @@ impl SearchTest {
     /// Adds a property of all clients' results together, such as linearizability, for every later stage.
     pub fn monitor(&mut self, monitor: Monitor) -> &mut Self {
         self.common.monitors.push(monitor);
+        self
+    }
+
+    /// Sets the rules that name the first wrong step if a later stage fails. They decide nothing.
+    pub fn rules(&mut self, rules: Vec<Rule>) -> &mut Self {
+        self.context.rules = rules;
+        self
+    }
+
+    /// Gives every later stage that misses its goal a second try, in which the timers of all its connected nodes fire: a correct
+    /// design may defer work to its next tick. States that `disturbs` describes are neither goals nor expanded, so these timers
+    /// cannot start an election that repairs a bug.
+    pub fn lend_timers(&mut self, disturbs: Disturbs) -> &mut Self {
+        self.disturbs = Some(disturbs);
         self
     }
 

@@ -9,7 +9,7 @@ use crate::corpus::{self, Found};
 use crate::effort::{self, Need};
 use crate::failed::Failed;
 use crate::judge;
-use crate::search_test::{Explored, Reached, SearchTest, Starts};
+use crate::search_test::{Disturbs, Explored, Reached, SearchTest, Starts};
 
 /// A stage without an aim.
 #[derive(Debug)]
@@ -218,6 +218,20 @@ pub(crate) fn stage_record(
     }
 }
 
+/// The settings of a stage's [second try](SearchTest::lend_timers); `None` if they would be the same.
+fn with_lent_timers(settings: &Settings, start: &State, disturbs: Disturbs) -> Option<Settings> {
+    let (nodes, delivery) = (start.addresses(), &settings.delivery);
+    let mut lent = Settings { explain_missed: false, minimize: false, ..settings.clone() };
+    for &node in nodes.iter().filter(|node| !delivery.may_fire(**node)) {
+        let is_connected = nodes.iter().any(|other| *other != node && delivery.may_deliver(*other, node));
+        let Some(disturbed) = disturbs(start, node).filter(|_| is_connected) else { continue };
+        lent.delivery.node_timers(node, true);
+        lent.goals = lent.goals.iter().map(|goal| goal.and(&disturbed.not()).named(goal.name())).collect();
+        lent.prunes.push(disturbed);
+    }
+    (lent.prunes.len() > settings.prunes.len()).then_some(lent)
+}
+
 impl Stage<'_, ToGoal> {
     /// Adds another goal: the stage ends where one of them holds.
     pub fn or_goal(mut self, goal: Predicate) -> Self {
@@ -241,14 +255,26 @@ impl Stage<'_, ToGoal> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
-        let results = self.run(
-            start.states(),
-            |settings| effort::search(start.states(), settings, Need::Goal),
-            &judge::goal_stage,
-        )?;
+        let (starts, disturbs) = (start.states(), self.test.disturbs);
+        let search = |settings: &Settings| {
+            let report = effort::search(starts, settings, Need::Goal);
+            if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
+            {
+                return report;
+            }
+            let lent = disturbs.and_then(|disturbs| with_lent_timers(settings, &starts[0], disturbs));
+            let again = lent.map(|settings| effort::search(starts, &settings, Need::Goal));
+            again
+                .filter(|again| matches!(again.results.verdict, search::Verdict::GoalFound { .. }))
+                .unwrap_or(report)
+        };
+        let results = self.run(starts, search, &judge::goal_stage)?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
             unreachable!("a goal stage passes only with a goal")
         };
+        let way =
+            || results.goal_states.first().map(|state| (search::record::system_of(state), state.history()));
+        crate::audit::audit(&self.test.context, way)?;
         Ok(Reached { goal, states: results.goal_states, stats: results.stats })
     }
 }

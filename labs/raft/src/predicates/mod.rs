@@ -13,6 +13,7 @@ mod membership;
 mod persistence;
 mod progress;
 mod quorum;
+mod rules;
 mod snapshot;
 mod steps;
 mod store;
@@ -21,6 +22,7 @@ mod transfer;
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use framework::testing::predicate::with_first_options;
 use framework::testing::{Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Durable, Node};
 
@@ -93,9 +95,11 @@ impl<N: Node + Inspect> Group<N> {
     /// such server.
     pub(crate) fn restarted(&self, address: Address, durable: Option<&Durable>) -> Option<N> {
         let (_, made) = self.servers.iter().find(|(member, _)| *member == address)?;
-        let mut node = made.clone();
-        node.recover(durable.cloned(), &mut Context::new(address));
-        Some(node)
+        with_first_options(|| {
+            let mut node = made.clone();
+            node.recover(durable.cloned(), &mut Context::new(address));
+            Some(node)
+        })
     }
 
     /// Returns a server as it is, or, if it is down, as it will be after its restart: that server has to keep the promises
@@ -180,13 +184,13 @@ impl<N: Node + Inspect> Group<N> {
 }
 
 /// Returns whether a server has the entry with this index and term, or has discarded it after it was applied.
-pub(crate) fn has_entry(server: &impl Inspect, index: u64, term: u64) -> bool {
+pub(crate) fn has_entry(server: &(impl Inspect + ?Sized), index: u64, term: u64) -> bool {
     index < server.first_index() || server.entry(index).is_some_and(|entry| entry.term == term)
 }
 
 /// Returns the term of the entry at an index, which may be the last one that the snapshot replaces; 0 at index 0. `None` if
 /// the server has no such entry, or has discarded it.
-pub(crate) fn term_at(server: &impl Inspect, index: u64) -> Option<u64> {
+pub(crate) fn term_at(server: &(impl Inspect + ?Sized), index: u64) -> Option<u64> {
     let snapshot = || server.snapshot().filter(|snapshot| snapshot.last_included_index == index);
     match server.entry(index) {
         Some(entry) => Some(entry.term),

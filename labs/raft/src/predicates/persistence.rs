@@ -26,7 +26,7 @@ pub fn durable_state_is_current<N: Node + Inspect>(group: &Group<N>) -> Predicat
 }
 
 /// Returns the first of term, vote and log that differs after a restart: the field, its value, and the value it would have.
-fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, String, String)> {
+pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, String, String)> {
     let (term, new_term) = (node.current_term(), after.current_term());
     if term != new_term {
         return Some(("current_term", format!("is in term {term}"), format!("be in term {new_term}")));

@@ -1,6 +1,7 @@
 //! Leadership transfer, recognized by its effect, since tests know no message of a solution. (Part 7)
 
 use clientserver::KvResponse;
+use framework::testing::predicate::with_first_options;
 use framework::testing::{Effect, Event, Outcome, Step, StepPredicate};
 use framework::{Address, Context, Node};
 
@@ -53,7 +54,9 @@ fn handled<N: Node>(
     (from, to): (Address, Address),
     message: N::Message,
 ) -> (N, Context<N::Message, N::Timer>) {
-    let (mut node, mut ctx) = (node.clone(), Context::new(to));
-    node.on_message(from, message, &mut ctx);
-    (node, ctx)
+    with_first_options(|| {
+        let (mut node, mut ctx) = (node.clone(), Context::new(to));
+        node.on_message(from, message.clone(), &mut ctx);
+        (node, ctx)
+    })
 }

@@ -5,7 +5,7 @@ use std::env;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
-use raft_variants::{ALL, CURT, Flaw, QUIRKY, Variant};
+use raft_variants::{ALL, CURT, Flaw, QUIRKY, TIMED, Variant};
 
 use crate::nulls::Null;
 
@@ -20,7 +20,7 @@ const QUIRKY_PARTS: [&str; 4] = ["part1", "part2", "part3", "part4"];
 
 /// The correct designs, by name.
 fn right() -> impl Iterator<Item = (&'static str, Variant)> {
-    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)])
+    ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)]).chain(TIMED)
 }
 
 /// The names of the correct designs on which the suite of a part runs.

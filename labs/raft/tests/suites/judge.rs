@@ -57,6 +57,10 @@ pub(crate) fn run(design: &str, part: &str, only: Only<'_>) -> Result<Vec<TestRe
     let out = env::temp_dir().join(name);
     let mut command = Command::new(env::current_exe()?);
     command.env(DESIGN, design).env(PART, part).env("TESTKIT_OUT", &out).env("TESTKIT_FAILURES", "off");
+    // On a correct design, no explaining rule may fire.
+    command.envs(
+        (!design.contains('+') && !crate::chosen::is_worthless(design)).then_some(("TESTKIT_AUDIT", "1")),
+    );
     // Failures as on a terminal.
     command.env("COLUMNS", "100");
     match only {

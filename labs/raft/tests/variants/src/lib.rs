@@ -17,7 +17,7 @@ use framework::Address;
 use raft::{Design, Options, Reconfigurable};
 
 pub use client::{VariantAdmin, VariantClient};
-pub use named::{ALL, CURT, QUIRKY};
+pub use named::{ALL, CURT, QUIRKY, TIMED};
 pub use server::VariantServer;
 pub use variant::{Flaw, Variant};
 

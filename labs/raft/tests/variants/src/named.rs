@@ -236,3 +236,10 @@ pub const ALL: [(&str, Variant); 6] = [
     ("literal", LITERAL),
     ("quiet", QUIET),
 ];
+
+/// Designs that use their timers in other ways.
+pub const TIMED: [(&str, Variant); 3] = [
+    ("applies-on-tick", Variant { quirk: Quirk::AppliesOnTick, ..ETCD_LIKE }),
+    ("chooses-timeout", Variant { quirk: Quirk::ChoosesTimeout, ..ETCD_LIKE }),
+    ("resets-timer", Variant { quirk: Quirk::ResetsTimer, ..BATCHING }),
+];

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 
 use super::log::Log;
 use super::message::{Bytes, Change, Command, Message, Place, Timer};
-use super::variant::{Flaw, Variant};
+use super::variant::{Flaw, Quirk, Variant};
 
 /// A leader sends heartbeats at every tick; a follower stands for election at the third tick without one. It
 /// may hear from the leader just before a tick, so only the other two ticks are complete.
@@ -160,7 +160,11 @@ impl VariantServer {
     fn run(&mut self, ctx: &mut Context<Message, Timer>, handler: impl FnOnce(&mut Self, &mut Out)) {
         let (before, known) = (self.saved.clone(), self.commit);
         let mut out = Vec::new();
+        let waited = matches!(self.phase, Phase::Follower { .. });
         handler(self, &mut out);
+        if self.variant.quirk == Quirk::ResetsTimer {
+            self.reset_timer(waited, ctx);
+        }
         if self.variant.save_commit {
             self.saved.commit = self.commit;
         }
@@ -188,6 +192,16 @@ impl VariantServer {
             ctx.persist(self.saved.clone());
         }
         self.compact(false);
+    }
+
+    /// Handlers note a contact by `missed: 0`. This turns it into one full timeout, after which the server campaigns.
+    fn reset_timer(&mut self, waited: bool, ctx: &mut Context<Message, Timer>) {
+        if matches!(self.phase, Phase::Follower { missed: 0 }) {
+            self.phase = Phase::Follower { missed: PATIENCE - 1 };
+            ctx.reset_timer(Timer::Tick, raft::ELECTION_TIMEOUT);
+        } else if waited && !matches!(self.phase, Phase::Follower { .. }) {
+            ctx.reset_timer(Timer::Tick, TICK);
+        }
     }
 
     fn has(&self, flaw: Flaw) -> bool {
@@ -236,7 +250,12 @@ impl Node for VariantServer {
     type Message = Message;
     type Timer = Timer;
 
+    const CHOOSES: bool = true;
+
     fn init(&mut self, ctx: &mut Context<Message, Timer>) {
+        if self.variant.quirk == Quirk::ChoosesTimeout {
+            self.phase = Phase::Follower { missed: ctx.choose(0..PATIENCE) };
+        }
         ctx.set_timer(Timer::Tick, TICK);
     }
 
@@ -291,6 +310,9 @@ impl Node for VariantServer {
         }
         ctx.set_timer(Timer::Tick, TICK);
         self.run(ctx, |server, out| {
+            if server.variant.quirk == Quirk::AppliesOnTick {
+                server.apply(out);
+            }
             match &mut server.phase {
                 Phase::Leader(_) => server.lead(out),
                 Phase::Follower { missed } if *missed + 1 < PATIENCE => *missed += 1,

@@ -216,6 +216,12 @@ pub enum Quirk {
     RefusesRepeats,
     /// A late reply reduces a leader's knowledge of a follower; `commit_index` does not change.
     MatchMayShrink,
+    /// A follower applies committed entries at its next tick.
+    AppliesOnTick,
+    /// A server chooses the length of its first election timeout in `init`.
+    ChoosesTimeout,
+    /// A follower has the paper's election timer: it resets it on every contact, and campaigns when it fires.
+    ResetsTimer,
 }
 
 /// Mistakes: a design with one of these is wrong.

@@ -5,7 +5,7 @@ use clientserver::KvCommand;
 use framework::{Address, Application};
 
 use super::super::message::{Command, Content, Message, Slot};
-use super::super::variant::{Flaw, Reads, Requests, Routing};
+use super::super::variant::{Flaw, Quirk, Reads, Requests, Routing};
 use super::{Out, Phase, VariantServer};
 
 impl VariantServer {
@@ -83,6 +83,12 @@ impl VariantServer {
     /// Whether this leader knows which entries earlier leaders committed.
     pub(super) fn knows_commit_index(&self) -> bool {
         self.term_of(self.commit) == Some(self.saved.term) && self.commit > 0
+    }
+
+    pub(super) fn apply_as_follower(&mut self, out: &mut Out) {
+        if self.variant.quirk != Quirk::AppliesOnTick {
+            self.apply(out);
+        }
     }
 
     pub(super) fn apply(&mut self, out: &mut Out) {

@@ -105,7 +105,7 @@ impl VariantServer {
     pub(super) fn on_heartbeat(&mut self, from: Address, term: u64, commit: u64, round: u64, out: &mut Out) {
         if self.hear(from, term) {
             self.commit = self.commit.max(commit);
-            self.apply(out);
+            self.apply_as_follower(out);
         } else if self.is_silent() {
             return;
         }
@@ -160,7 +160,7 @@ impl VariantServer {
             Flaw::LowersCommit => commit.min(index),
             _ => self.commit.max(commit.min(index)),
         };
-        self.apply(out);
+        self.apply_as_follower(out);
         let index = if self.has(Flaw::AcknowledgesAll) { self.last() } else { index };
         out.push((from, Message::AppendReply { term, matches: true, index, hint: 0, round }));
         self.stand_if_summoned(out);

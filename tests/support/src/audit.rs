@@ -1,0 +1,31 @@
+//! Tests the explaining rules themselves: with `TESTKIT_AUDIT=1`, a test fails if a rule fires on a path of a correct solution.
+
+use framework::testing::{Event, System};
+use search::State;
+
+use crate::context::Context;
+use crate::failed::Failed;
+
+/// Applies the rules to a path that has passed.
+pub(crate) fn audit(
+    context: &Context,
+    path: impl FnOnce() -> Option<(System, Vec<Event>)>,
+) -> Result<(), Failed> {
+    if context.rules.is_empty()
+        || context.is_replaying()
+        || std::env::var_os("TESTKIT_AUDIT").is_none_or(|word| word != "1")
+    {
+        return Ok(());
+    }
+    let Some((system, events)) = path() else { return Ok(()) };
+    let initial = State::supervised(&system, context.supervision)?;
+    let Some(wrong) = replayer::first_wrong_step(initial, &events, &context.rules, context.supervision)
+    else {
+        return Ok(());
+    };
+    let event = events.get(wrong.event.wrapping_sub(1)).map(Event::to_string).unwrap_or_default();
+    Err(Failed::because(format!(
+        "the rule `{}` fires at event {} ({event}): {}",
+        wrong.rule, wrong.event, wrong.reason
+    )))
+}
