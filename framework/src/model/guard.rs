@@ -31,6 +31,24 @@ pub fn catch<R>(run: impl FnOnce() -> R) -> Result<R, Panic> {
     Ok(result.expect("it ran to its end"))
 }
 
+/// Returns the panic that code within [`catch`] has caught by itself, as an async runtime does for its tasks, and forgets it.
+pub fn take_swallowed() -> Option<Panic> {
+    CAUGHT.take().map(|text| Panic { text })
+}
+
+/// Keeps all further panics of this thread for [`take_swallowed`], instead of printing them. It is for a thread that guarded code
+/// has started.
+pub fn adopt_thread() {
+    GUARDED.set(true);
+}
+
+/// Continues a panic, so that the enclosing [`catch`] reports its original message and location.
+pub fn resume(panic: Panic) -> ! {
+    assert!(GUARDED.get(), "{}", panic.text);
+    CAUGHT.set(Some(panic.text));
+    panic::resume_unwind(Box::new(()))
+}
+
 /// Calls `run` as [`catch`] does; a function without type parameters, so that it is compiled once.
 fn guarded(run: &mut dyn FnMut()) -> Result<(), Panic> {
     HOOK.call_once(|| {
@@ -68,5 +86,15 @@ mod tests {
         assert!(panic.text.starts_with("term 3 is over, at "), "{}", panic.text);
         assert!(panic.text.contains("guard.rs:"), "{}", panic.text);
         assert_eq!(catch(|| 1), Ok(1));
+    }
+
+    #[test]
+    fn a_swallowed_panic_can_be_resumed() {
+        let panic = catch(|| {
+            let _swallowed = panic::catch_unwind(|| panic!("in a task"));
+            take_swallowed().map(resume)
+        });
+        assert!(panic.unwrap_err().text.starts_with("in a task, at "));
+        assert_eq!(catch(take_swallowed), Ok(None));
     }
 }
