@@ -1,5 +1,6 @@
 //! Collects what a handler prints, or logs through `tracing`, while a trace is recorded.
 
+use std::cell::Cell;
 use std::fmt::{self, Write};
 use std::io::{self, Write as _};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,14 +15,53 @@ const LINES_MAX: usize = 200;
 /// The greatest number of characters that are kept of a line.
 const LINE_MAX: usize = 1_000;
 
+/// Brackets the prints of [`unrecorded`] code in the captured output.
+const MUTE: &str = "\u{1b}[mute]";
+
+thread_local! {
+    /// Whether this thread's prints are being captured.
+    static CAPTURING: Cell<bool> = const { Cell::new(false) };
+    static RECORDING: Cell<bool> = const { Cell::new(false) };
+    static MUTED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns whether the logs of this thread go into a trace, so that a handler has to run even if its result is known.
+pub fn is_recording() -> bool {
+    RECORDING.get()
+}
+
+/// Runs a part of a handler whose logs and prints belong to no step, such as the replay of a foreign node's earlier inputs.
+pub fn unrecorded<R>(run: impl FnOnce() -> R) -> R {
+    fn mute(on: bool) {
+        if MUTED.replace(on) != on && CAPTURING.get() {
+            let _disk_is_full = write!(io::stdout(), "{MUTE}").and_then(|()| io::stdout().flush());
+        }
+    }
+    /// Also restores the flag after a panic.
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            mute(self.0);
+        }
+    }
+    let _restore = Restore(MUTED.get());
+    mute(true);
+    run()
+}
+
 /// Runs a function, and returns the lines that it logged on this thread. With `prints`, also those that the process printed.
 pub(crate) fn collect<R>(prints: bool, run: impl FnOnce() -> R) -> (R, Vec<String>) {
     let capture = prints.then(Capture::start).and_then(Result::ok);
     let lines = Arc::new(Mutex::new(Vec::new()));
     let collector = Collector { prints: capture.is_some(), lines: Arc::clone(&lines) };
+    RECORDING.set(true);
+    CAPTURING.set(capture.is_some());
     let result = tracing::subscriber::with_default(collector, run);
+    RECORDING.set(false);
+    CAPTURING.set(false);
     let mut lines = std::mem::take(&mut *lines.lock().unwrap_or_else(PoisonError::into_inner));
     let printed = capture.and_then(|capture| capture.finish().ok()).unwrap_or_default();
+    let printed: String = printed.split(MUTE).step_by(2).collect();
     let mut printed = printed.lines();
     let short = |line: &str| line.replace('\t', "    ").chars().take(LINE_MAX).collect::<String>();
     lines.extend(printed.by_ref().take(LINES_MAX).map(short));
@@ -50,6 +90,9 @@ impl Subscriber for Collector {
     fn record_follows_from(&self, _: &Id, _: &Id) {}
 
     fn event(&self, event: &Event<'_>) {
+        if MUTED.get() {
+            return;
+        }
         let mut line = Text(format!("{} ", event.metadata().level()));
         event.record(&mut line);
         if self.prints {
@@ -88,6 +131,7 @@ mod tests {
         let (result, lines) = collect(false, || {
             tracing::info!(slot = 1, "{} of 3 accepts", 2);
             tracing::info_span!("handler").in_scope(|| tracing::debug!(leader = "s1"));
+            unrecorded(|| tracing::info!("replayed"));
             7
         });
         assert_eq!(result, 7);

@@ -17,6 +17,7 @@ use trace::file::{
     Origin, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
 };
 
+pub use self::handler_log::{is_recording, unrecorded};
 use crate::model::observe::Follower;
 use crate::model::state::State;
 use crate::results::{HandlerFault, Results, Trace, Verdict};

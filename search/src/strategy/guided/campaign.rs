@@ -29,6 +29,9 @@ const FRESH_PERCENT: usize = 3;
 /// The share of uniform walks.
 const UNIFORM_PERCENT: usize = 4;
 
+/// The factors by which confined and other walks are longer if nodes are replayed, to make up for the replay with which each begins.
+const REPLAYED_LENGTH: (usize, usize) = (4, 16);
+
 /// The steps without a new abstract state after which the archive has little more to offer.
 const STAGNANT_STEPS: u64 = 400;
 
@@ -125,7 +128,8 @@ fn walk(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
         Some(_) if confined => 3,
         Some(_) => 4,
     };
-    let phases = 1 + random.below(phases_max);
+    let (short, long) = if cursor.is_replayed { REPLAYED_LENGTH } else { (1, 1) };
+    let phases = 1 + random.below(phases_max * if confined { short } else { long });
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,

@@ -20,6 +20,10 @@ const PREVIEWS: usize = 1 << 15;
 /// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once.
 const RESHAPE_WEIGHT: usize = 3;
 
+/// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
+/// much longer walk.
+const REPLAYED_DEPTH_PERCENT: usize = 30;
+
 /// The effect of an event on its node.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Impact {
@@ -70,6 +74,8 @@ pub(super) struct Cursor<'c, 'p> {
     /// The nodes that are not clients.
     pub(super) servers: Vec<usize>,
     clients: Vec<bool>,
+    /// Whether a node is replayed after every jump and preview, which then cost as much as dozens of steps.
+    pub(super) is_replayed: bool,
     /// The number of steps so far that changed a shape.
     pub(super) reshaped: u64,
     /// The budget of the campaign.
@@ -85,6 +91,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let clients: Vec<bool> =
             walker.plan.start.locals.iter().map(|local| local.node.as_worker().is_some()).collect();
         Self {
+            is_replayed: walker.plan.start.locals.iter().any(|local| local.node.is_replayed()),
             walker,
             guidance,
             archive: Archive::new(),
@@ -284,6 +291,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
     /// Offers the current state to the archive after a step that changed a shape, and checks it if it is novel.
     fn record(&mut self, step: Move, before: &Shape) -> Result<(), End> {
         let (is_small, node) = (self.scope().is_le(), step.node());
+        let depth = self.walker.world.path.len();
+        let left = self.walker.plan.deepest.saturating_sub(self.walker.depth()) as usize;
+        let is_too_deep = self.is_replayed && depth * 100 > (depth + left) * REPLAYED_DEPTH_PERCENT;
         let Self { walker, guidance, archive, in_flight, shapes, ranks, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
@@ -295,14 +305,15 @@ impl<'c, 'p> Cursor<'c, 'p> {
         // States that have used up their faults must not displace those that can still crash.
         let faults = u64::from(world.has_faults_left()) + 2 * u64::from(has_fresh);
         let cause = if step.is_message() { world.table.kind_hash(step) } else { 0 };
-        let extent = Extent { depth: world.path.len(), size };
+        let extent = Extent { depth, size };
 
         let (after, whole) = (&*nodes[node], feature(nodes.iter().map(Rc::as_ref), ranks));
         let mut saved = None;
         let mut visit = |level, feature| {
-            archive.visit(level, mix(feature, faults), extent, || {
-                Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
-            })
+            !is_too_deep
+                && archive.visit(level, mix(feature, faults), extent, || {
+                    Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
+                })
         };
         let mut is_novel =
             visit(Level::Step, mix(cause ^ after.facts(), feature([before, after].into_iter(), ranks)));

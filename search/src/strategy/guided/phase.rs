@@ -69,14 +69,16 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
     if cursor.walker.random.percent(LOSS_PERCENT) {
         cursor.lose_messages();
     }
-    if cursor.walker.random.percent(10) {
+    // Sweeps and undoing go back all the time.
+    let backtracks = !cursor.is_replayed;
+    if backtracks && cursor.walker.random.percent(10) {
         sweep::run(cursor, focus)?;
     }
     // Ending at a change of shape puts the next fault right after an election or a commit.
     let changes = 1 << cursor.walker.random.below(if confined { 3 } else { 6 });
     for _ in 0..changes {
         // Fruitless events mostly pile up terms and retries, which slow down all later steps.
-        let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
+        let before = (backtracks && cursor.walker.random.percent(UNDO_PERCENT)).then(|| cursor.save());
         let has_advanced = phase.advance(cursor)?;
         if let Some(response) =
             cursor.last().filter(|last| last.is_message() && cursor.is_client(last.node()))
@@ -93,14 +95,14 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             }
             last => last.map(Move::node).filter(|node| *node == focus && changes <= 4),
         };
-        if let Some(node) = suspect.filter(|_| cursor.walker.random.percent(50)) {
+        if let Some(node) = suspect.filter(|_| backtracks && cursor.walker.random.percent(50)) {
             sweep::run(cursor, node)?;
         }
         if !has_advanced {
             before.inspect(|saved| cursor.restore(saved));
             break;
         }
-        if cursor.walker.random.percent(STALE_PERCENT) {
+        if backtracks && cursor.walker.random.percent(STALE_PERCENT) {
             sweep::stale_messages(cursor)?;
         }
     }
