@@ -39,6 +39,22 @@ pub trait Foreign: Debug + Send + Sync + Sized + 'static {
 
     /// Describes the object, without changing it.
     fn view(&self, live: &Self::Live) -> Self::View;
+
+    /// Returns the number of values of [`Outputs::seed`]. With more than one, each start is a choice among them.
+    fn seeds(&self) -> u32 {
+        1
+    }
+
+    /// Returns whether an input costs much more than the engine's own work for a step. Guided search then takes longer walks, and neither
+    /// undoes steps nor tries old messages systematically, since each of those replays the node.
+    fn is_costly_to_replay(&self) -> bool {
+        false
+    }
+
+    /// Estimates the memory of one object.
+    fn object_bytes(&self) -> usize {
+        16 << 10
+    }
 }
 
 /// The outputs of one call, in order. A crash may fall between any two of them.
@@ -46,20 +62,48 @@ pub trait Foreign: Debug + Send + Sync + Sized + 'static {
 pub struct Outputs<F> {
     /// `None` during a replay, whose outputs have already happened.
     effects: Option<Vec<AnyEffect>>,
+    pub(crate) seed: u32,
+    is_unchanged: bool,
     adapter: PhantomData<F>,
 }
 
+impl<F: Foreign> Default for Outputs<F> {
+    /// Returns empty outputs, with which a test can call an adapter.
+    fn default() -> Self {
+        Self { effects: Some(Vec::new()), ..Self::discarded() }
+    }
+}
+
 impl<F: Foreign> Outputs<F> {
-    pub(crate) fn recorded() -> Self {
-        Self { effects: Some(Vec::new()), adapter: PhantomData }
-    }
-
     pub(crate) fn discarded() -> Self {
-        Self { effects: None, adapter: PhantomData }
+        Self { effects: None, seed: 0, is_unchanged: false, adapter: PhantomData }
     }
 
-    pub(crate) fn into_effects(self) -> Vec<AnyEffect> {
+    /// Returns the outputs so far.
+    pub fn into_effects(self) -> Vec<AnyEffect> {
         self.effects.unwrap_or_default()
+    }
+
+    /// Returns whether this call repeats an earlier one. Its outputs are then discarded, so an adapter may skip building them. It must
+    /// treat the object the same either way.
+    pub fn is_replay(&self) -> bool {
+        self.effects.is_none()
+    }
+
+    /// Returns the seed that was chosen for [`Foreign::start`], below [`Foreign::seeds`]. It is 0 in other calls.
+    pub fn seed(&self) -> u32 {
+        self.seed
+    }
+
+    /// Declares that the call left the object exactly as it was, as when it ignores a stale message. The input then stays out of the
+    /// history, and makes no new state. Only the view is checked: a false claim about the rest hides executions.
+    pub fn unchanged(&mut self) {
+        self.is_unchanged = true;
+    }
+
+    /// Returns whether [`unchanged`](Self::unchanged) was called.
+    pub fn is_unchanged(&self) -> bool {
+        self.is_unchanged
     }
 
     fn push(&mut self, effect: impl FnOnce() -> AnyEffect) {

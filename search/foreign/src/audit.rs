@@ -157,7 +157,7 @@ type Reaction = Result<(Payload, Vec<AnyEffect>), guard::Panic>;
 
 fn react<F: Foreign>(adapter: &F, history: &History, input: &Input) -> Reaction {
     guard::catch(|| {
-        let mut out = Outputs::recorded();
+        let mut out = Outputs::default();
         let live = input.apply(adapter, Some(history.replay(adapter)), &mut out);
         let (view, effects) = (Payload::late(adapter.view(&live)), out.into_effects());
         // Encoding runs the user's code too, and must not panic later in the comparison.

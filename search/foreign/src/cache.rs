@@ -4,10 +4,12 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::collections::VecDeque;
 
+use search::record::unrecorded;
+
 use crate::history::History;
 
-/// The number of objects that a thread keeps. An input uses an object up, so old ones rarely help.
-const OBJECTS_MAX: usize = 32;
+/// The most objects that a thread keeps. An input uses an object up, so old ones rarely help.
+pub(crate) const OBJECTS_MAX: usize = 32;
 
 struct Entry {
     owner: u64,
@@ -30,9 +32,13 @@ pub(crate) fn take(owner: u64, history: &History) -> Option<(Box<dyn Any>, usize
     })
 }
 
-pub(crate) fn put(owner: u64, identity: u128, live: Box<dyn Any>) {
-    OBJECTS.with_borrow_mut(|objects| {
-        objects.truncate(OBJECTS_MAX - 1);
+/// Keeps an object, and at most `capacity` in all.
+pub(crate) fn put(owner: u64, identity: u128, live: Box<dyn Any>, capacity: usize) {
+    let evicted = OBJECTS.with_borrow_mut(|objects| {
         objects.push_front(Entry { owner, identity, live });
+        objects.drain(capacity.min(objects.len())..).collect::<Vec<_>>()
     });
+    if !evicted.is_empty() {
+        unrecorded(|| drop(evicted));
+    }
 }

@@ -1,6 +1,8 @@
 //! Runs a search on foreign nodes, confirms its counterexample and audits its views.
 
 use std::fmt;
+use std::num::NonZero;
+use std::thread::available_parallelism;
 
 use framework::testing::{Event, HandlerFault, System, SystemError};
 use search::{Results, Settings, State, StepError, Target, Trace, Verdict};
@@ -11,6 +13,9 @@ use crate::host::Host;
 /// The memory of one node's ledger: at most this, and at most this fraction of the search's.
 const LEDGER_BYTES: u64 = 16 << 20;
 const LEDGER_SHARE: u64 = 128;
+
+/// The fraction of the memory that is kept for live objects. The threads divide it, so their number changes no result.
+const CACHE_SHARE: u64 = 16;
 
 /// The inputs that the audit of an undecided search replays: this many, and one for every few handler calls.
 const AUDIT_INPUTS: u64 = 50_000;
@@ -89,12 +94,14 @@ pub fn check(
 ) -> Result<Checked, CheckError> {
     let initial = |host: &Host| Ok::<_, CheckError>(State::supervised(&build(host)?, settings.supervision)?);
     let memory = settings.max_memory.unwrap_or_else(search::supervisor::default_limit);
-    let host = match identity {
-        Identity::History => Host::default(),
-        Identity::View => Host::by_view(LEDGER_BYTES.min(memory / LEDGER_SHARE) as usize),
-    };
+    let ledger_bytes =
+        (identity == Identity::View).then_some(LEDGER_BYTES.min(memory / LEDGER_SHARE) as usize);
+    let threads = settings.threads.or_else(|| available_parallelism().ok().map(NonZero::get));
+    let (threads, caches) = (threads.unwrap_or(1).max(1) as u64, memory / CACHE_SHARE);
+    let host = Host::within(ledger_bytes, caches / threads);
     let start = initial(&host)?;
-    let max_memory = Some(memory.saturating_sub(host.reserved()));
+    let objects = host.cache_used().saturating_mul(threads);
+    let max_memory = Some(memory.saturating_sub(host.reserved() + caches));
     let mut results = strategy(&start, &Settings { max_memory, ..settings.clone() });
 
     // Running such a handler again would hang or end this process.
@@ -122,7 +129,7 @@ pub fn check(
         _ => AUDIT_INPUTS + results.stats.handler_calls / CALLS_PER_AUDIT_INPUT,
     };
     let (audit, bytes) = host.audit(budget);
-    results.stats.bytes += bytes;
+    results.stats.bytes = objects.saturating_add(results.stats.bytes + bytes);
     if let Some(fault) = audit.difference.clone().filter(|_| !confirmed) {
         retract(&mut results, fault);
     }

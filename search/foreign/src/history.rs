@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::testing::{DecodeError, EncodeError, Payload, decode, encode_into};
+use search::record::unrecorded;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -17,6 +18,8 @@ pub(crate) enum Input<P = Payload> {
     Start(Option<P>),
     Message(Address, P),
     Timer(P),
+    /// A start with a seed other than 0.
+    SeededStart(u32, Option<P>),
 }
 
 impl Input {
@@ -28,8 +31,11 @@ impl Input {
         out: &mut Outputs<F>,
     ) -> Box<F::Live> {
         const TYPED: &str = "the nodes of a system share one message and one timer type";
+        if let Self::SeededStart(seed, _) = self {
+            out.seed = *seed;
+        }
         match (self, live) {
-            (Self::Start(disk), _) => {
+            (Self::Start(disk) | Self::SeededStart(_, disk), _) => {
                 let disk = disk.as_ref().map(|disk| disk.to().expect("the node persisted a `Disk`"));
                 Box::new(adapter.start(disk, out))
             }
@@ -50,13 +56,16 @@ impl Input {
             Self::Start(disk) => Input::Start(disk.as_ref().map(Payload::bytes)),
             Self::Message(from, message) => Input::Message(*from, message.bytes()),
             Self::Timer(timer) => Input::Timer(timer.bytes()),
+            Self::SeededStart(seed, disk) => Input::SeededStart(*seed, disk.as_ref().map(Payload::bytes)),
         };
         encode_into(&bytes, out)
     }
 
     pub(crate) fn decode<F: Foreign>(input: Input<Vec<u8>>) -> Result<Self, DecodeError> {
+        let decoded = |disk: Option<Vec<u8>>| disk.as_deref().map(payload::<F::Disk>).transpose();
         Ok(match input {
-            Input::Start(disk) => Self::Start(disk.as_deref().map(payload::<F::Disk>).transpose()?),
+            Input::Start(disk) => Self::Start(decoded(disk)?),
+            Input::SeededStart(seed, disk) => Self::SeededStart(seed, decoded(disk)?),
             Input::Message(from, message) => Self::Message(from, payload::<F::Message>(&message)?),
             Input::Timer(timer) => Self::Timer(payload::<F::Timer>(&timer)?),
         })
@@ -65,8 +74,8 @@ impl Input {
     /// Returns the bytes of the disk, the message or the timer.
     pub(crate) fn content(&self) -> &[u8] {
         match self {
-            Self::Start(None) => &[],
-            Self::Start(Some(payload)) | Self::Message(_, payload) | Self::Timer(payload) => payload.bytes(),
+            Self::Start(disk) | Self::SeededStart(_, disk) => disk.as_ref().map_or(&[], Payload::bytes),
+            Self::Message(_, payload) | Self::Timer(payload) => payload.bytes(),
         }
     }
 
@@ -82,6 +91,7 @@ impl fmt::Display for Input {
         match self {
             Self::Start(None) => f.write_str("start"),
             Self::Start(Some(disk)) => write!(f, "start from {disk:?}"),
+            Self::SeededStart(seed, disk) => write!(f, "{} with seed {seed}", Self::Start(disk.clone())),
             Self::Message(from, message) => write!(f, "{message:?} from {from}"),
             Self::Timer(timer) => write!(f, "{timer:?}"),
         }
@@ -140,10 +150,12 @@ impl History {
     ) -> Box<F::Live> {
         let mut steps = Vec::with_capacity(missing);
         steps.extend(self.prefixes().take(missing));
-        for step in steps.into_iter().rev() {
-            live = Some(step.input.apply(adapter, live, &mut Outputs::discarded()));
-        }
-        live.expect("a history begins with a start")
+        unrecorded(|| {
+            for step in steps.into_iter().rev() {
+                live = Some(step.input.apply(adapter, live, &mut Outputs::discarded()));
+            }
+            live.expect("a history begins with a start")
+        })
     }
 }
 

@@ -1,6 +1,6 @@
 //! Adds foreign nodes to a system, and remembers them for the audit.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::sync::Arc;
 
@@ -9,6 +9,7 @@ use framework::testing::{HandlerFault, System, SystemError};
 
 use crate::adapter::Foreign;
 use crate::audit::{Audit, Ledger};
+use crate::cache::OBJECTS_MAX;
 use crate::history::Input;
 use crate::node::{Hosted, Shared, short_name};
 
@@ -24,11 +25,15 @@ pub struct Host {
     /// The limit of each node's ledger, under view identity.
     ledger_bytes: Option<usize>,
     auditors: RefCell<Vec<Auditor>>,
+    /// The memory for the live objects of one thread, within a `check`.
+    cache_bytes: Option<u64>,
+    /// How much of that its nodes can use.
+    cache_used: Cell<u64>,
 }
 
 impl Host {
-    pub(crate) fn by_view(ledger_bytes: usize) -> Self {
-        Self { ledger_bytes: Some(ledger_bytes), ..Self::default() }
+    pub(crate) fn within(ledger_bytes: Option<usize>, cache_bytes: u64) -> Self {
+        Self { ledger_bytes, cache_bytes: Some(cache_bytes), ..Self::default() }
     }
 
     /// Adds a node. Predicates, guards and abstractions see it as an `F::View`.
@@ -42,7 +47,10 @@ impl Host {
         address: Address,
         adapter: F,
     ) -> Result<(), SystemError> {
-        let shared = Shared::new(address, adapter, self.ledger_bytes.map(Ledger::new));
+        let (each, most) = (adapter.object_bytes().max(1) as u64, OBJECTS_MAX as u64);
+        let capacity = self.cache_bytes.map_or(most, |bytes| (bytes / each).clamp(1, most));
+        self.cache_used.set(self.cache_used.get().max(capacity * each));
+        let shared = Shared::new(address, adapter, self.ledger_bytes.map(Ledger::new), capacity as usize);
         system.add_any(address, Box::new(Hosted::new(Arc::clone(&shared))))?;
         self.auditors.borrow_mut().push(Box::new(move |budget, audit| {
             let Some(ledger) = &shared.ledger else { return 0 };
@@ -51,7 +59,7 @@ impl Host {
                 && let Some((input, problem)) = ledger.audit(&shared.adapter, budget, audit)
             {
                 let handler = match input {
-                    Input::Start(_) => "start".to_owned(),
+                    Input::Start(_) | Input::SeededStart(..) => "start".to_owned(),
                     Input::Message(_, message) => format!("on_message({})", message.kind()),
                     Input::Timer(timer) => format!("on_timer({})", timer.kind()),
                 };
@@ -65,6 +73,11 @@ impl Host {
     /// Returns the bytes that all ledgers may use.
     pub(crate) fn reserved(&self) -> u64 {
         (self.ledger_bytes.unwrap_or(0) * self.auditors.borrow().len()) as u64
+    }
+
+    /// Returns the estimated bytes of the live objects that one thread keeps.
+    pub(crate) fn cache_used(&self) -> u64 {
+        self.cache_used.get()
     }
 
     /// Audits all nodes within a budget of replayed inputs. Also returns the bytes of their ledgers.

@@ -57,9 +57,11 @@ mod history;
 mod host;
 mod node;
 mod opaque;
+mod packed;
 
 pub use adapter::{Foreign, Outputs};
 pub use audit::Audit;
 pub use check::{CheckError, Checked, Identity, check};
 pub use host::Host;
 pub use opaque::{Codec, Opaque};
+pub use packed::{Body, Packed};

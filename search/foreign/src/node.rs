@@ -9,7 +9,9 @@ use framework::testing::{
     AnyEffect, AnyNode, AnyWorker, DecodeError, Effects, EncodeError, Payload, Value, decode, encode,
     encode_into, guard, variants,
 };
-use framework::{Address, Durable};
+use framework::{Address, Context, Durable};
+use search::record::{is_recording, unrecorded};
+use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128};
 
 use crate::adapter::{Foreign, Outputs};
@@ -27,13 +29,15 @@ pub(crate) struct Shared<F> {
     config: [u8; 8],
     /// Unique in the process; a key of caches only.
     owner: u64,
+    /// The number of live objects that fit into the memory of a thread.
+    capacity: usize,
 }
 
 impl<F: Foreign> Shared<F> {
-    pub(crate) fn new(address: Address, adapter: F, ledger: Option<Ledger>) -> Arc<Self> {
+    pub(crate) fn new(address: Address, adapter: F, ledger: Option<Ledger>, capacity: usize) -> Arc<Self> {
         static OWNERS: AtomicU64 = AtomicU64::new(0);
         let config = xxh3_64(format!("{address} {adapter:?}").as_bytes()).to_le_bytes();
-        Arc::new(Self { adapter, ledger, config, owner: OWNERS.fetch_add(1, Ordering::Relaxed) })
+        Arc::new(Self { adapter, ledger, config, capacity, owner: OWNERS.fetch_add(1, Ordering::Relaxed) })
     }
 }
 
@@ -67,12 +71,18 @@ impl<F: Foreign> Point<F> {
             None => history.replay(adapter),
         };
         let view = adapter.view(&live);
-        assert!(
-            encode(&view)? == self.bytes[..self.view_len],
-            "a replay gave {view:?} instead of {:?}; the node is not deterministic, or its view is too coarse",
-            self.view
-        );
+        if encode(&view)? != self.bytes[..self.view_len] {
+            let hint = if self.shared.ledger.is_some() { ", or the view is too coarse" } else { "" };
+            let change = self.change_to(&view);
+            fail(format!("a replay of the node's inputs changed {change}; it is not deterministic{hint}"));
+        }
         Ok(live)
+    }
+
+    /// Describes the first difference from another view.
+    fn change_to(&self, view: &F::View) -> String {
+        let changes = Value::of(&self.view).changes(&Value::of(view));
+        changes.first().map_or_else(|| "the view".to_owned(), |change| format!("`{change}`"))
     }
 
     /// Handles an input; with `fresh` on a new object, which is not cached.
@@ -91,27 +101,33 @@ impl<F: Foreign> Point<F> {
         if let Some((ledger, before)) = ledger.as_ref().zip(before) {
             ledger.tried(before, input);
         }
-        let mut out = Outputs::recorded();
+        let mut out = Outputs::default();
         let live = input.apply(adapter, live, &mut out);
         let view = adapter.view(&live);
 
         let mut bytes = Vec::with_capacity(self.bytes.len() + 48);
         encode_into(&view, &mut bytes)?;
         let (view_len, mut inputs_at) = (bytes.len(), bytes.len());
-        if ledger.is_none() {
+        let is_ignored = out.is_unchanged() && before.is_some();
+        if is_ignored && bytes != self.bytes[..self.view_len] {
+            fail(format!("the adapter called `unchanged`, but changed {}", self.change_to(&view)));
+        }
+        if ledger.is_none() && !is_ignored {
             encode_into(&before.map_or(1, |before| before.len + 1), &mut bytes)?;
             inputs_at = bytes.len();
             bytes.extend_from_slice(&self.bytes[self.inputs_at..]);
             input.encode_into(&mut bytes)?;
         }
-        let unchanged = before.filter(|_| bytes == self.bytes);
+        let unchanged = before.filter(|_| is_ignored || bytes == self.bytes);
         let identity = unchanged.map_or_else(|| xxh3_128(&bytes), |before| before.identity);
         let extended = || History::new(before, input.clone(), identity);
         if let Some(ledger) = ledger {
             ledger.reached(identity, extended);
         }
-        if !fresh {
-            cache::put(*owner, identity, live);
+        if fresh {
+            unrecorded(|| drop(live));
+        } else {
+            cache::put(*owner, identity, live, self.shared.capacity);
         }
         let after = if unchanged.is_some() {
             Arc::clone(self)
@@ -132,6 +148,15 @@ impl<F: Foreign> Point<F> {
     }
 }
 
+/// Panics without a location, which would be of no use in this file.
+fn fail(text: String) -> ! {
+    guard::resume(guard::Panic { text })
+}
+
+/// An option of the choice at a start.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Seed(u32);
+
 /// A call with its result.
 struct Call {
     before: Arc<dyn Any + Send + Sync>,
@@ -141,7 +166,7 @@ struct Call {
 }
 
 thread_local! {
-    /// The engine repeats each call on a rebuilt copy, but the first run has used the object up.
+    /// The engine repeats a call after a preview or a check, but the first run has used the object up.
     static LAST_CALL: Cell<Option<Call>> = const { Cell::new(None) };
 }
 
@@ -156,16 +181,23 @@ impl<F: Foreign> Hosted<F> {
         Self { point: Point::unstarted(shared), is_rebuilt: false }
     }
 
+    fn start(&mut self, address: Address, disk: Option<Durable>) -> Effects {
+        let seeds = (0..self.point.shared.adapter.seeds()).map(Seed);
+        let seed = if self.may_choose() { Context::<(), ()>::new(address).choose(seeds).0 } else { 0 };
+        self.handle(if seed == 0 { Input::Start(disk) } else { Input::SeededStart(seed, disk) })
+    }
+
     fn handle(&mut self, input: Input) -> Effects {
         let is_second_run = std::mem::take(&mut self.is_rebuilt);
-        if is_second_run
-            && let Some(call) = LAST_CALL.take()
+        if let Some(call) = LAST_CALL.take()
             && std::ptr::addr_eq(Arc::as_ptr(&call.before), Arc::as_ptr(&self.point))
             && call.input == input
-            && !self.point.is_double_checked(&input)
+            && !(is_recording() || is_second_run && self.point.is_double_checked(&input))
         {
-            self.point = call.after.downcast().expect("a call does not change the type of its node");
-            return Ok(call.effects);
+            let (after, effects) = (Arc::clone(&call.after), call.effects.clone());
+            LAST_CALL.set(Some(call));
+            self.point = after.downcast().expect("a call does not change the type of its node");
+            return Ok(effects);
         }
         let (after, effects) = self.point.step(&input, is_second_run)?;
         let before = std::mem::replace(&mut self.point, Arc::clone(&after));
@@ -184,8 +216,8 @@ impl<F: Foreign> Hosted<F> {
         if !identity.is_empty() {
             for input in decode::<(F::View, Vec<Input<Vec<u8>>>)>(identity)?.1 {
                 let input = Input::decode::<F>(input)?;
-                (point, _) =
-                    guard::catch(|| point.step(&input, false)).ok().and_then(Result::ok).ok_or_else(error)?;
+                let stepped = guard::catch(|| unrecorded(|| point.step(&input, false)));
+                (point, _) = stepped.ok().and_then(Result::ok).ok_or_else(error)?;
             }
         }
         if identity == point.bytes { Ok(point) } else { Err(error()) }
@@ -239,8 +271,14 @@ impl<F: Foreign> AnyNode for Hosted<F> {
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         None
     }
-    fn init(&mut self, _: Address) -> Effects {
-        self.handle(Input::Start(None))
+    fn is_replayed(&self) -> bool {
+        self.point.shared.adapter.is_costly_to_replay()
+    }
+    fn may_choose(&self) -> bool {
+        self.point.shared.adapter.seeds() > 1
+    }
+    fn init(&mut self, address: Address) -> Effects {
+        self.start(address, None)
     }
     fn on_message(&mut self, _: Address, from: Address, message: &Payload) -> Effects {
         self.handle(Input::Message(from, message.clone()))
@@ -248,7 +286,7 @@ impl<F: Foreign> AnyNode for Hosted<F> {
     fn on_timer(&mut self, _: Address, timer: &Payload) -> Effects {
         self.handle(Input::Timer(timer.clone()))
     }
-    fn recover(&mut self, _: Address, durable: Option<Durable>) -> Effects {
-        self.handle(Input::Start(durable))
+    fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
+        self.start(address, durable)
     }
 }

@@ -1,0 +1,82 @@
+//! Messages that have serde but lack `Clone` or `Sync`.
+
+use std::fmt::{self, Debug};
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use framework::testing::{decode, encode};
+use serde::de::{self, DeserializeOwned};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+/// A type that [`Packed`] can hold.
+pub trait Body: Debug + Serialize + DeserializeOwned + Send + 'static {}
+
+impl<T: Debug + Serialize + DeserializeOwned + Send + 'static> Body for T {}
+
+/// The bytes of a `T`, as [`Data`](framework::Data). Traces show the `T`.
+pub struct Packed<T> {
+    bytes: Arc<[u8]>,
+    body: PhantomData<fn() -> T>,
+}
+
+impl<T: Body> Packed<T> {
+    /// Encodes a value.
+    ///
+    /// # Panics
+    ///
+    /// When it has no canonical bytes.
+    #[track_caller]
+    pub fn new(value: &T) -> Self {
+        match encode(value) {
+            Ok(bytes) => Self { bytes: bytes.into(), body: PhantomData },
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Decodes a copy of the value.
+    ///
+    /// # Panics
+    ///
+    /// When its `Deserialize` does not invert its `Serialize`, as with `#[serde(untagged)]`.
+    #[track_caller]
+    pub fn unpack(&self) -> T {
+        match decode(&self.bytes) {
+            Ok(value) => value,
+            Err(error) => panic!("{error}"),
+        }
+    }
+}
+
+impl<T> Clone for Packed<T> {
+    fn clone(&self) -> Self {
+        Self { bytes: Arc::clone(&self.bytes), body: PhantomData }
+    }
+}
+
+impl<T: Body> Debug for Packed<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match decode::<T>(&self.bytes) {
+            Ok(value) => value.fmt(f),
+            Err(error) => write!(f, "<{error}>"),
+        }
+    }
+}
+
+impl<T: Body> Serialize for Packed<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if serializer.is_human_readable() {
+            decode::<T>(&self.bytes).map_err(serde::ser::Error::custom)?.serialize(serializer)
+        } else {
+            serializer.serialize_bytes(&self.bytes)
+        }
+    }
+}
+
+impl<'de, T: Body> Deserialize<'de> for Packed<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let bytes = <&[u8]>::deserialize(deserializer)?;
+        // They may come from a file.
+        decode::<T>(bytes).map_err(de::Error::custom)?;
+        Ok(Self { bytes: bytes.into(), body: PhantomData })
+    }
+}
