@@ -33,13 +33,15 @@ const ROOT: [&str; 7] = [
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
 /// Prefixes of the paths that serve only protocols outside the course.
-const OUTSIDE: [&str; 7] = [
+const OUTSIDE: [&str; 9] = [
+    "search/asynchronous/",
     "search/foreign/",
     "search/studies/",
     "visualizer/everyorder/",
+    "docs/async",
     "docs/foreign.md",
     "docs/library.md",
-    "docs/study-",
+    "docs/studies.md",
     "docs/tutorial.md",
 ];
 

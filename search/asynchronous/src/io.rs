@@ -1,0 +1,131 @@
+//! The network and the disk of a node: queues its outputs, and wakes the tasks that wait for inputs.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use foreign::Packed;
+use framework::Address;
+use tokio::sync::oneshot;
+
+use crate::executor::lock;
+use crate::service::Service;
+use crate::wire::{RpcId, Wire};
+
+/// The error of an RPC after an [`Event::Disconnect`](crate::Event::Disconnect). The request may still arrive.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the connection to {0} broke")]
+pub struct Disconnected(pub Address);
+
+pub(crate) enum Output<S: Service> {
+    Send(Address, Wire<S::Request, S::Response>),
+    Persist(S::Disk),
+    Pause(u32),
+    /// An output during a replay, which is not worth building. It still ends a skip.
+    Discarded,
+}
+
+pub(crate) struct Port<S: Service> {
+    pub(crate) outputs: Vec<Output<S>>,
+    pub(crate) is_replay: bool,
+    pub(crate) restarts: u32,
+    /// The outstanding RPCs, and the number of all RPCs to each peer.
+    pub(crate) rpcs: BTreeMap<(Address, RpcId), oneshot::Sender<S::Response>>,
+    counts: BTreeMap<Address, u32>,
+    pub(crate) pauses: BTreeMap<u32, oneshot::Sender<()>>,
+}
+
+impl<S: Service> Port<S> {
+    pub(crate) fn push(&mut self, output: impl FnOnce() -> Output<S>) {
+        self.outputs.push(if self.is_replay { Output::Discarded } else { output() });
+    }
+}
+
+/// A node's handle to the network and its disk. Outputs happen in the order of the calls, and a crash may fall between them.
+pub struct Io<S: Service> {
+    port: Arc<Mutex<Port<S>>>,
+    seed: u32,
+}
+
+impl<S: Service> Io<S> {
+    pub(crate) fn new(restarts: u32, seed: u32) -> Self {
+        let (outputs, rpcs, counts, pauses) = Default::default();
+        let port = Port { outputs, is_replay: false, restarts, rpcs, counts, pauses };
+        Self { port: Arc::new(Mutex::new(port)), seed }
+    }
+
+    pub(crate) fn port(&self) -> MutexGuard<'_, Port<S>> {
+        lock(&self.port)
+    }
+
+    /// Returns a test for outputs. It must not own the port, whose wakers own the runtime that keeps the test.
+    pub(crate) fn has_output(&self) -> impl Fn() -> bool + Send + Sync + use<S> {
+        let port = Arc::downgrade(&self.port);
+        move || port.upgrade().is_some_and(|port| !lock(&port).outputs.is_empty())
+    }
+
+    /// Sends a request, and waits for the reply. If either is lost, it waits forever, so wrap it in `tokio::time::timeout`.
+    ///
+    /// # Errors
+    ///
+    /// When the model has an action that disconnects the peer, and it happens meanwhile.
+    pub async fn rpc(&self, to: Address, request: S::Request) -> Result<S::Response, Disconnected> {
+        let (sender, reply) = oneshot::channel();
+        {
+            let port = &mut *self.port();
+            let count = port.counts.entry(to).or_default();
+            *count += 1;
+            let id = RpcId(port.restarts, *count);
+            port.rpcs.retain(|_, sender| !sender.is_closed());
+            port.rpcs.insert((to, id), sender);
+            port.push(|| Output::Send(to, Wire::Request(id, Packed::new(&request))));
+        }
+        reply.await.map_err(|_| Disconnected(to))
+    }
+
+    /// Sends a one-way message. A response of the receiver is dropped.
+    pub fn send(&self, to: Address, message: S::Request) {
+        self.port().push(|| Output::Send(to, Wire::Message(Packed::new(&message))));
+    }
+
+    /// Replaces the state that survives a crash, at once.
+    pub fn persist(&self, disk: &S::Disk) {
+        self.port().push(|| Output::Persist(disk.clone()));
+    }
+
+    /// Replaces that state slowly: [pauses](Self::pause), and then persists. Concurrent writes finish in any order.
+    pub async fn write(&self, disk: S::Disk) {
+        self.pause().await;
+        self.port().push(|| Output::Persist(disk));
+    }
+
+    /// Waits until the search resumes this task. Any other events may happen first, so this also exposes races between tasks.
+    pub async fn pause(&self) {
+        let (sender, resumed) = oneshot::channel();
+        {
+            let mut port = self.port();
+            let id = (0..).find(|id| !port.pauses.contains_key(id)).expect("fewer than 2^32 tasks pause");
+            port.pauses.insert(id, sender);
+            port.push(|| Output::Pause(id));
+        }
+        // The port outlives this call, and drops the sender only to end the pause.
+        let _ended = resumed.await;
+    }
+
+    /// Returns the seed of this start, for the code's own random numbers. Mix in the node's id: other nodes may get the same.
+    pub fn seed(&self) -> u64 {
+        self.seed.into()
+    }
+}
+
+impl<S: Service> Clone for Io<S> {
+    fn clone(&self) -> Self {
+        Self { port: Arc::clone(&self.port), seed: self.seed }
+    }
+}
+
+impl<S: Service> fmt::Debug for Io<S> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Io").field("seed", &self.seed).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,53 @@
+//! The messages and the timers of async nodes, as the engine sees them.
+
+use foreign::{Body, Packed};
+use framework::Address;
+use serde::{Deserialize, Serialize};
+
+/// The name of an RPC among those from one node to another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct RpcId(
+    /// The caller's restarts so far, so that an old reply never matches a call after a crash.
+    pub(crate) u32,
+    /// Its calls to this peer since then. One counter for all peers would make equal exchanges differ.
+    pub(crate) u32,
+);
+
+/// A message between async nodes whose requests are `Q` and whose responses are `R`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(bound = "")]
+#[non_exhaustive]
+pub enum Wire<Q: Body, R: Body> {
+    /// A one-way message.
+    Message(Packed<Q>),
+    /// A request that awaits a reply.
+    Request(RpcId, Packed<Q>),
+    /// A reply.
+    Reply(RpcId, Packed<R>),
+}
+
+impl<Q: Body, R: Body> Clone for Wire<Q, R> {
+    fn clone(&self) -> Self {
+        match self {
+            Self::Message(body) => Self::Message(body.clone()),
+            Self::Request(id, body) => Self::Request(*id, body.clone()),
+            Self::Reply(id, body) => Self::Reply(*id, body.clone()),
+        }
+    }
+}
+
+/// A timer or an action of an async node whose calls are `C`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Event<C> {
+    /// An action: the application makes a [call](crate::Service::call).
+    Call(C),
+    /// An action: the node's outstanding RPCs to a peer fail.
+    Disconnect(Address),
+    /// The node's clock advances to its next timer. A [`Caller`](crate::Caller) tries its next server.
+    Tick,
+    /// The clock advances until the node has an output: several ticks in one event.
+    Skip,
+    /// An [`Io::pause`](crate::Io::pause) ends.
+    Resume(u32),
+}
