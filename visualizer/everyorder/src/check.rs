@@ -11,10 +11,7 @@ use trace::file::{Options, Origin};
 
 use crate::model::Model;
 use crate::notices;
-use crate::report::Report;
-
-/// The name of a check outside a test.
-const UNNAMED: &str = "check";
+use crate::report::{Report, UNNAMED};
 
 type Build = Rc<dyn Fn(&Host) -> Model>;
 

@@ -30,6 +30,15 @@
 //!
 //! With the default feature `cli`, `everyorder::main` turns a [`Protocol`] into a program that searches, explores, replays and
 //! deploys it. `everyorder new NAME` creates such a project.
+//!
+//! The feature `async` adds the module `asynchronous`, which checks unmodified async code on tokio.
+
+#[cfg(all(feature = "async", not(tokio_unstable)))]
+compile_error!(
+    "the feature `async` needs `--cfg tokio_unstable`. Add this to .cargo/config.toml, or the flag to RUSTFLAGS if that is set:
+[target.'cfg(all())']
+rustflags = [\"--cfg\", \"tokio_unstable\"]"
+);
 
 mod check;
 #[cfg(feature = "cli")]
@@ -39,6 +48,8 @@ mod notices;
 mod protocol;
 mod report;
 
+#[cfg(feature = "async")]
+pub use asynchronous;
 pub use check::Check;
 #[cfg(feature = "cli")]
 pub use cli::{installed::installed_main, program::main};

@@ -49,9 +49,15 @@ pub(crate) fn progress(name: String) -> ProgressCallback {
     Arc::new(move |progress| {
         let interval = progress.elapsed.as_secs() / INTERVAL;
         if last.swap(interval, Ordering::Relaxed) < interval {
-            let (states, memory) = (counted(progress.states, "state"), bytes(progress.bytes));
-            let (depth, time) = (progress.depth, seconds(progress.elapsed));
-            let _closed = writeln!(io::stderr(), "{name}: {states}, depth {depth}, {memory}, {time}");
+            // Walks report neither a depth nor their memory while they run.
+            let facts = [
+                Some(counted(progress.states, "state")),
+                (progress.depth > 0).then(|| format!("depth {}", progress.depth)),
+                (progress.bytes > 0).then(|| bytes(progress.bytes)),
+                Some(seconds(progress.elapsed)),
+            ];
+            let line = facts.into_iter().flatten().collect::<Vec<_>>().join(", ");
+            let _closed = writeln!(io::stderr(), "{name}: {line}");
         }
     })
 }

@@ -1,6 +1,7 @@
 //! The result of a check: its text, and its saved traces.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 use std::{env, fmt, iter};
@@ -10,6 +11,9 @@ use shell::Workspace;
 use trace::TraceFile;
 use trace::file::Origin;
 use trace::text::{self, Layout};
+
+/// The name of a check outside a test.
+pub(crate) const UNNAMED: &str = "check";
 
 /// The result of a [`Check`](crate::Check). It displays as the message of a failed test.
 #[derive(Clone, Debug)]
@@ -74,7 +78,16 @@ impl Report {
     /// Saves a trace, and returns its text.
     fn save(&mut self, trace: &TraceFile, test: &str) -> Vec<String> {
         let here = env::current_dir().unwrap_or_default();
-        let path = Workspace::of_project(&here).trace_path(&file_name(test));
+        // A program has no name of a test to tell its runs apart.
+        let name = file_name(&if test == UNNAMED {
+            format!("{test}-{}", fingerprint(trace))
+        } else {
+            test.to_owned()
+        });
+        let path = match env::var_os("CARGO_TARGET_DIR").filter(|folder| !folder.is_empty()) {
+            Some(folder) => here.join(folder).join("traces").join(format!("{name}.json")),
+            None => Workspace::of_project(&here).trace_path(&name),
+        };
         let mut layout = Layout { width: text::columns(false), ..Layout::default() };
         match trace.save(&path) {
             Ok(()) => {
@@ -96,6 +109,13 @@ impl Report {
             _ => "Raise the limit, shrink the space with `prune` or `reduce`, or call `accept_bound`.",
         })
     }
+}
+
+/// Returns eight digits that depend on the finding and its events.
+fn fingerprint(trace: &TraceFile) -> String {
+    let mut hasher = DefaultHasher::new();
+    format!("{:?}{:?}", trace.verdict, trace.steps).hash(&mut hasher);
+    format!("{:08x}", hasher.finish() >> 32)
 }
 
 /// Returns a name that no other trace of this run has: the test binary's, the test's, and a number from the second on.

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
 
 use super::source::{PACKAGES, Source};
@@ -11,6 +11,37 @@ use crate::notices::profile;
 
 /// The names that cargo forbids for a program, and those of the project's direct dependencies.
 const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
+
+/// A protocol with a bug, and what its project needs.
+struct Template {
+    service: &'static str,
+    /// The source, in which the protocol is named as the service.
+    protocol: &'static str,
+    /// The additions to the manifest.
+    features: &'static str,
+    dependencies: &'static str,
+    profile: &'static str,
+    /// The text of `.cargo/config.toml`.
+    config: Option<&'static str>,
+}
+
+const LOCK: Template = Template {
+    service: "lock",
+    protocol: include_str!("../../template/protocol.rs"),
+    features: "",
+    dependencies: "",
+    profile: "",
+    config: None,
+};
+
+const TICKET: Template = Template {
+    service: "ticket",
+    protocol: include_str!("../../template/async/protocol.rs"),
+    features: ", features = [\"async\"]",
+    dependencies: "tokio = { version = \"1\", features = [\"macros\", \"rt\", \"sync\", \"time\"] }\n",
+    profile: "# Add each library that you check.\ntokio.opt-level = 2\n",
+    config: Some(include_str!("../../template/async/config.toml")),
+};
 
 pub(super) fn definition() -> Command {
     let valued = |name, value| Arg::new(name).long(name).value_name(value);
@@ -20,6 +51,7 @@ pub(super) fn definition() -> Command {
         .about("Create a project with a small protocol and a bug to find")
         .after_help("By default, the project depends on the source from which this command was installed.")
         .arg(name.help("The folder to create, which also names the package"))
+        .arg(Arg::new("async").long("async").action(ArgAction::SetTrue).help("Check async code on tokio"))
         .arg(valued("git", "URL").help("Depend on everyorder in this repository"))
         .arg(valued("rev", "COMMIT").requires("git").help("The commit of that repository"))
         .arg(path.help("Depend on everyorder in this checkout or unpacked package"))
@@ -33,8 +65,9 @@ pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         (None, Some(path)) => Source::path(path),
         (None, None) => Source::of_this_program(),
     };
+    let template = if matches.get_flag("async") { &TICKET } else { &LOCK };
     let created = source.and_then(|source| {
-        create(folder, name(folder)?, &source)
+        create(folder, name(folder, template)?, &source, template)
             .map_err(|error| format!("cannot create `{}`: {error}", folder.display()))
     });
     if let Err(problem) = created {
@@ -42,7 +75,11 @@ pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         return ExitCode::Usage;
     }
     let written = console.print(&[
-        &format!("Created a lock service with a bug in {}.", folder.join("src/protocol.rs").display()),
+        &format!(
+            "Created a {} service with a bug in {}.",
+            template.service,
+            folder.join("src/protocol.rs").display()
+        ),
         "Next:",
         &format!("  cd {}", shell::quoted(&folder.to_string_lossy())),
         "  everyorder search    # the first build takes a few minutes",
@@ -50,7 +87,7 @@ pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     console.written(written, ExitCode::Success)
 }
 
-fn name(folder: &Path) -> Result<&str, String> {
+fn name<'a>(folder: &'a Path, template: &Template) -> Result<&'a str, String> {
     let name = folder.file_name().and_then(|name| name.to_str()).unwrap_or_default();
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     if !name.starts_with(|c: char| c.is_ascii_alphabetic()) || !name.chars().all(is_allowed) {
@@ -59,25 +96,31 @@ fn name(folder: &Path) -> Result<&str, String> {
             folder.display()
         ));
     }
-    if RESERVED.contains(&name) || PACKAGES.contains(&name) {
+    let is_dependency = template.dependencies.starts_with(&format!("{name} ="));
+    if RESERVED.contains(&name) || is_dependency || PACKAGES.contains(&name) {
         return Err(format!("cargo or a dependency uses the name `{name}`; choose another"));
     }
     Ok(name)
 }
 
-fn create(folder: &Path, name: &str, Source { keys, patch }: &Source) -> io::Result<()> {
+fn create(folder: &Path, name: &str, Source { keys, patch }: &Source, template: &Template) -> io::Result<()> {
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,
-        keys = keys,
-        profile = profile(!patch.is_empty()),
+        keys = format!("{keys}{}", template.features),
+        dependencies = template.dependencies,
+        profile = profile(!patch.is_empty()) + template.profile,
         patch = patch
     );
     let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));
-    let protocol = include_str!("../../template/protocol.rs").replace("\"lock\"", &format!("\"{name}\""));
+    let protocol = template.protocol.replace(&format!("\"{}\"", template.service), &format!("\"{name}\""));
     // Fails if the folder exists, so nothing is overwritten.
     fs::create_dir(folder)?;
     fs::create_dir(folder.join("src"))?;
+    if let Some(config) = template.config {
+        fs::create_dir(folder.join(".cargo"))?;
+        fs::write(folder.join(".cargo/config.toml"), config)?;
+    }
     let files = [
         ("Cargo.toml", &*manifest),
         (".gitignore", "/target\n"),

@@ -9,6 +9,7 @@ use crate::notices::PACKAGE_PREFIX;
 
 /// The packages of this project that `everyorder` depends on.
 pub(super) const PACKAGES: &[&str] = &[
+    "asynchronous",
     "deploy",
     "driver",
     "foreign",

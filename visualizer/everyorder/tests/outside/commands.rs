@@ -73,6 +73,23 @@ fn new_refuses_bad_input_and_overwrites_nothing() {
 }
 
 #[test]
+fn an_async_project_has_its_feature_flag_and_profile() {
+    let dir = tempdir().unwrap();
+    run(&dir, "everyorder new tokio --async", 64);
+    run(&dir, "everyorder new mine --async", 0);
+    let parts = [
+        ("Cargo.toml", r#"features = ["async"] }"#),
+        ("Cargo.toml", "\ntokio.opt-level = 2\n"),
+        (".cargo/config.toml", "tokio_unstable"),
+        ("src/protocol.rs", r#"Protocol::new("mine""#),
+    ];
+    for (file, part) in parts {
+        let text = fs::read_to_string(dir.path().join("mine").join(file)).unwrap();
+        assert!(text.contains(part), "{text}");
+    }
+}
+
+#[test]
 fn the_tutorial_quotes_the_new_project_and_its_output() {
     let dir = tempdir().unwrap();
     run(&dir, "everyorder new lock", 0);

@@ -1,0 +1,27 @@
+//! The project that `everyorder new --async` creates, and the tutorial that quotes it.
+#![cfg(test)]
+
+#[path = "../template/async/protocol.rs"]
+mod protocol;
+
+use everyorder::{Check, Options};
+
+#[test]
+fn the_tutorial_quotes_the_project_and_its_counterexample() {
+    let report = Check::of(&protocol::PROTOCOL, Options::default()).run();
+    assert_eq!(report.results.verdict.word(), "violated");
+    let tutorial = include_str!("../../../docs/async-tutorial.md");
+    for (fence, source) in
+        [("```rust\n", include_str!("../template/async/protocol.rs")), ("```text\n", &report.to_string())]
+    {
+        assert!(tutorial.contains(fence));
+        for block in tutorial.split(fence).skip(1).map(|rest| rest.split_once("```").unwrap().0) {
+            assert!(source.contains(block), "{block}\nis not in\n{source}");
+        }
+    }
+}
+
+#[test]
+fn a_single_client_passes() {
+    Check::of(&protocol::PROTOCOL, Options { clients: Some(1), ..Options::default() }).crashes(1).assert_ok();
+}
