@@ -1,8 +1,11 @@
 //! The case studies: searches the scenarios of an unmodified consensus library, and saves a trace of each finding.
 
 mod omni;
+mod open_raft;
 mod raft_rs;
 mod scenario;
+mod simulation;
+mod study;
 
 use std::error::Error;
 use std::io::{Write, stdout};
@@ -12,11 +15,12 @@ use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
 use cpu_time::ProcessTime;
-use foreign::{Checked, Host, Identity};
+use foreign::{Host, Identity};
 use framework::testing::Links;
-use search::{RandomDfs, Results, Settings, State, Verdict};
+use search::{Query, Results, Strategy, Verdict};
 
 use crate::scenario::Scenario;
+use crate::study::{Log, Study};
 
 /// The default budgets, in states, of a scenario with known findings and of one without.
 const HUNT: u64 = 5_000_000;
@@ -26,28 +30,27 @@ const SURVEY: u64 = 300_000;
 enum Library {
     Raft,
     Omnipaxos,
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Strategy {
-    Guided,
-    Bfs,
-    Random,
+    Openraft,
 }
 
 /// Searches an unmodified consensus library from its initial state.
 ///
-/// Exits with 0 if each scenario showed its known findings, or nothing if it has none; otherwise with 1, and with 2 on an error.
+/// Exits with 0 if each scenario reached its goal and showed its known findings, or nothing if it has none;
+/// otherwise with 1, and with 2 on an error.
 #[derive(Parser)]
 struct Options {
     library: Library,
     /// The scenarios to search [default: all]
     scenarios: Vec<String>,
-    #[arg(long, value_enum, default_value = "guided")]
+    /// guided, bfs or random
+    #[arg(long, default_value = "guided")]
     strategy: Strategy,
-    /// duplicating, at-most-once, fifo or reliable-fifo
-    #[arg(long, default_value_t)]
-    links: Links,
+    /// duplicating, at-most-once, fifo or reliable-fifo [default: at-most-once for openraft, else duplicating]
+    #[arg(long)]
+    links: Option<Links>,
+    /// Run up to this many seeded simulations instead, until one fails
+    #[arg(long, value_name = "RUNS")]
+    simulate: Option<u64>,
     /// Use history identity even where the scenario has a complete view
     #[arg(long)]
     history: bool,
@@ -72,6 +75,7 @@ impl Options {
         let mut all = match self.library {
             Library::Raft => raft_rs::scenarios(),
             Library::Omnipaxos => omni::scenarios(),
+            Library::Openraft => open_raft::scenarios(),
         };
         let names: Vec<&str> = all.iter().map(|scenario| scenario.name).collect();
         if let Some(unknown) = self.scenarios.iter().find(|name| !names.contains(&name.as_str())) {
@@ -83,43 +87,21 @@ impl Options {
         Ok(all)
     }
 
-    fn check(&self, scenario: &Scenario, settings: &Settings) -> Checked {
-        let build = |host: &Host| {
-            let mut system = (scenario.build)(host)?;
-            system.set_links(self.links);
-            Ok(system)
-        };
-        let strategy = |start: &State, settings: &Settings| match self.strategy {
-            Strategy::Guided => search::guided(start, settings, &scenario.guidance, self.seed).results,
-            Strategy::Bfs => search::bfs(start, settings),
-            Strategy::Random => {
-                search::random_dfs(start, settings, RandomDfs { seed: self.seed, probes: None })
-            }
-        };
-        let identity = if self.history { Identity::History } else { scenario.identity };
-        foreign::check(identity, build, settings, strategy).expect("every scenario starts")
-    }
-
-    /// Searches past other failures until the known findings are found. Returns whether the outcome is the known one.
+    /// Returns whether the outcome is the known one.
     fn study(&self, scenario: &Scenario) -> Fallible<bool> {
         writeln!(stdout(), "\n== {}: {}", scenario.name, scenario.about)?;
+        let links = self.links.unwrap_or(scenario.links);
+        let study =
+            Study::new(scenario, links, if self.history { Identity::History } else { scenario.identity });
+        if let Some(runs) = self.simulate {
+            return Ok(self.simulate(scenario, &study, runs)? != scenario.findings.is_empty());
+        }
         let budget = if scenario.findings.is_empty() { SURVEY } else { HUNT };
         let settings = scenario.settings.clone().max_depth(self.max_depth).threads(self.threads.get());
-        let settings = settings.max_states(self.max_states.map_or(budget, NonZero::get));
-        let (began, mut missing, mut passes) = (ProcessTime::now(), scenario.findings.to_vec(), Vec::new());
-        let found = search::keep_going(&settings, |settings| {
-            let checked = self.check(scenario, settings);
-            let results = checked.results.clone();
-            missing.retain(|finding| !(checked.confirmed && results.verdict.to_string().contains(finding)));
-            if !settings.cancel.is_canceled() {
-                passes.push((checked, began.elapsed()));
-            }
-            if missing.is_empty() && !scenario.findings.is_empty() {
-                settings.cancel.cancel();
-            }
-            results
-        });
-        for (number, (checked, time)) in (1..).zip(&passes) {
+        let mut query = Query::new(settings.max_states(self.max_states.map_or(budget, NonZero::get)));
+        (query.strategy, query.seed, query.guidance) = (self.strategy, self.seed, scenario.guidance.clone());
+        let (Log { searches, missing, .. }, has_reached) = study.run(&query)?;
+        for (number, (checked, time)) in (1..).zip(&searches) {
             let (stats, seconds) = (&checked.results.stats, time.as_secs_f64());
             writeln!(
                 stdout(),
@@ -128,29 +110,45 @@ impl Options {
                 stats.depth,
                 stats.handler_calls
             )?;
-            self.save(&format!("{}-{}-{number}", scenario.name, self.links), &checked.results, &settings)?;
+            self.save(&format!("{}-{links}-{number}", scenario.name), &checked.results, &query)?;
         }
         for finding in &missing {
             writeln!(stdout(), "not found: {finding}")?;
         }
-        let is_sound = passes.iter().all(|(checked, _)| {
-            !matches!(checked.results.verdict, Verdict::Nondeterministic(_))
-                && checked.audit.as_ref().is_none_or(|audit| audit.difference.is_none())
+        let goal = if has_reached { "goal reached" } else { "goal not found" };
+        writeln!(stdout(), "{goal}: {}", scenario.goal.name())?;
+        let is_sound = searches.iter().all(|(checked, _)| {
+            let verdict = &checked.results.verdict;
+            !matches!(
+                verdict,
+                Verdict::Nondeterministic(_) | Verdict::HandlerHung(_) | Verdict::HandlerDied(_)
+            ) && checked.audit.as_ref().is_none_or(|audit| audit.difference.is_none())
         });
-        // A failure that no search gets past, such as a hung handler, is not among `failures`.
-        let is_known =
-            found.rest.trace.is_none() && found.failures.is_empty() == scenario.findings.is_empty();
-        Ok(is_sound && missing.is_empty() && is_known)
+        let has_failed = searches.iter().any(|(checked, _)| checked.results.verdict.is_failure());
+        Ok(is_sound && has_reached && missing.is_empty() && has_failed != scenario.findings.is_empty())
+    }
+
+    /// Returns whether a run failed.
+    fn simulate(&self, scenario: &Scenario, study: &Study<'_>, runs: u64) -> Fallible<bool> {
+        let (system, began) = (study.system(&Host::default())?, ProcessTime::now());
+        let seed = |run: u64| self.seed.wrapping_mul(runs).wrapping_add(run);
+        let failed =
+            (1..=runs).find_map(|run| Some((run, simulation::simulate(scenario, &system, seed(run)).err()?)));
+        let outcome = match &failed {
+            Some((run, failure)) => format!("{failure}\nrun {run} failed"),
+            None => format!("none of {runs} runs failed"),
+        };
+        writeln!(stdout(), "{outcome}; {:.2} CPU seconds", began.elapsed().as_secs_f64())?;
+        Ok(failed.is_some())
     }
 
     /// Prints and saves the trace, if there is one.
-    fn save(&self, name: &str, results: &Results, settings: &Settings) -> Fallible<()> {
-        let [lab, strategy] =
-            [format!("{:?}", self.library), format!("{:?}", self.strategy)].map(|name| name.to_lowercase());
+    fn save(&self, name: &str, results: &Results, query: &Query) -> Fallible<()> {
+        let lab = format!("{:?}", self.library).to_lowercase();
         let path = self.traces.join(format!("{lab}-{name}.json"));
         // The viewer would take a bare `raft` for the lab of that name.
         let origin = trace::file::Origin { lab: format!("{lab}-study"), ..Default::default() };
-        let Some(file) = search::record::record(results, settings, origin, &strategy) else { return Ok(()) };
+        let Some(file) = query.record(results, origin) else { return Ok(()) };
         for (number, event) in (1..).zip(results.trace.iter().flat_map(|trace| &trace.events)) {
             writeln!(stdout(), "{number:4}. {event}")?;
         }

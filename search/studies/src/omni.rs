@@ -2,7 +2,7 @@
 
 use foreign::{Foreign, Host, Identity, Outputs};
 use framework::Address;
-use framework::testing::{Action, Guidance, Outcome, Predicate, Shape, System, SystemError};
+use framework::testing::{Action, Guidance, Links, Outcome, Predicate, Shape, System, SystemError};
 use omnipaxos::messages::Message;
 use omnipaxos::storage::{Entry, NoSnapshot};
 use omnipaxos::util::LogEntry;
@@ -11,7 +11,7 @@ use omnipaxos_storage::memory_storage::MemoryStorage;
 use search::Settings;
 use serde::{Deserialize, Serialize};
 
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, some_node};
 
 const SERVERS: [u64; 3] = [1, 2, 3];
 
@@ -158,6 +158,8 @@ pub fn scenarios() -> Vec<Scenario> {
         name,
         about,
         findings,
+        goal: some_node("two entries are decided", |node: &Replica| node.decided >= 2),
+        links: Links::Duplicating,
         identity: Identity::History,
         build: Box::new(move |host| system(host, ticks)),
         settings: Settings::default().invariant(Predicate::for_each_pair("decided entries agree", agreement)),

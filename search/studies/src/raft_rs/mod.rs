@@ -8,7 +8,7 @@ mod storage;
 mod view;
 
 use foreign::Identity;
-use framework::testing::Guidance;
+use framework::testing::{Guidance, Links};
 use search::Settings;
 
 use self::cluster::Cluster;
@@ -33,6 +33,8 @@ fn scenario(
         name,
         about,
         findings,
+        goal: properties::goal(name),
+        links: Links::Duplicating,
         identity: Identity::View,
         build: Box::new(move |host| cluster.system(host)),
         settings: settings.crashes(cluster.crashes).restarts(cluster.crashes),

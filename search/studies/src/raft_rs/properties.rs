@@ -1,9 +1,11 @@
-//! The invariants of Raft, and the abstraction that guides the search.
+//! The invariants of Raft, the goals of the scenarios, and the abstraction that guides the search.
 
 use framework::Address;
 use framework::testing::{Outcome, Predicate, Shape};
 
-use super::view::{Read, Replica};
+use super::storage::Command;
+use super::view::{Flow, Read, Replica};
+use crate::scenario::some_node;
 
 /// An invariant of ordered pairs; `broken` says what a failure means between the two names.
 fn of_pairs(
@@ -57,6 +59,33 @@ pub fn next_index() -> Predicate {
             .blaming(at, "progress")
         })
     })
+}
+
+pub fn goal(scenario: &str) -> Predicate {
+    fn commits(node: &Replica, is_meant: fn(&Command) -> bool) -> bool {
+        node.disk.committed().iter().any(|entry| is_meant(&entry.command))
+    }
+    let (name, holds): (_, fn(&Replica) -> bool) = match scenario {
+        "one-term" => ("the leader's entry is committed", |node| node.disk.commit > 0),
+        "elections" => ("entries of two terms are committed", |node| {
+            node.disk.committed().windows(2).any(|pair| pair[0].term < pair[1].term)
+        }),
+        "snapshots" => {
+            ("a leader sends a snapshot", |node| node.progress.iter().any(|peer| peer.flow == Flow::Snapshot))
+        }
+        "request-snapshot" => {
+            ("a follower installs a snapshot", |node| !node.leads() && node.disk.compacted > 0)
+        }
+        "learners" => ("the learner is promoted", |node| node.disk.members.voters.contains(&4)),
+        "joint" | "removed-reader" | "removed-leader" | "combined" => {
+            ("a joint change ends", |node| commits(node, |command| *command == Command::LeaveJoint))
+        }
+        "read-index" => {
+            ("a read is served", |node| node.application.read.is_some_and(|read| read.index.is_some()))
+        }
+        _ => ("a proposal is committed", |node| commits(node, |command| matches!(command, Command::Put(_)))),
+    };
+    some_node(name, holds)
 }
 
 pub fn shape(node: &Replica, shape: &mut Shape) {
