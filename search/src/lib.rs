@@ -82,6 +82,7 @@ mod storage;
 
 mod model;
 
+mod assumption;
 mod compat;
 mod results;
 mod settings;
@@ -104,12 +105,13 @@ pub use query::omission::Omission;
 pub use query::refusal::{Feature, Refusal};
 pub use query::report::{Conclusion, Details, QueryError, Report};
 pub use query::start::{Search, Start};
-pub use query::{DEFAULT_STATES, Liveness, Query, Strategy};
+pub use query::{DEFAULT_STATES, Query, Strategy};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;
 
 pub use analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
 pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
+pub use analysis::temporal::Liveness;
 pub use analysis::trap::{CanFinish, FinishAnswer, Probe, Trap};
 
 pub use strategy::exhaustive::Reduction;

@@ -105,6 +105,18 @@ pub struct Scenario {
     pub goals: Vec<Predicate>,
 }
 
+/// What a [`Scenario`] has no fields for: assumptions and liveness properties.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Requirements {
+    /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
+    pub assumptions: Vec<Predicate>,
+    /// In every fair run, whenever the first of a pair holds, the second holds then or later.
+    pub leads_to: Vec<(Predicate, Predicate)>,
+    /// In every fair run, each of these holds forever from some point on.
+    pub eventually_always: Vec<Predicate>,
+}
+
 /// The state of a node in a few words, for people who watch a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
@@ -189,6 +201,12 @@ pub trait Lab: Send + Sync {
     fn judge_clients(&self, exchanges: &[Exchange]) -> Option<Outcome> {
         let _ = exchanges;
         None
+    }
+
+    /// The assumptions and liveness properties of the system that these options describe.
+    fn requirements(&self, options: &LabOptions) -> Requirements {
+        let _ = options;
+        Requirements::default()
     }
 
     /// The hints for a guided search of the system that [`scenario`](Self::scenario) has built from these options.

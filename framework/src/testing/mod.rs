@@ -45,7 +45,7 @@ mod view;
 pub(crate) mod workload;
 
 pub use guidance::{Guidance, Healing, Shape};
-pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Scenario, Summary};
+pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Requirements, Scenario, Summary};
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
 pub use view::{Locals, ReadSet, Source, View};
 pub use workload::{

@@ -5,4 +5,5 @@ pub(crate) mod livelock;
 pub(crate) mod missed;
 pub(crate) mod predecessors;
 pub(crate) mod profile;
+pub(crate) mod temporal;
 pub(crate) mod trap;

@@ -124,6 +124,30 @@ impl Predecessors {
         Ok(Self { places: plain(places), all: plain(all) })
     }
 
+    /// Collects a list of states for each state, in order.
+    pub(crate) fn of_rows(rows: impl Iterator<Item = impl Iterator<Item = u32>>) -> Self {
+        let (mut places, mut all) = (vec![0], Vec::new());
+        for row in rows {
+            all.extend(row);
+            places.push(u32::try_from(all.len()).expect("fewer than 2^32 steps"));
+        }
+        Self { places, all }
+    }
+
+    /// Returns the same steps in the other direction.
+    pub(crate) fn reversed(&self) -> Self {
+        let (mut places, mut all) = (vec![0; self.places.len()], vec![0; self.all.len()]);
+        self.all.iter().for_each(|to| places[*to as usize] += 1);
+        (1..places.len()).for_each(|state| places[state] += places[state - 1]);
+        for from in (0..).take(places.len() - 1) {
+            for to in self.of_state(from) {
+                places[*to as usize] -= 1;
+                all[places[*to as usize] as usize] = from;
+            }
+        }
+        Self { places, all }
+    }
+
     /// Returns those of one state, in no particular order.
     pub(crate) fn of_state(&self, state: u32) -> &[u32] {
         &self.all[self.places[state as usize] as usize..self.places[state as usize + 1] as usize]

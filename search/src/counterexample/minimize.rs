@@ -13,7 +13,9 @@ use framework::Address;
 use framework::testing::Delivery;
 use framework::testing::{Event, Payload, Step, View};
 use im::ordset::DiffItem;
+use supervisor::Stopwatch;
 
+use crate::assumption;
 use crate::counterexample::stand_in::{added, stand_in};
 use crate::model::deadlock;
 use crate::model::observe::Follower;
@@ -193,6 +195,7 @@ impl<'a> Target<'a> {
             }
             let event = &*event;
             match step {
+                Ok(next) if assumption::violated(self.settings, &next.view()).is_some() => {}
                 Ok(next) => {
                     way.events.push(event.clone());
                     let added = if replay.stand_ins { added(&state, event, &next) } else { Vec::new() };
@@ -297,7 +300,7 @@ pub(crate) fn watched<R: Send + 'static>(
     std::thread::spawn(move || done.send(work(&own)).is_ok());
     let mut before = (0, 0);
     loop {
-        if let Ok(explained) = result.recv_timeout(handler_time) {
+        if let Some(explained) = Stopwatch::wait(handler_time, |pause| result.recv_timeout(pause).ok()) {
             return Ok(explained);
         }
         let now = (alive.steps.load(Ordering::Relaxed), alive.running.load(Ordering::Relaxed));

@@ -17,8 +17,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use framework::testing::{Guidance, Predicate, Scenario};
+use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
+use crate::analysis::temporal::Liveness;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::storage::peers::Peers;
@@ -79,16 +80,6 @@ impl FromStr for Strategy {
     }
 }
 
-/// A liveness property, which is decided on the graph of all states. For deadlocks, see [`Settings::stuck`].
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub enum Liveness {
-    /// The goal is reachable from every state; see [`can_always_finish`](crate::can_always_finish).
-    CanFinish(Predicate),
-    /// Every fair run reaches the goal; see [`livelock`](crate::livelock).
-    Eventually(Predicate),
-}
-
 /// A question about a system: a strategy, properties, limits and storage.
 ///
 /// ```
@@ -122,6 +113,13 @@ pub struct Query {
     pub reachable: Vec<Predicate>,
     /// The liveness properties. They are checked if the search finds no failure.
     pub liveness: Vec<Liveness>,
+    /// The number of messages that the checks of deadlock and liveness may lose. With any number, even 0, a crash can also fall
+    /// between two sends. With `None`, every message arrives in the end.
+    pub losses: Option<u16>,
+    /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
+    pub assumptions: Vec<Predicate>,
+    /// The names of the required properties that this query cannot check.
+    unchecked: Vec<String>,
     /// Whether a skipped field or a vacuous invariant prevents a pass.
     pub strict: bool,
 
@@ -153,6 +151,26 @@ impl Query {
             ..Settings::default()
         };
         Self { reachable: scenario.goals.clone(), ..Self::new(settings) }
+    }
+
+    /// Adds the requirements of a system. Call it last: a property that the other options rule out becomes an
+    /// [omission](crate::Omission::Unchecked).
+    pub fn require(&mut self, requirements: &Requirements) {
+        self.assumptions.extend_from_slice(&requirements.assumptions);
+        let leads_to = requirements.leads_to.iter().cloned().map(|(trigger, response)| Liveness::LeadsTo(trigger, response));
+        for property in leads_to.chain(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways)) {
+            self.liveness.push(property);
+            if self.validate().is_err() {
+                self.unchecked.extend(self.liveness.pop().as_ref().map(Liveness::name));
+            }
+        }
+    }
+
+    /// Returns whether liveness needs an explicit graph, and not only the visited states.
+    fn needs_graph(&self) -> bool {
+        let is_simple = |property: &Liveness| matches!(property, Liveness::CanFinish(_) | Liveness::Eventually(_));
+        let has_assumptions = !self.assumptions.is_empty() && !self.liveness.is_empty();
+        self.losses.is_some() || has_assumptions || !self.liveness.iter().all(is_simple)
     }
 
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.

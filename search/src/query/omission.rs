@@ -6,6 +6,7 @@ use framework::testing::{Delivery, Event, Parts, Predicate, ReadSet, Step, StepP
 use trace::numbers::counted;
 
 use super::Query;
+use crate::assumption;
 use crate::model::state::State;
 use crate::model::unserialized::UNDECODABLE;
 use crate::results::{Budget, Results, Verdict};
@@ -33,6 +34,12 @@ pub enum Omission {
     Undecodable(String),
     /// An invariant or monitor that applied to no node, or to none that ever changed.
     Vacuous(String),
+    /// The states that violate the assumption with this name.
+    Assumed(String),
+    /// In the checks of deadlock and liveness, the executions that lose more messages than this.
+    Losses(u16),
+    /// A required liveness property that the strategy or the options cannot check.
+    Unchecked(String),
 }
 
 impl Omission {
@@ -61,6 +68,10 @@ impl fmt::Display for Omission {
             Self::SkippedField(field) => write!(f, "the field `{field}`, which serde skips"),
             Self::Undecodable(sentence) => write!(f, "decoding ({sentence})"),
             Self::Vacuous(name) => write!(f, "the invariant `{name}`, which applied to nothing"),
+            Self::Assumed(name) => write!(f, "states that violate the assumption `{name}`"),
+            Self::Losses(0) => f.write_str("lost messages, for liveness"),
+            Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
+            Self::Unchecked(name) => write!(f, "the property `{name}`, which needs a plain breadth-first search"),
         }
     }
 }
@@ -75,7 +86,13 @@ pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> V
         _ => None,
     });
     let cutting = coverage.prunes.iter().filter(|(_, states)| *states > 0);
+    let cutting = cutting.filter(|(prune, _)| assumption::name_of(prune).is_none());
     omissions.extend(cutting.map(|(prune, _)| Omission::Pruned(prune.clone())));
+    omissions.extend(query.assumptions.iter().map(|it| Omission::Assumed(it.name().to_owned())));
+    omissions.extend(query.unchecked.iter().cloned().map(Omission::Unchecked));
+    if query.settings.stuck.is_some() || !query.liveness.is_empty() {
+        omissions.push(Omission::Losses(query.losses.unwrap_or(0)));
+    }
     omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
     omissions.push(Omission::Crashes(query.settings.faults.max_crashes()));
     omissions.extend(coverage.ignored_fields.iter().cloned().map(|entry| {

@@ -32,6 +32,12 @@ pub enum Feature {
     Checkpoint,
     /// [`Query::peers`].
     Processes,
+    /// [`Liveness::LeadsTo`].
+    LeadsTo,
+    /// [`Liveness::EventuallyAlways`].
+    EventuallyAlways,
+    /// [`Query::losses`].
+    Losses,
 }
 
 impl fmt::Display for Feature {
@@ -50,6 +56,9 @@ impl fmt::Display for Feature {
             Self::KeepGoing => "keep-going",
             Self::Checkpoint => "checkpoint",
             Self::Processes => "processes",
+            Self::LeadsTo => "leads-to",
+            Self::EventuallyAlways => "eventually-always",
+            Self::Losses => "lose",
         })
     }
 }
@@ -75,6 +84,8 @@ impl Liveness {
         match self {
             Self::CanFinish(_) => Feature::CanFinish,
             Self::Eventually(_) => Feature::Livelock,
+            Self::LeadsTo(..) => Feature::LeadsTo,
+            Self::EventuallyAlways(_) => Feature::EventuallyAlways,
         }
     }
 }
@@ -86,7 +97,7 @@ impl Query {
     ///
     /// When two of them conflict.
     pub fn validate(&self) -> Result<(), Refusal> {
-        use Feature::{CanFinish, Checkpoint, KeepGoing, Livelock, Processes, Reduce, Symmetry, UntilGoal};
+        use Feature::{Checkpoint, KeepGoing, Livelock, Processes, Reduce, Symmetry, UntilGoal};
         let strategy = Feature::Strategy(self.strategy);
         let refuse = |features: &[Feature], needs, conflicts: &[Feature]| {
             let used = |features: &[Feature]| features.iter().copied().find(|feature| self.uses(*feature));
@@ -95,7 +106,10 @@ impl Query {
                 None => Ok(()),
             }
         };
-        let liveness: Vec<Feature> = self.liveness.iter().map(Liveness::feature).collect();
+        if self.liveness.is_empty() && self.settings.stuck.is_none() {
+            refuse(&[Feature::Losses], "a check of deadlock or liveness, since safety always covers loss", &[Feature::Losses])?;
+        }
+        let liveness: Vec<Feature> = self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
         if self.strategy.samples() {
             refuse(&liveness, "all states", &[strategy])?;
             refuse(&[Symmetry, Reduce, Checkpoint, Processes], "a breadth-first search", &[strategy])?;
@@ -106,10 +120,10 @@ impl Query {
         }
         refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
         refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
-        refuse(&[Livelock], "runs that no bound cuts short", &[Feature::Prune])?;
+        refuse(&[Livelock, Feature::LeadsTo, Feature::EventuallyAlways], "runs that no bound cuts short", &[Feature::Prune])?;
         refuse(&[Checkpoint], "a single process", &[Processes])?;
         refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
-        let single = [UntilGoal, CanFinish, Livelock, Checkpoint, Processes];
+        let single = [&[UntilGoal], &liveness[..], &[Checkpoint, Processes]].concat();
         refuse(&[KeepGoing], "a search that it can repeat in memory", &single)
     }
 
@@ -122,7 +136,10 @@ impl Query {
             Feature::UntilGoal => !self.settings.goals.is_empty(),
             Feature::Prune => !self.settings.prunes.is_empty(),
             Feature::StepInvariants => !self.settings.step_invariants.is_empty(),
-            Feature::CanFinish | Feature::Livelock => self.liveness.iter().any(|it| it.feature() == feature),
+            Feature::CanFinish | Feature::Livelock | Feature::LeadsTo | Feature::EventuallyAlways => {
+                self.liveness.iter().any(|it| it.feature() == feature)
+            }
+            Feature::Losses => self.losses.is_some(),
             Feature::KeepGoing => self.keep_going,
             Feature::Checkpoint => self.disk.is_some(),
             Feature::Processes => self.peers.is_some(),

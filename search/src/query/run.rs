@@ -8,6 +8,8 @@ use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
 use super::{DEFAULT_STATES, Liveness, Query, Strategy, omission};
 use crate::analysis::livelock::livelock;
+use crate::analysis::temporal::{self, Checked};
+use crate::assumption;
 use crate::analysis::trap::{CanFinish, FinishAnswer, can_always_finish_within};
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
@@ -36,6 +38,7 @@ impl Query {
         if self.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
         }
+        self.assumptions.iter().rev().for_each(|it| assumption::apply(&mut settings, it));
         let run = Run { query: self, start, settings };
         let mut report = run.main_search()?;
         if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
@@ -79,6 +82,15 @@ impl Query {
                 (results, Details { reach: Some(reach), recovered, ..Details::default() })
             }
         })
+    }
+
+    /// Returns the reason why the query makes no sense for these states.
+    fn objection(&self, starts: &[State], settings: &Settings) -> Option<String> {
+        if self.losses.is_some_and(|_| !starts[0].links().may_lose()) {
+            return Some(format!("{} links lose no messages; choose other links, or allow no losses", starts[0].links()));
+        }
+        let name = starts.iter().find_map(|start| assumption::violated(settings, &start.view()))?;
+        Some(format!("the assumption `{name}` does not hold at the start, so it excludes every execution"))
     }
 
     fn calls(&self) -> u64 {
@@ -134,9 +146,12 @@ impl Run<'_> {
         let mut details = Ok(Details::default());
         let mut once = |settings: &Settings| {
             let search = &mut |starts: &[State], settings: &Settings| {
+                if let Some(reason) = query.objection(starts, settings) {
+                    return Verdict::Refused { reason }.into();
+                }
                 let results = match query.liveness.first() {
                     // Its search visits the same states and checks the same invariants.
-                    Some(Liveness::CanFinish(goal)) if settings.stuck.is_none() => {
+                    Some(Liveness::CanFinish(goal)) if settings.stuck.is_none() && !query.needs_graph() => {
                         let found = can_always_finish_within(starts, settings, goal, query.calls());
                         can_finish.push((goal.name().to_owned(), found.clone()));
                         found.search
@@ -145,7 +160,7 @@ impl Run<'_> {
                 };
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
-                    inapplicable = omission::inapplicable(settings, &starts[0]);
+                    inapplicable = omission::inapplicable(if query.assumptions.is_empty() { settings } else { &query.settings }, &starts[0]);
                 }
                 results
             };
@@ -186,6 +201,7 @@ impl Run<'_> {
         for (number, goal) in (1..).zip(&query.reachable) {
             let folder = |disk: &Disk| Disk::new(disk.folder.join(format!("goal-{number}"))).or_resume();
             let (disk, mut details) = (query.disk.as_ref().map(folder), Ok(Details::default()));
+            let goal = query.assumptions.iter().fold(goal.clone(), |goal, it| assumption::restricted(&goal, it));
             let found = self.again(&self.settings.clone().goal(goal.clone()), &mut |starts, settings| {
                 split(query.search(starts, settings, disk.as_ref()), &mut details)
             });
@@ -207,6 +223,9 @@ impl Run<'_> {
     }
 
     fn check_liveness(&self, report: &mut Report) {
+        if self.query.needs_graph() {
+            return self.check_graph(report);
+        }
         // The main search may have answered the first.
         for property in &self.query.liveness[report.can_finish.len()..] {
             if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
@@ -217,8 +236,42 @@ impl Run<'_> {
                 // That no state satisfies a goal says more than a run that misses it.
                 Liveness::Eventually(_) if !report.missed_goals.is_empty() => {}
                 Liveness::Eventually(goal) => self.find_livelock(goal, report),
+                Liveness::LeadsTo(..) | Liveness::EventuallyAlways(_) => unreachable!("they need the graph"),
             }
         }
+    }
+
+    /// Checks deadlocks and all liveness properties on one graph.
+    fn check_graph(&self, report: &mut Report) {
+        let Query { liveness, losses, .. } = self.query;
+        if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) || !report.missed_goals.is_empty() {
+            return;
+        }
+        let mut answers = Vec::new();
+        let found = self.again(&self.settings, &mut |starts, settings| {
+            let Checked { results, can_finish, notes } = temporal::check(starts, settings, liveness, *losses);
+            answers = can_finish;
+            report.notes.extend(notes);
+            results
+        });
+        if !matches!(found.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
+            report.results = found;
+            return;
+        }
+        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: found.clone() });
+        report.can_finish = answers.into_iter().map(with_search).collect();
+        let states = counted(found.stats.states, "state");
+        if found.verdict != Verdict::Exhausted {
+            report.notes.push(format!("liveness is not decided after {states}"));
+            report.results.verdict = found.verdict;
+            return;
+        }
+        report.notes.extend(losses.map(|lost| format!("with up to {} lost, there are {states}", counted(lost.into(), "message"))));
+        report.notes.extend(liveness.iter().filter_map(|property| match property {
+            Liveness::CanFinish(_) => None,
+            Liveness::Eventually(goal) => Some(format!("no livelock: every fair run reaches `{}`", goal.name())),
+            _ => Some(format!("holds in every fair run: {}", property.name())),
+        }));
     }
 
     fn find_trap(&self, goal: &Predicate, report: &mut Report) {

@@ -22,6 +22,12 @@ const ACCEPT_BOUND: (&str, &str) = (
     "--accept-bound",
     "Pass at a limit on depth, states, walks or time, if every goal was reached within it",
 );
+const EVENTUALLY_ALWAYS: (&str, &str) =
+    ("--eventually-always", "Also check that in every fair run each goal holds forever from some point on");
+const LOSE: (&str, &str) = (
+    "--lose",
+    "Let the checks of deadlock and liveness lose this many messages, and crash a node between two sends",
+);
 
 /// The request of the user.
 #[derive(Clone, Debug)]
@@ -43,6 +49,8 @@ pub(crate) struct Request {
     pub(crate) stuck: bool,
     pub(crate) can_finish: bool,
     pub(crate) livelock: bool,
+    pub(crate) eventually_always: bool,
+    pub(crate) losses: Option<u16>,
     pub(crate) symmetry: bool,
     pub(crate) reduce: bool,
     pub(crate) bounds: Vec<(Bound, u64)>,
@@ -70,7 +78,9 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
             .into_iter()
             .fold(command, |command, option| command.mut_arg(option, |arg| arg.hide(true)));
     }
-    [KEEP_GOING, STRICT, ACCEPT_BOUND].into_iter().fold(command, |command, (id, help)| {
+    let lose = valued(&LOSE.0[2..], "N").id(LOSE.0).value_parser(value_parser!(u16));
+    let command = unless_taken(command, lose.help(LOSE.1).help_heading("Search"));
+    [EVENTUALLY_ALWAYS, KEEP_GOING, STRICT, ACCEPT_BOUND].into_iter().fold(command, |command, (id, help)| {
         unless_taken(command, flag(&id[2..]).id(id).help(help).help_heading("Search"))
     })
 }
@@ -361,6 +371,8 @@ fn request(
         stuck: matches.get_flag("stuck"),
         can_finish: matches.get_flag("can-finish"),
         livelock: matches.get_flag("livelock"),
+        eventually_always: is_set(EVENTUALLY_ALWAYS),
+        losses: matches.try_get_one(LOSE.0).ok().flatten().copied(),
         symmetry: matches.get_flag("symmetry"),
         reduce: matches.get_flag("reduce"),
         bounds: Vec::new(),

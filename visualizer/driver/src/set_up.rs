@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use framework::testing::{Guidance, Lab, LabOptions, Scenario, guard};
+use framework::testing::{Guidance, Lab, LabOptions, Requirements, Scenario, guard};
 
 /// The reason why the system could not be built.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +44,11 @@ pub(crate) fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, 
         }
         Err(panic) => Err(NoScenario::Panicked { lab: lab.name(), text: panic.text }),
     }
+}
+
+/// Returns the lab's assumptions and liveness properties.
+pub(crate) fn requirements(lab: &dyn Lab, options: &LabOptions) -> Result<Requirements, NoScenario> {
+    guard::catch(|| lab.requirements(options)).map_err(|panic| NoScenario::Panicked { lab: lab.name(), text: panic.text })
 }
 
 /// Returns the lab's hints for a guided search of a scenario.

@@ -48,10 +48,11 @@ impl Check {
         }
         let scenario = protocol.scenario(&options).expect("the protocol should accept the options");
         let guidance = protocol.guidance(&options, &scenario.system);
+        let requirements = protocol.requirements(&options);
         let LabOptions { servers, clients, workload, seed, own } = options;
         let options = Options { servers, clients, workload, seed, own };
         let origin = Origin { lab: protocol.name().to_owned(), options, ..Origin::default() };
-        let mut check = Self { origin, ..Self::new(Model { scenario, guidance }) };
+        let mut check = Self { origin, ..Self::new(Model { scenario, guidance, requirements }) };
         check.query.strict = protocol.is_strict();
         check
     }
@@ -136,6 +137,22 @@ impl Check {
     #[track_caller]
     pub fn livelock(self) -> Self {
         self.for_each_goal(Liveness::Eventually)
+    }
+
+    /// Also checks that in every fair run each goal holds forever from some point on.
+    ///
+    /// # Panics
+    ///
+    /// When the model has no goal.
+    #[track_caller]
+    pub fn eventually_always(self) -> Self {
+        self.for_each_goal(Liveness::EventuallyAlways)
+    }
+
+    /// Lets the checks of deadlock and liveness lose this many messages, and crash a node between two sends.
+    pub fn lose(mut self, messages: u16) -> Self {
+        self.query.losses = Some(messages);
+        self
     }
 
     #[track_caller]
@@ -228,6 +245,7 @@ impl Check {
         // `configure` asks for symmetry where it applies.
         settings.symmetry &= !strategy.samples() && settings.step_invariants.is_empty();
         settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
+        self.query.require(&self.model.requirements);
         let links = self.model.system().links();
         let answer = match &self.foreign {
             Some((identity, build)) => self.query.run(&Foreign { identity: *identity, build, links }),

@@ -3,7 +3,7 @@
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::{
-    Action, Guidance, Links, Predicate, Scenario, StepPredicate, System, SystemError, Workload,
+    Action, Guidance, Links, Predicate, Requirements, Scenario, StepPredicate, System, SystemError, Workload,
 };
 use framework::{Address, Client, Node};
 
@@ -15,6 +15,7 @@ use framework::{Address, Client, Node};
 pub struct Model {
     pub(crate) scenario: Scenario,
     pub(crate) guidance: Guidance,
+    pub(crate) requirements: Requirements,
 }
 
 impl Model {
@@ -86,6 +87,25 @@ impl Model {
         self
     }
 
+    /// Adds a property that the environment guarantees, such as "at most one node is down". A state that violates it is neither
+    /// checked nor expanded.
+    pub fn assume(mut self, assumption: Predicate) -> Self {
+        self.requirements.assumptions.push(assumption);
+        self
+    }
+
+    /// Requires that in every fair run, whenever `trigger` holds, `response` holds then or later.
+    pub fn leads_to(mut self, trigger: Predicate, response: Predicate) -> Self {
+        self.requirements.leads_to.push((trigger, response));
+        self
+    }
+
+    /// Requires that in every fair run, a property holds forever from some point on.
+    pub fn eventually_always(mut self, property: Predicate) -> Self {
+        self.requirements.eventually_always.push(property);
+        self
+    }
+
     /// Sets the hints for guided searches.
     pub fn guidance(mut self, guidance: Guidance) -> Self {
         self.guidance = guidance;
@@ -115,6 +135,6 @@ impl From<System> for Model {
     fn from(system: System) -> Self {
         let scenario =
             Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] };
-        Self { scenario, guidance: Guidance::default() }
+        Self { scenario, guidance: Guidance::default(), requirements: Requirements::default() }
     }
 }

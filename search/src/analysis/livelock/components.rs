@@ -4,7 +4,7 @@
 use crate::analysis::predecessors::Predecessors;
 
 /// The component of a state from which no way leads back to it.
-pub(super) const ALONE: u32 = u32::MAX;
+pub(crate) const ALONE: u32 = u32::MAX;
 
 /// The bytes that this needs for a state, at most.
 pub(super) const BYTES: u64 = 1 + 4 + 4 + 4 + 12;
@@ -13,7 +13,7 @@ pub(super) const BYTES: u64 = 1 + 4 + 4 + 4 + 12;
 /// them.
 ///
 /// This is Tarjan's algorithm, without recursion. It follows steps backwards, which gives the same components.
-pub(super) fn of(predecessors: &Predecessors, left: &[bool]) -> Vec<u32> {
+pub(crate) fn of(predecessors: &Predecessors, left: &[bool]) -> Vec<u32> {
     let mut components = vec![ALONE; left.len()];
     // For each state a number in the order in which states are found, from 1; then the least number that it leads to, among those
     // of states without a component yet.

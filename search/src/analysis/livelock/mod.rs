@@ -1,6 +1,6 @@
 //! Looks for runs that never reach a goal although no event is postponed forever.
 
-mod components;
+pub(crate) mod components;
 mod region;
 
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,14 @@ use crate::strategy::exhaustive::BreadthFirst;
 use framework::testing::guard;
 use region::{Region, Round};
 
-#[doc = include_str!("../../../docs/livelock.md")]
+/// Looks for a run that never reaches the goal under weak fairness. Invariants are checked too, and the goals of the settings ignored.
+/// `docs/liveness.md` defines fairness.
+///
+/// | verdict | meaning |
+/// |---|---|
+/// | `Livelock`, `Stuck` | There is such a run. This is certain even if a limit cut the search. |
+/// | `Exhausted` | Every fair run reaches the goal. It is `GoalFound` if the goal holds at the start. |
+/// | `BudgetSpent` | Not decided. A prune that cuts a run before the goal counts as the limit on states. |
 pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results {
     let settings = Settings {
         goals: Vec::new(),
@@ -34,7 +41,8 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
         return BreadthFirst::new(&settings).run(starts).results;
     }
     // Runs end where they reach the goal.
-    let settings = settings.prune(goal.clone()).stuck_unless(goal.clone());
+    let mut settings = settings.stuck_unless(goal.clone());
+    settings.prunes.insert(0, goal.clone());
     let starts = &State::with_crashes_in_init(starts, &settings);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,
@@ -49,7 +57,10 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
     let round = found.map(|round| round.map(|round| lasso(&bfs, &round, starts, goal)));
     let mut results = bfs.finish(ending, starts);
     // The goal: the caller did not ask to prune it.
-    results.coverage.prunes.pop();
+    results.coverage.prunes.drain(..results.coverage.prunes.len().min(1));
+    if results.verdict == Verdict::Exhausted && bfs.engine.pruned[1..].iter().any(|states| *states > 0) {
+        (results.verdict, results.coverage.exhausted) = (Verdict::BudgetSpent(Budget::States), false);
+    }
     match round {
         Ok(None) => results,
         Ok(Some((verdict, trace))) => Results { verdict, trace: Some(trace), ..results },

@@ -10,6 +10,7 @@ use framework::model::{Input, Transition, guard};
 use framework::testing::{Delivery, Event, Interrupted};
 
 use super::State;
+use crate::assumption;
 use crate::results::Trace;
 use crate::settings::Settings;
 
@@ -35,6 +36,9 @@ impl State {
                 else {
                     continue;
                 };
+                if assumption::violated(settings, &after.view()).is_some() {
+                    continue;
+                }
                 all.push(Self { origin: Some(Arc::clone(&origin)), ..after.clone() });
                 open.extend((after.depth < budget).then_some((after, at + 1)));
             }

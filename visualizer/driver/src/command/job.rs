@@ -44,6 +44,7 @@ impl<'a> Job<'a> {
         query.strict |= lab.is_strict();
         query.settings.delivery = delivery;
         (query.settings.cancel, query.settings.supervision) = (process.cancel.clone(), process.supervision);
+        query.require(&set_up::requirements(lab, &request.lab)?);
         validate(lab, &request, &scenario, &query).map_err(NoScenario::Refused)?;
         if query.strategy.samples() {
             query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
@@ -148,6 +149,8 @@ fn query(request: &Request, scenario: &Scenario) -> Query {
     (query.strict, query.accept_bound) = (request.strict, request.accept_bound);
     query.liveness.extend(goals(request.can_finish).map(Liveness::CanFinish));
     query.liveness.extend(goals(request.livelock).map(Liveness::Eventually));
+    query.liveness.extend(goals(request.eventually_always).map(Liveness::EventuallyAlways));
+    query.losses = request.losses;
     query.disk.clone_from(&request.disk);
     query.peers = (request.processes > 1 || request.hosts.is_some()).then(|| Arc::new(Peers::alone()));
     query
@@ -163,6 +166,7 @@ fn validate(lab: &dyn Lab, request: &Request, scenario: &Scenario, query: &Query
         ("until-goal", request.until_goal),
         ("can-finish", request.can_finish),
         ("livelock", request.livelock),
+        ("eventually-always", request.eventually_always),
     ];
     if let Some((option, _)) = need_goals.iter().find(|(_, given)| *given && scenario.goals.is_empty()) {
         return Err(format!("{} has no goals; leave `--{option}` out", lab.name()));

@@ -22,7 +22,7 @@ const FAULTS: [Variant; 4] = [
     }),
 ];
 
-const QUESTIONS: [Variant; 9] = [
+const QUESTIONS: [Variant; 14] = [
     ("", |check| check),
     ("--reduce", Check::reduce),
     ("--keep-going", Check::keep_going),
@@ -32,6 +32,11 @@ const QUESTIONS: [Variant; 9] = [
     ("--stuck", Check::deadlock),
     ("--can-finish", Check::can_finish),
     ("--livelock", Check::livelock),
+    ("--eventually-always", Check::eventually_always),
+    ("--stuck --lose 1", |check| check.deadlock().lose(1)),
+    ("--can-finish --lose 1", |check| check.can_finish().lose(1)),
+    ("--livelock --lose 0", |check| check.livelock().lose(0)),
+    ("--eventually-always --lose 2", |check| check.eventually_always().lose(2)),
 ];
 
 /// Asks both, and returns their common conclusion and verdict.
