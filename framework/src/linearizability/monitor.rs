@@ -15,6 +15,7 @@ use crate::linearizability::residual::{CONFIGURATIONS_MAX, Residual, ResidualErr
 use crate::linearizability::specification::Specification;
 use crate::linearizability::worker_step::{Action, WorkerStep, command, response};
 use crate::node::Data;
+use crate::testing::AnyHistory;
 use crate::testing::predicate::Outcome;
 use crate::testing::workload::AnyWorker;
 
@@ -91,11 +92,26 @@ pub enum MonitorError {
 /// It observes the clients whose commands and responses have the types of the specification. Others, such as
 /// administrators, have no steps for it.
 ///
-/// Cheap to clone.
+/// A monitor may instead check a [`HistoryVariable`](crate::testing::HistoryVariable). Cheap to clone.
 #[derive(Clone)]
 pub struct Monitor {
     name: Arc<str>,
     inner: Arc<dyn AnyMonitor>,
+    history: Option<Arc<dyn AnyHistory>>,
+}
+
+/// The specification of a monitor that observes no client, because no client has its types.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+struct NoClients;
+
+impl Specification for NoClients {
+    type State = ();
+    type Command = Self;
+    type Response = Self;
+    fn initial(&self) {}
+    fn apply(&self, (): &mut (), _: &Self) -> Self {
+        Self
+    }
 }
 
 /// A step of a client worker, with the place of the step in the trace.
@@ -130,13 +146,22 @@ trait AnyMonitor: Send + Sync {
 impl Monitor {
     /// A monitor that the results of the clients are linearizable.
     pub fn linearizable<S: Specification>(specification: S) -> Self {
-        Self { name: "results are linearizable".into(), inner: Arc::new(Linearizable(specification)) }
+        Self { name: "results are linearizable".into(), inner: Arc::new(Linearizable(specification)), history: None }
+    }
+
+    pub(crate) fn of_history(name: String, history: Arc<dyn AnyHistory>) -> Self {
+        Self { name: name.into(), history: Some(history), ..Self::linearizable(NoClients) }
+    }
+
+    /// Its history variable, if it has one. Then it sees every event, and no client's results.
+    pub fn history(&self) -> Option<&dyn AnyHistory> {
+        self.history.as_deref()
     }
 
     /// The same monitor under another name.
     #[must_use]
     pub fn named(&self, name: impl Into<String>) -> Self {
-        Self { name: name.into().into(), inner: Arc::clone(&self.inner) }
+        Self { name: name.into().into(), ..self.clone() }
     }
 
     /// Its name.

@@ -39,12 +39,14 @@
 //! ```
 
 mod guidance;
+mod history;
 mod lab;
 pub mod predicate;
 mod view;
 pub(crate) mod workload;
 
 pub use guidance::{Guidance, Healing, Shape};
+pub use history::{AnyHistory, HistoryVariable, Observed};
 pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Requirements, Scenario, Summary};
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
 pub use view::{Locals, ReadSet, Source, View};

@@ -9,7 +9,7 @@
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
 use framework::model::{Applied, Input, Transition};
-use framework::testing::{AnyWorker, Event, Local, Outcome, Value, decode, encode, guard};
+use framework::testing::{AnyWorker, Event, Local, Outcome, Value, View, decode, encode, guard};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -110,6 +110,11 @@ pub(crate) fn step(
     address: Address,
     (before, event, after): (&Local, &Event, &Local),
 ) -> Result<Option<MonitorStep>, String> {
+    if let Some(history) = monitor.history() {
+        let next = guard::catch(|| history.step(&Knowledge::read(residual).residual, (before, event, after)));
+        let residual = next.unwrap_or_else(|panic| Err(panic.text))?;
+        return Ok(Some(Knowledge { held: Vec::new(), residual }.write(Outcome::holds())));
+    }
     let workers = before.node.as_worker().zip(after.node.as_worker());
     let workers =
         workers.filter(|(_, worker)| (mark(before) != mark(after) || !after.up) && monitor.observes(*worker));
@@ -146,6 +151,20 @@ pub(crate) fn step(
     });
     judged.unwrap_or_else(|panic| Err(panic.text))
 }
+
+/// Checks the invariant of a monitor's history variable in a state. Other monitors judge steps only.
+pub(crate) fn check(monitor: &Monitor, residual: &[u8], view: &View<'_>) -> Result<Outcome, String> {
+    let Some(history) = monitor.history() else { return Ok(Outcome::holds()) };
+    guard::catch(|| history.check(&Knowledge::read(residual).residual, view)).unwrap_or_else(|panic| Err(panic.text))
+}
+
+/// Returns whether one of some monitors has a history variable, and so must see every event.
+pub(crate) fn has_history(monitors: &[Monitor]) -> bool {
+    monitors.iter().any(|monitor| monitor.history().is_some())
+}
+
+/// The reason why a history variable rules out reductions.
+pub(crate) const SEES_ALL: &str = "a history variable sees every event";
 
 fn is_begun_by(held: &Held, event: &Event) -> bool {
     let Some(Input::Message { from, message }) = event.transition().input() else { return false };
@@ -186,6 +205,9 @@ impl<'m> Follower<'m> {
             .filter_map(|(address, local)| Some((*address, local.node.as_worker()?)))
             .collect();
         let first = guard::catch(|| {
+            if let Some(history) = monitor.history() {
+                return Ok(Knowledge { held: Vec::new(), residual: history.initial()? }.write(Outcome::holds()));
+            }
             let started = |workers| monitor.initial(workers).map_err(|error| error.to_string());
             let MonitorStep { residual, mut outcome } = started(&workers)?;
             // In the middle of a recorded run, open commands may have had effects already.
@@ -203,7 +225,15 @@ impl<'m> Follower<'m> {
         let MonitorStep { residual, outcome } = first.unwrap_or_else(|panic| Err(panic.text))?;
         let mut watch = Self { monitor, residual, outcome };
         state.for_each_past_step(|address, step| watch.see(address, step))?;
+        watch.check(state)?;
         Ok(watch)
+    }
+
+    fn check(&mut self, state: &State) -> Result<(), String> {
+        if self.outcome.is_ok() {
+            self.outcome = check(self.monitor, &self.residual, &state.view())?;
+        }
+        Ok(())
     }
 
     /// Returns the name of the monitor.
@@ -235,6 +265,7 @@ impl<'m> Follower<'m> {
     pub fn see_states(&mut self, before: &State, event: &Event, after: &State) -> Result<(), String> {
         let place = before.addresses().iter().position(|address| *address == event.node());
         let Some(i) = place else { return Ok(()) };
-        self.see(event.node(), (before.local(i), event, after.local(i)))
+        self.see(event.node(), (before.local(i), event, after.local(i)))?;
+        self.check(after)
     }
 }

@@ -134,7 +134,7 @@ pub(super) fn inapplicable(settings: &Settings, start: &State) -> Vec<String> {
     });
     let workers = || start.locals.iter().filter_map(|local| local.node.as_worker());
     let monitors =
-        settings.monitors.iter().filter(|monitor| !workers().any(|worker| monitor.observes(worker)));
+        settings.monitors.iter().filter(|monitor| monitor.history().is_none() && !workers().any(|worker| monitor.observes(worker)));
     let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
     names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
 }

@@ -75,7 +75,7 @@ impl Model {
         self
     }
 
-    /// Adds a property of the clients' results, such as linearizability.
+    /// Adds a property of whole executions: linearizability, or an invariant of a [`HistoryVariable`](crate::HistoryVariable).
     pub fn monitor(mut self, monitor: Monitor) -> Self {
         self.scenario.monitors.push(monitor);
         self

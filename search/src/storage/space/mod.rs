@@ -180,6 +180,8 @@ pub(crate) struct Space {
     pub(crate) coupling: Option<&'static str>,
     /// A state of the system, if some node may [choose](framework::Context::choose).
     choosing: Option<State>,
+    /// Whether a monitor has a history variable. Then an event that changes nothing else is a step, too.
+    sees_all: bool,
     ignored: Ignored,
     /// `None` if nothing may crash or restart.
     pub(crate) faults: Option<FaultRules>,
@@ -251,6 +253,7 @@ impl Space {
                 salt: xxh3_64(address.to_string().as_bytes()),
             })
             .collect();
+        let sees_all = observe::has_history(&settings.monitors);
         let mut space = Self {
             messages: Messages::new(addresses.len()),
             links: start.links(),
@@ -259,7 +262,8 @@ impl Space {
                 .filter(|_| start.links().consume())
                 .map(|_| Outboxes::default())
                 .collect(),
-            coupling: start.coupling(),
+            coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),
+            sees_all,
             choosing: start.locals.iter().any(|local| local.node.may_choose()).then(|| start.clone()),
             ignored: faults.ignored.clone(),
             layouts: Vec::new(),

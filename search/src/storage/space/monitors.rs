@@ -5,6 +5,7 @@ use std::sync::Arc;
 use ahash::AHashMap;
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep};
+use framework::testing::View;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{ComponentId, EventId, LocalId, Space};
@@ -114,9 +115,22 @@ impl Space {
         self.observed.get(node) == Some(&true)
     }
 
-    /// Returns the number of the first monitor that cannot explain the results in a state any more.
-    pub(crate) fn violated_monitor(&self, ids: &[ComponentId]) -> Option<usize> {
-        ids.get(self.monitors_start()..)?.iter().position(|residual| *residual == VIOLATED)
+    /// Returns the number of the first monitor that a state violates, or one that cannot judge it.
+    #[inline]
+    pub(crate) fn violated_monitor(&self, ids: &[ComponentId]) -> Option<Result<usize, MonitorFault>> {
+        let residuals = ids.get(self.monitors_start()..)?;
+        let violated = residuals.iter().position(|residual| *residual == VIOLATED).map(Ok);
+        violated.or_else(|| self.sees_all.then(|| self.violated_history(ids, residuals))?)
+    }
+
+    fn violated_history(&self, ids: &[ComponentId], residuals: &[ResidualId]) -> Option<Result<usize, MonitorFault>> {
+        let state = self.state_ref(ids);
+        self.monitors.iter().zip(residuals).enumerate().find_map(|(number, (table, id))| {
+            match observe::check(&table.monitor, &table.residuals[*id as usize], &View::new(&state)) {
+                Ok(outcome) => (!outcome.is_ok()).then_some(Ok(number)),
+                Err(reason) => Some(Err((table.monitor.name().to_owned(), reason))),
+            }
+        })
     }
 
     /// Returns the node whose message an event delivers, if a monitor looks at that node.
@@ -144,6 +158,10 @@ impl Space {
         event: EventId,
         successor: ComponentId,
     ) -> Option<Observation> {
+        if self.sees_all {
+            let locals = Some((self.local_of(node, ids[node]), self.local_of(node, successor)));
+            return Some(Observation { node, event, locals });
+        }
         let mark = |local: LocalId| self.nodes[node].locals[local as usize].mark;
         let locals =
             self.is_observed(node).then(|| (self.local_of(node, ids[node]), self.local_of(node, successor)));

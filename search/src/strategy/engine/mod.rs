@@ -12,7 +12,7 @@ use supervisor::{Activity, FatalInput};
 
 use crate::analysis::profile::varied::most_varied;
 use crate::counterexample::shorten;
-use crate::model::deadlock;
+use crate::model::{deadlock, observe};
 use crate::model::state::State;
 use crate::model::state::init_crashes::INIT_CRASHES_MAX;
 use crate::model::unserialized;
@@ -128,8 +128,11 @@ impl<'s> Engine<'s> {
             })?;
             ids.push(words);
         }
-        let no_symmetry =
-            settings.symmetry.then(|| space.find_symmetry(starts, &ids, settings).err()).flatten();
+        let no_symmetry = match settings.symmetry {
+            true if observe::has_history(&settings.monitors) => Some(observe::SEES_ALL.to_owned()),
+            true => space.find_symmetry(starts, &ids, settings).err(),
+            false => None,
+        };
         // The other order of two events may lead to a state for which another one stands. That one was reached in another way.
         let commutation =
             settings.commutation_off().is_none() && space.symmetry.is_none() && space.coupling.is_none();
@@ -379,6 +382,7 @@ impl<'s> Engine<'s> {
         Coverage {
             commutation: match self.settings.commutation_off() {
                 None if self.commutation => "on",
+                None if space.coupling == Some(observe::SEES_ALL) => "off because a history variable sees every event",
                 None if space.coupling.is_some() => "off because a step can disable an event of another node",
                 None => "off because a state stands for others",
                 Some(reason) => reason,

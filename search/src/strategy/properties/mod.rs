@@ -19,6 +19,7 @@ pub(crate) use self::memory::WholeMemory;
 use supervisor::{Activity, Supervision};
 
 use self::memory::{ANSWERS_MAX, Known, NodeMemory, PairMemory, StepMemory, key_of};
+use crate::assumption;
 use crate::model::digest;
 use crate::settings::Settings;
 use crate::storage::space::{ComponentId, EventId, LocalId, Space, Symmetry};
@@ -341,10 +342,13 @@ impl Evaluator {
         if properties.over.load(Ordering::Relaxed) {
             return None;
         }
-        if let Some(monitor) = space.violated_monitor(ids) {
-            let settings = properties.settings;
+        let settings = properties.settings;
+        if let Some(monitor) = space.violated_monitor(ids)
+            && assumption::violated(settings, &View::new(&space.state_ref(ids))).is_none()
+        {
             let before = settings.invariants.len() + settings.step_invariants.len();
-            return Some(Finding::Violates(before + monitor));
+            let panics = |(monitor, reason)| Finding::Panics(monitor, reason);
+            return Some(monitor.map_or_else(panics, |monitor| Finding::Violates(before + monitor)));
         }
         match self.all_parts_hold(properties, space, ids, changed) {
             Ok(true) => {}

@@ -30,6 +30,7 @@ use self::antichain::{Origin, Rank, Shard, shard_for};
 use self::effects::{Effects, Input};
 use self::round::{Admitted, Candidate, Hit, Worker};
 pub(crate) use self::stop::Stop;
+use crate::model::observe;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
@@ -51,6 +52,8 @@ pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static
         Some("a dominated state may be deadlocked")
     } else if settings.max_depth.is_some() {
         Some("a depth limit counts every event")
+    } else if observe::has_history(&settings.monitors) {
+        Some(observe::SEES_ALL)
     } else {
         starts.first()?.coupling()
     }
