@@ -90,10 +90,10 @@ impl Predecessors {
         lossy: bool,
         note: impl Fn(u32, &Step) + Sync,
     ) -> Result<Self, Problem> {
+        let room = bfs.engine.memory.room(bfs.engine.bytes(&bfs.storage.shards));
         let fits = |steps: u64| {
             let bytes = u64::from(numbers.count) * (4 + more) + steps * 4;
-            let (used, limit) = (bfs.engine.bytes(&bfs.storage.shards) + bytes, bfs.engine.max_memory());
-            if used <= limit { Ok(()) } else { Err(Problem::Memory(used - limit)) }
+            if bytes <= room { Ok(()) } else { Err(Problem::Memory(bytes - room)) }
         };
         fits(0)?;
         let mut places: Vec<AtomicU32> = (0..=numbers.count).map(|_| AtomicU32::new(0)).collect();

@@ -15,6 +15,7 @@ use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
+use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::{BreadthFirst, Searched};
 use crate::strategy::guided::{Guided, guided};
 use crate::strategy::walk::{RandomDfs, random_dfs};
@@ -31,6 +32,7 @@ impl Query {
     /// Without a start state, or with several for anything but a breadth-first search and [`Liveness::CanFinish`].
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
         self.validate()?;
+        let _memory = Scope::enter();
         if self.strategy == Strategy::Auto {
             return self.run_auto(start);
         }

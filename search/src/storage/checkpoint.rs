@@ -6,13 +6,15 @@
 //!
 //! `checkpoint` is a sequence of postcard values: the [`Identity`]; since version 2 the [`Mode`] and the hash of all steps; the
 //! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
+//! Since version 3, the hash of the steps covers shared budgets and the steps of monitors.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use framework::testing::{Local, guard};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
@@ -28,7 +30,7 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 2;
+const VERSION: u32 = 3;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -39,6 +41,8 @@ pub(crate) struct Files {
     saved: Instant,
     /// The changes to the tables up to the last checkpoint.
     learned: Vec<Section>,
+    /// The sum of the hashes of the states after the steps among them that monitors and outboxes have seen.
+    shown: u64,
     /// The reductions that the search in the folder uses.
     pub(crate) plan: Plan,
     /// The checkpoint to resume from.
@@ -49,7 +53,7 @@ pub(crate) struct Files {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct Identity {
     version: u32,
-    /// The hash of the program's file.
+    /// Unused; versions 1 and 2 have a hash of the program's file.
     program: u64,
     starts: u64,
     settings: String,
@@ -70,15 +74,13 @@ struct Checkpoint {
     tables: Tables,
     /// The hash of all known steps. Version 1 has none.
     steps: Option<u64>,
-    is_other_build: bool,
+    version: u32,
     search: Vec<u8>,
 }
 
 /// The progress that a search has saved.
 pub(crate) struct Resumed<T> {
     pub(crate) search: T,
-    /// Whether another build wrote it, whose predicates may have been different.
-    pub(crate) is_other_build: bool,
     /// The number of replayed steps whose handlers are faulty.
     pub(crate) faults: usize,
 }
@@ -111,7 +113,7 @@ impl Files {
         if !disk.resume && (checkpoint.exists() || file.metadata().map_err(io(&states))?.len() > 0) {
             return Err(DiskError::Occupied(folder));
         }
-        let identity = Identity::of(starts, settings, plan.mode != Mode::Plain)?;
+        let identity = Identity::of(starts, settings, plan.mode != Mode::Plain);
         let (plan, last) = if disk.resume { read(&folder, &checkpoint, &identity)? } else { (plan, None) };
         let end = last.as_ref().map_or(0, |last| last.tables.end);
         let len = file.metadata().map_err(io(&states))?.len();
@@ -129,6 +131,7 @@ impl Files {
             interval: disk.interval,
             saved: Instant::now(),
             learned: Vec::new(),
+            shown: 0,
             plan,
             last,
         };
@@ -140,7 +143,7 @@ impl Files {
 
     /// Empties the files, so that the search can begin again with another plan.
     pub(crate) fn begin_again(&mut self, plan: Plan) -> Result<(), DiskError> {
-        (self.plan, self.learned) = (plan, Vec::new());
+        (self.plan, self.learned, self.shown) = (plan, Vec::new(), 0);
         // In this order: a process that ends in between leaves a checkpoint that needs nothing of the other file.
         self.write(None, 0, &())?;
         self.store.clear()
@@ -149,6 +152,7 @@ impl Files {
     /// Writes a checkpoint: the engine's tables, and the progress of the search.
     pub(crate) fn save(&mut self, engine: &mut Engine<'_>, search: &impl Serialize) -> Result<(), DiskError> {
         let learned = engine.learned.replace(Vec::new()).unwrap_or_default();
+        learned.iter().for_each(|learned| self.note(&engine.space, learned));
         let learned = postcard::to_stdvec(&learned).expect("numbers can be serialized");
         self.learned.push(self.store.append(&learned)?);
         self.store.sync()?;
@@ -157,7 +161,25 @@ impl Files {
             learned: self.learned.clone(),
             components: hash_of_tables(&engine.space),
         };
-        self.write(Some(tables), hash_of_steps(&engine.space), search)
+        self.write(Some(tables), self.hash_of_rules(&engine.space), search)
+    }
+
+    fn note(&mut self, space: &Space, learned: &Learned) {
+        if let Learned::Shown(ids, node, event, successor) = learned {
+            let mut after = ids.clone();
+            space.advance(&mut after, *node, *event, *successor);
+            let step = space.hash_of(ids).rotate_left(1) ^ space.hash_of(&after);
+            self.shown = self.shown.wrapping_add(xxh3_64(&step.to_le_bytes()));
+        }
+    }
+
+    /// Returns a hash of all that decides which steps a state has, and where they lead.
+    fn hash_of_rules(&self, space: &Space) -> u64 {
+        let mut hash = Xxh3::with_seed(hash_of_steps(space) ^ self.shown);
+        for action in space.nodes.iter().flat_map(|node| node.locals[0].local.actions()) {
+            hash.update(&action.shared_budget().map_or(u64::MAX, u64::from).to_le_bytes());
+        }
+        hash.digest()
     }
 
     /// Rebuilds the engine's tables from the last checkpoint, if there is one. Every handler runs again on the same inputs, and
@@ -167,7 +189,7 @@ impl Files {
         engine: &mut Engine<'_>,
     ) -> Result<Option<Resumed<T>>, DiskError> {
         engine.learned = Some(Vec::new());
-        let Some(Checkpoint { tables, steps, is_other_build, search }) = self.last.take() else {
+        let Some(Checkpoint { tables, steps, version, search }) = self.last.take() else {
             return Ok(None);
         };
         let (mut bytes, mut faults) = (Vec::new(), 0);
@@ -176,24 +198,24 @@ impl Files {
             let learned: Vec<Learned> =
                 postcard::from_bytes(&bytes).map_err(|_| DiskError::Damaged(self.folder.join(STATES)))?;
             for learned in learned {
-                faults += replay(engine, learned).ok_or_else(|| self.other_handlers())?;
+                faults += replay(engine, &learned).ok_or_else(|| self.other_handlers())?;
+                self.note(&engine.space, &learned);
             }
         }
         let space = &engine.space;
-        if hash_of_tables(space) != tables.components
-            || steps.is_some_and(|steps| steps != hash_of_steps(space))
-        {
+        let expected = if version < 3 { hash_of_steps(space) } else { self.hash_of_rules(space) };
+        if hash_of_tables(space) != tables.components || steps.is_some_and(|steps| steps != expected) {
             return Err(self.other_handlers());
         }
         self.learned = tables.learned;
         let search =
             postcard::from_bytes(&search).map_err(|_| DiskError::Damaged(self.folder.join(CHECKPOINT)))?;
-        Ok(Some(Resumed { search, is_other_build, faults }))
+        Ok(Some(Resumed { search, faults }))
     }
 
     /// Returns the error for a checkpoint that the handlers contradict.
     pub(crate) fn other_handlers(&self) -> DiskError {
-        let difference = "a handler does not do the same as before; it was changed, or it is not a function of the node and the event";
+        let difference = "a handler does not do the same as before; it was changed, or it is not a function of the node and the event. Or a monitor or the budget of an action was changed";
         DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
     }
 
@@ -217,11 +239,14 @@ impl Files {
     ) -> Result<(), DiskError> {
         let checkpoint =
             (&self.identity, (&self.plan.mode, Some(steps)), (&self.plan.difference, tables), search);
-        let mut bytes = postcard::to_stdvec(&checkpoint).expect("numbers and texts can be serialized");
-        bytes.extend(xxh3_64(&bytes).to_le_bytes());
         let (path, new) = (self.folder.join(CHECKPOINT), self.folder.join("checkpoint.new"));
-        let written = File::create(&new).and_then(|mut file| {
-            file.write_all(&bytes)?;
+        // Streamed, because that of a reduced search has all states.
+        let written = File::create(&new).and_then(|file| {
+            let mut out = BufWriter::new(Hashing { file, hash: Xxh3::new(), error: None });
+            let serialized = postcard::to_io(&checkpoint, &mut out).map(drop);
+            let Hashing { mut file, hash, error } = out.into_inner()?;
+            serialized.map_err(|other| error.unwrap_or_else(|| io::Error::other(other)))?;
+            file.write_all(&hash.digest().to_le_bytes())?;
             file.sync_data()
         });
         written.map_err(|error| DiskError::io(&new, error))?;
@@ -250,13 +275,12 @@ fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option
     };
     let ((difference, tables), search): ((_, Option<Tables>), _) =
         postcard::take_from_bytes(rest).map_err(|_| damaged())?;
-    let is_other_build = found.program != identity.program;
-    let last = tables.map(|tables| Checkpoint { tables, steps, is_other_build, search: search.to_vec() });
+    let last = tables.map(|tables| Checkpoint { tables, steps, version: found.version, search: search.to_vec() });
     Ok((Plan { mode, difference }, last))
 }
 
 impl Identity {
-    fn of(starts: &[State], settings: &Settings, reduce: bool) -> Result<Self, DiskError> {
+    fn of(starts: &[State], settings: &Settings, reduce: bool) -> Self {
         let mut hash = Xxh3::new();
         for start in starts {
             hash.update(&start.depth().to_le_bytes());
@@ -273,12 +297,12 @@ impl Identity {
         };
         let Settings { commutation, symmetry, max_goal_states, .. } = settings;
         let reduce = if reduce { ", reduce" } else { "" };
-        Ok(Self {
+        Self {
             version: VERSION,
-            program: program()?,
+            program: 0,
             starts: hash.digest(),
             settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}{reduce}"),
-        })
+        }
     }
 
     /// Returns the difference to the search that wants to continue this one.
@@ -296,25 +320,18 @@ impl Identity {
     }
 }
 
-/// Returns the hash of the file of this program: handlers and predicates are code.
-fn program() -> Result<u64, DiskError> {
-    static PROGRAM: OnceLock<u64> = OnceLock::new();
-    if let Some(hash) = PROGRAM.get() {
-        return Ok(*hash);
-    }
-    let path = std::env::current_exe().map_err(|error| DiskError::io(Path::new("this program"), error))?;
-    let mut hash = Xxh3::new();
-    let mut file = File::open(&path).map_err(|error| DiskError::io(&path, error))?;
-    io::copy(&mut file, &mut Hashing(&mut hash)).map_err(|error| DiskError::io(&path, error))?;
-    Ok(*PROGRAM.get_or_init(|| hash.digest()))
+/// Hashes what is written to a file.
+struct Hashing {
+    file: File,
+    hash: Xxh3,
+    /// The last error, which postcard would drop.
+    error: Option<io::Error>,
 }
 
-/// Hashes what is written to it.
-struct Hashing<'a>(&'a mut Xxh3);
-
-impl Write for Hashing<'_> {
+impl Write for Hashing {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.update(bytes);
+        self.file.write_all(bytes).map_err(|error| self.error.insert(error).kind())?;
+        self.hash.update(bytes);
         Ok(bytes.len())
     }
     fn flush(&mut self) -> io::Result<()> {
@@ -348,21 +365,35 @@ fn hash_of_steps(space: &Space) -> u64 {
     hash.digest()
 }
 
+/// Returns whether a crash in a handler has an effect. If a resumed search has not taken such a step, the handler was changed: the
+/// replay compares only the steps that the checkpoint knows.
+pub(crate) fn is_crash_point(space: &Space, Miss { node, component, event }: Miss) -> bool {
+    let node = node as usize;
+    let (before, event) = (&space.nodes[node].locals[space.local_of(node, component) as usize], space.event(node, event));
+    let has_no_effect = || {
+        let mut after = Local::clone(&before.local);
+        let applied = after.apply(event.node(), event.transition());
+        applied.is_ok_and(|applied| applied.sent.is_empty()) && after.encode().is_ok_and(|bytes| *bytes == *before.bytes)
+    };
+    // A panic is that of the whole handler, which is a step of its own.
+    guard::catch(has_no_effect) == Ok(false)
+}
+
 /// Repeats a change to the tables. Returns the number of faulty steps, or `None` if the change no longer fits.
-fn replay(engine: &mut Engine<'_>, learned: Learned) -> Option<usize> {
+fn replay(engine: &mut Engine<'_>, learned: &Learned) -> Option<usize> {
     let space = &mut engine.space;
-    match learned {
-        Learned::Steps(misses) => {
+    match *learned {
+        Learned::Steps(ref misses) => {
             misses.iter().all(|miss| space.has_step(*miss)).then_some(())?;
-            let faults = space.resolve(&misses, &mut engine.pool, engine.settings.handler_time);
+            let faults = space.resolve(misses, &mut engine.pool, engine.settings.handler_time);
             let is_fatal = faults.iter().any(|fault| fault.kind.ends_at_once());
             (!is_fatal && space.difference().is_none()).then_some(faults.len())
         }
-        Learned::Shown(ids, node, event, successor) => {
+        Learned::Shown(ref ids, node, event, successor) => {
             let has = |component| space.has_step(Miss { node: node as u32, component, event });
-            (has(ids[node]) && has(successor) && space.has_residuals(&ids) && space.has_outboxes(&ids))
+            (has(ids[node]) && has(successor) && space.has_residuals(ids) && space.has_outboxes(ids))
                 .then_some(())?;
-            space.learn_step(&ids, node, event, successor).ok().map(|()| 0)
+            space.learn_step(ids, node, event, successor).ok().map(|()| 0)
         }
         Learned::Bare(node, component) => {
             ((component as usize) < space.nodes[node].components.len()).then_some(())?;

@@ -35,6 +35,12 @@ fn control_group_limit() -> Option<u64> {
     portable::read_text("/sys/fs/cgroup/memory.max").ok()?.trim().parse().ok()
 }
 
+/// Returns the resident size of this process in bytes, on Linux.
+pub fn resident() -> Option<u64> {
+    let pages: u64 = portable::read_text("/proc/self/statm").ok()?.split_whitespace().nth(1)?.parse().ok()?;
+    Some(pages * rustix::param::page_size() as u64)
+}
+
 /// Limits the memory that this process may allocate. A larger request then fails at once and is reported; otherwise the
 /// machine would become slow and kill some process.
 pub fn limit_memory(bytes: u64) {

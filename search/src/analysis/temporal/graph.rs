@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use ahash::AHashMap;
-use framework::testing::{Outcome, Predicate, View, guard};
+use framework::testing::{Locals, Outcome, Predicate, View, guard};
 use hashbrown::HashTable;
 use supervisor::Progress;
 
@@ -11,15 +11,11 @@ use super::steps::{Halt, Move, Place, Step, Stepper};
 use crate::assumption;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
-use crate::storage::space::{ComponentId, Fault};
+use crate::storage::space::{ComponentId, Fault, GROWTH_BYTES};
 use crate::strategy::engine::{Ending, Found};
 
-/// The states whose handlers run together.
+/// The states whose handlers run together, between two checks of the limits. Large nodes are checked after each state.
 const BATCH: u32 = 256;
-
-/// The bytes that a state and a step need, here and in the analyses.
-const STATE_BYTES: usize = 72;
-const EDGE_BYTES: usize = 16;
 
 /// The label of a step with a crash or a loss, which never has to happen.
 pub(super) const FAULT: u32 = u32::MAX;
@@ -120,7 +116,9 @@ impl<'s> Graph<'s> {
                     self.verdict = verdict;
                     return self.exclude(state);
                 }
-                batch_end = level_end.min(state + BATCH);
+                let locals = self.stepper.engine.space.state_ref(self.words(state));
+                let is_large = (0..locals.len()).any(|node| locals.local(node).encode().is_ok_and(|bytes| bytes.len() > GROWTH_BYTES));
+                batch_end = level_end.min(state + if is_large { 1 } else { BATCH });
                 self.learn(state..batch_end)?;
             }
             if self.status[state as usize] == Status::Expanded {
@@ -211,8 +209,13 @@ impl<'s> Graph<'s> {
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        let states = self.status.len() * STATE_BYTES + self.words.len() * 8;
-        self.stepper.engine.space.bytes() + (self.stepper.bytes + states + self.edges.len() * EDGE_BYTES) as u64
+        let graph = self.status.len() * 24 + size_of_val(&self.words[..]) + size_of_val(&self.edges[..]);
+        self.stepper.engine.space.bytes() + (self.stepper.bytes + graph) as u64
+    }
+
+    /// Returns the bytes that the analyses will need.
+    fn reserve(&self) -> u64 {
+        (self.status.len() * 48 + self.edges.len() * 8) as u64
     }
 
     fn budget_spent(&self) -> Option<Verdict> {
@@ -224,7 +227,7 @@ impl<'s> Graph<'s> {
         }
         if engine.settings.max_states.is_some_and(|max| states > max) {
             Some(Verdict::BudgetSpent(Budget::States))
-        } else if bytes >= max_bytes || self.edges.len() >= 1 << 31 {
+        } else if engine.memory.room(bytes) < self.reserve() || self.edges.len() >= 1 << 31 {
             Some(Verdict::BudgetSpent(Budget::Memory))
         } else {
             engine.budget_spent(&[], false)

@@ -130,7 +130,9 @@ impl<'s> Stepper<'s> {
         misses.sort_unstable();
         misses.dedup_by_key(|(miss, _)| *miss);
         let (misses, places): (Vec<Miss>, Vec<usize>) = misses.into_iter().unzip();
-        let faults = self.engine.resolve(&misses, Peers::none()).expect("there are no peers to lose");
+        // What is left is computed when its state is expanded.
+        let batch = self.engine.next_batch(&mut &misses[..]).unwrap_or_default();
+        let faults = self.engine.resolve(batch, Peers::none()).expect("there are no peers to lose");
         let Some(fault) = faults.into_iter().next() else { return Ok(()) };
         let place = places[misses.partition_point(|miss| *miss < fault.miss)];
         Err((fault, place))

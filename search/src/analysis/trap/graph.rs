@@ -48,8 +48,8 @@ impl Graph {
             marks[state as usize].fetch_or(mark, Ordering::Relaxed);
         };
         for_each_where(bfs, std::slice::from_ref(goal), |here| mark(numbers.of(here.state), GOAL))?;
-        // Each state has marks.
-        let predecessors = Predecessors::of(bfs, &numbers, 1, true, |from, step| match step {
+        // Each state has marks, and a place on the stack of a sweep.
+        let predecessors = Predecessors::of(bfs, &numbers, 5, true, |from, step| match step {
             Step::To(_) => {}
             Step::Out => mark(from, OPEN),
             Step::None => mark(from, AT_REST),
@@ -74,6 +74,10 @@ impl Graph {
                     graph.open += 1;
                     graph.open_unfinished += u64::from(!finishes);
                     open.push((finishes, mix(hash), visit.state));
+                    if open.len() == 16 * SAMPLES {
+                        open.sort_unstable();
+                        open.truncate(SAMPLES);
+                    }
                 }
                 if marks & (FINISHES | MAYBE) != 0 {
                     graph.unknown += u64::from(!finishes);

@@ -10,6 +10,7 @@
 mod check;
 mod expand;
 mod findings;
+mod recheck;
 mod resume;
 mod storage;
 mod waiting;

@@ -6,13 +6,13 @@ use framework::testing::ReadSet;
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
+use super::recheck::Change;
 use super::{Bfs, Position};
 use crate::model::state::State;
 use crate::storage::checkpoint::Resumed;
 use crate::storage::failure::Fallible;
 use crate::storage::space::ComponentId;
 use crate::storage::visited::{LevelPart, Shard, ShardParts, StateIndex};
-use crate::strategy::properties::{Changed, Finding, Role};
 
 /// The progress of a search. The order of the fields is part of the file format.
 #[derive(Serialize, Deserialize)]
@@ -62,7 +62,7 @@ impl Bfs<'_> {
     pub(crate) fn resume(&mut self, starts: &[State]) -> Fallible<Position> {
         let Self { engine, storage, .. } = self;
         let Some(files) = &mut storage.files else { return Ok(Position::new(starts)) };
-        let Some(Resumed { search: saved, is_other_build, faults }) = files.resume::<Saved>(engine)? else {
+        let Some(Resumed { search: saved, faults }) = files.resume::<Saved>(engine)? else {
             return Ok(Position::new(starts));
         };
         if (faults > 0) != saved.position.findings.panicked.is_some() {
@@ -85,42 +85,11 @@ impl Bfs<'_> {
             // By the threads that free this memory later, for which the allocator keeps it.
             engine.pool.run(|| storage.shards.par_iter_mut().try_for_each(wake))?;
         }
-        let refusal = files.other_predicates();
-        if is_other_build && !self.predicates_agree(&saved.position)? {
-            return Err(refusal.into());
+        let (other_handlers, other_predicates) = (files.other_handlers(), files.other_predicates());
+        match self.recheck(&saved.position)? {
+            None => Ok(saved.position),
+            Some(Change::Handlers) => Err(other_handlers.into()),
+            Some(Change::Predicates) => Err(other_predicates.into()),
         }
-        Ok(saved.position)
-    }
-
-    /// Checks all visited states again. Returns whether the findings are those of the checkpoint.
-    fn predicates_agree(&mut self, at: &Position) -> Fallible<bool> {
-        let (engine, properties) = (&self.engine, &self.engine.properties);
-        let (violated, goals) = (at.findings.violated, &at.findings.goals);
-        let make = || (true, vec![0; engine.pruned.len()]);
-        let checked = self.try_for_each_shard(make, |(agree, pruned), shard| {
-            properties.with_evaluator(|evaluator| {
-                self.try_for_each_state_of(shard, |visit| {
-                    if visit.state.is_multiple_of(1 << 12) {
-                        engine.settings.supervision.still_works();
-                    }
-                    let is_start = engine.starts.iter().any(|start| start == visit.ids);
-                    let role = if is_start { Role::Start } else { Role::Reached };
-                    // Only the unfinished level can have findings.
-                    let is_last = visit.depth > at.depth;
-                    match evaluator.check(properties, &engine.space, visit.ids, Changed::Everything, role) {
-                        None => *agree &= violated.iter().chain(goals).all(|found| found.2 != visit.state),
-                        Some(Finding::Pruned(prune)) => pruned[prune] += 1,
-                        Some(Finding::Violates(_)) => *agree &= is_last && violated.is_some(),
-                        Some(Finding::Matches(_)) => *agree &= is_last && !goals.is_empty(),
-                        Some(Finding::Panics(..)) => *agree = false,
-                    }
-                })
-            })
-        })?;
-        let pruned = (0..engine.pruned.len())
-            .map(|prune| checked.iter().map(|(_, pruned)| pruned[prune]).sum::<u64>());
-        let agree = checked.iter().all(|(agree, _)| *agree) && pruned.eq(engine.pruned.iter().copied());
-        self.engine.properties.settle();
-        Ok(agree)
     }
 }

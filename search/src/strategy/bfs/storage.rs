@@ -127,7 +127,7 @@ impl<'s> Storage<'s> {
     /// Returns whether there is room for the states of more rounds before it has to be known which are new.
     pub(super) fn collects(&self, engine: &Engine<'_>) -> bool {
         self.spilled
-            && engine.bytes(&self.shards) < engine.max_memory()
+            && !engine.memory.is_full(engine.bytes(&self.shards), true)
             && !self.shards.iter().any(Shard::is_full)
     }
 
@@ -171,7 +171,7 @@ impl<'s> Storage<'s> {
     /// Spills all states to disk, if the search has a folder and memory has been full.
     pub(super) fn spill(&mut self, engine: &Engine<'_>, frontier: &[LevelPart]) -> Fallible<()> {
         if let Some(files) = &self.files
-            && (self.spilled || engine.bytes(&self.shards) >= engine.max_memory())
+            && (self.spilled || engine.memory.is_full(engine.bytes(&self.shards), false))
         {
             self.spilled = true;
             let rest = |(shard, part): (&mut Shard, &LevelPart)| {

@@ -9,7 +9,7 @@ use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss, Successor};
 use crate::storage::visited::StateIndex;
-use crate::strategy::engine::{Ending, Found, Path, RESOLVE_MAX};
+use crate::strategy::engine::{Ending, Found, Path};
 
 impl Bfs<'_> {
     /// Works out the steps that wait for it, and takes them.
@@ -150,7 +150,8 @@ impl Bfs<'_> {
         let mut misses = self.storage.peers.concat(misses)?;
         misses.sort();
         misses.dedup();
-        for some in misses.chunks(RESOLVE_MAX) {
+        let mut rest = &misses[..];
+        while let Some(some) = self.engine.next_batch(&mut rest) {
             if faults.iter().any(|fault| fault.kind == FaultKind::Hung) {
                 break;
             }

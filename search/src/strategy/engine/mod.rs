@@ -1,5 +1,6 @@
 //! The parts that all strategies share: the tables, the threads, the limits, and the final report.
 
+pub(crate) mod memory;
 pub(crate) mod pool;
 pub(crate) mod tally;
 
@@ -21,6 +22,7 @@ use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers};
 use crate::storage::space::{ComponentId, EventId, Fault, FaultKind, Miss, Space, SpaceError};
 use crate::storage::visited::Shard;
+use crate::strategy::engine::memory::Gauge;
 use crate::strategy::engine::pool::Pool;
 use crate::strategy::engine::tally::Tally;
 use crate::strategy::properties::Properties;
@@ -36,7 +38,10 @@ const TABLES_MIN: u64 = 64 << 20;
 pub(crate) const VACUITY_STATES: u64 = 10;
 
 /// The steps that are worked out before the budgets are looked at again.
-pub(crate) const RESOLVE_MAX: usize = 1 << 15;
+const RESOLVE_MAX: usize = 1 << 15;
+
+/// The encoded bytes of the nodes of those steps, however low the memory limit.
+const BATCH_BYTES_MIN: u64 = 256 << 10;
 
 /// A change to the tables. A checkpoint has these in place of the tables.
 #[derive(Serialize, Deserialize)]
@@ -92,7 +97,7 @@ pub(crate) struct Engine<'s> {
     /// The states that each prune has cut.
     pub(crate) pruned: Vec<u64>,
     pub(crate) stats: Stats,
-    max_memory: u64,
+    pub(crate) memory: Gauge,
     /// The number of handler calls after which the budget of states counts as spent.
     pub(crate) max_handler_calls: u64,
     /// Whether the search stops as soon as [`Space::is_reducible`].
@@ -151,13 +156,26 @@ impl<'s> Engine<'s> {
             starts: ids,
             pruned: vec![0; settings.prunes.len()],
             stats: Stats::default(),
-            max_memory: settings.max_memory.unwrap_or_else(supervisor::default_limit),
+            memory: Gauge::new(settings.max_memory.unwrap_or_else(supervisor::default_limit)),
             max_handler_calls: u64::MAX,
             until_reducible: false,
             learned: None,
             compared: Vec::new(),
             settings,
         })
+    }
+
+    /// Takes from `misses` the steps to compute before the budgets are checked again. Each may make a copy of its node, whose heap can be
+    /// thirty times its bytes. The result is the same in every process.
+    pub(crate) fn next_batch<'m>(&self, misses: &mut &'m [Miss]) -> Option<&'m [Miss]> {
+        let mut room = self.settings.max_memory.map_or(u64::MAX, |limit| (limit / 512).max(BATCH_BYTES_MIN));
+        let fitting = misses.iter().take(RESOLVE_MAX).take_while(|Miss { node, component, .. }| {
+            let local = &self.space.nodes[*node as usize].locals[self.space.local_of(*node as usize, *component) as usize];
+            let left = room.saturating_sub(local.bytes.len() as u64 + 32);
+            std::mem::replace(&mut room, left) > 0
+        });
+        let count = fitting.count();
+        misses.split_off(..count).filter(|batch| !batch.is_empty())
     }
 
     /// Computes steps, as [`Space::resolve`]. All processes compute the same ones, and must get the same results.
@@ -207,7 +225,7 @@ impl<'s> Engine<'s> {
 
     /// Returns the bytes that may be used.
     pub(crate) fn max_memory(&self) -> u64 {
-        self.max_memory
+        self.memory.limit
     }
 
     /// Returns the bytes in use.
@@ -230,9 +248,9 @@ impl<'s> Engine<'s> {
             return Some(Verdict::BudgetSpent(Budget::Time));
         }
         let memory_is_spent = if on_disk {
-            self.space.bytes() >= (self.max_memory / 4 * 3).max(TABLES_MIN)
+            self.space.bytes() >= (self.memory.limit / 4 * 3).max(TABLES_MIN) || self.memory.is_exceeded()
         } else {
-            self.bytes(shards) >= self.max_memory
+            self.memory.is_full(self.bytes(shards), false)
         };
         if memory_is_spent || shards.iter().any(Shard::is_full) {
             return Some(Verdict::BudgetSpent(Budget::Memory));

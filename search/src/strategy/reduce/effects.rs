@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::stop::Stop;
 use crate::storage::peers::Peers;
 use crate::storage::space::{ComponentId, EventId, Fault, Miss, Space};
-use crate::strategy::engine::{Engine, RESOLVE_MAX};
+use crate::strategy::engine::Engine;
 
 /// The number of a message that can be delivered.
 pub(super) type MessageId = u16;
@@ -276,7 +276,8 @@ impl Effects {
         mut misses: Vec<Miss>,
     ) -> Result<Option<Fault>, Stop> {
         misses.sort_unstable();
-        for some in misses.chunks(RESOLVE_MAX) {
+        let mut rest = &misses[..];
+        while let Some(some) = engine.next_batch(&mut rest) {
             for fault in engine.resolve(some, peers)? {
                 if fault.kind.ends_at_once() {
                     return Ok(Some(fault));
@@ -338,7 +339,7 @@ impl Effects {
 const EFFECT_BYTES: usize = 128;
 
 /// Returns a step, and then the crashes that may interrupt its handler.
-fn with_crashes(space: &Space, miss: Miss) -> impl Iterator<Item = Miss> {
+pub(super) fn with_crashes(space: &Space, miss: Miss) -> impl Iterator<Item = Miss> {
     let may_crash = space.may_crash(miss.node as usize) && !space.crashes(miss.event);
     let layers = if may_crash { space.layers } else { 1 };
     (0..layers).map(move |layer| Miss { event: space.in_layer(miss.event, layer), ..miss })
