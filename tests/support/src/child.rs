@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
-use std::time::Instant;
 
 use framework::testing::guard;
 use supervisor::{Capture, Child, Supervision};
@@ -89,10 +88,10 @@ fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> 
         given_seed: request.seed_was_given.then_some(request.seed),
         states: test.states,
         // The search reaches its limit, with a verdict, before the process reaches its own.
-        search_memory: (request.memory_mib << 20) / 2,
+        search_memory: (request.memory_mib << 20) / 4 * 3,
         threads: request.threads,
         handler_time: HANDLER_TIME.mul_f64(request.time),
-        until: Instant::now() + test.backstop.mul_f64(request.time * SHARE_OF_RUNS),
+        time_of_runs: test.backstop.mul_f64(request.time * SHARE_OF_RUNS),
         supervision,
         reporter: Arc::new(Reporter::new(child, request.live.clone())),
         corpus: request.corpus.clone(),

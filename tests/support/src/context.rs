@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use format::StageRecord;
 use framework::testing::predicate::Rule;
@@ -34,8 +34,8 @@ pub(crate) struct Context {
     pub(crate) threads: Option<usize>,
     /// The time after which a handler that has not returned is reported.
     pub(crate) handler_time: Duration,
-    /// The time at which runs are stopped: shortly before the process would be.
-    pub(crate) until: Instant,
+    /// The time after which runs are stopped: shortly before the process would be.
+    pub(crate) time_of_runs: Duration,
     pub(crate) supervision: &'static Supervision,
     pub(crate) reporter: Arc<Reporter>,
     /// The file that keeps the failing trace of the test, if there is one.

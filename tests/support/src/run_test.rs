@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock, PoisonError, Weak};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use framework::testing::System;
 use framework::testing::predicate::Rule;
 use runner::{Ending, Mode, Observer, Run, Running, RunningHandler, Settings};
 use search::State;
-use supervisor::{Activity, FatalInput, Noted, Supervision};
+use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 
 use crate::context::Context;
 use crate::failed::{Failed, Failure};
@@ -117,7 +117,7 @@ impl RunTest {
         let test_goes_on = Arc::new(AtomicBool::new(true));
         let (running, alive) = (run.running(), Arc::downgrade(&test_goes_on));
         let (reporter, retry) = (Arc::clone(&self.context.reporter), self.retry.clone());
-        let until = self.context.until;
+        let until = self.context.time_of_runs;
         thread::spawn(move || {
             if let Some(failure) = watch(&running, &alive, limit, until) {
                 let traced = calls.filter(|_| retry.hung.is_none()).and_then(|calls| {
@@ -165,18 +165,32 @@ fn note(handler: Option<&RunningHandler>, call: Option<u64>, supervision: &'stat
     drop(ManuallyDrop::into_inner(NOTED.replace(ManuallyDrop::new(noted))));
 }
 
+/// The time that this process has used since its first run. Each test has its own process.
+fn time_of_test() -> Duration {
+    static WATCH: LazyLock<Mutex<Stopwatch>> = LazyLock::new(|| Mutex::new(Stopwatch::of_this_process()));
+    WATCH.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
+}
+
 /// Waits until a handler hangs; returns `None` when the test is over. Stops a run that would not end in time, while it can
 /// still say what keeps it busy.
-fn watch(running: &Running, alive: &Weak<AtomicBool>, limit: Duration, until: Instant) -> Option<Failure> {
+fn watch(running: &Running, alive: &Weak<AtomicBool>, limit: Duration, until: Duration) -> Option<Failure> {
+    // The moment since which some handler has been running, and the test's time then.
+    let mut since = (Instant::now(), time_of_test());
     loop {
         thread::sleep(LOOK);
-        if Instant::now() > until {
+        let now = time_of_test();
+        if now > until {
             running.stop();
         }
         if !alive.upgrade()?.load(Ordering::Relaxed) {
             return None;
         }
-        if let Some(hung) = running.handlers().into_iter().find(|handler| handler.elapsed() > limit) {
+        let age = since.0.elapsed();
+        let Some(hung) = running.handlers().into_iter().find(|handler| handler.elapsed() >= age) else {
+            since = (Instant::now(), now);
+            continue;
+        };
+        if now - since.1 > limit {
             let what = match &hung.event {
                 Some(event) => format!("{event}, and the handler"),
                 None => format!("init of {}", hung.node),
