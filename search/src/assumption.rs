@@ -23,11 +23,15 @@ pub(crate) fn apply(settings: &mut Settings, assumption: &Predicate) {
     settings.prunes.insert(0, assumption.not().named(format!("{PREFIX}{}", assumption.name())));
     for invariant in &mut settings.invariants {
         let (inner, assumption) = (invariant.clone(), assumption.clone());
-        *invariant = Predicate::new(invariant.name(), move |view| unless(&assumption, view, true, &|| inner.check(view)));
+        *invariant = Predicate::new(invariant.name(), move |view| {
+            unless(&assumption, view, true, &|| inner.check(view))
+        });
     }
     for invariant in &mut settings.step_invariants {
         let (inner, assumption) = (invariant.clone(), assumption.clone());
-        *invariant = StepPredicate::new(invariant.name(), move |step| unless(&assumption, step.after, true, &|| inner.check(step)));
+        *invariant = StepPredicate::new(invariant.name(), move |step| {
+            unless(&assumption, step.after, true, &|| inner.check(step))
+        });
     }
     settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, assumption));
 }
@@ -40,7 +44,12 @@ pub(crate) fn restricted(goal: &Predicate, assumption: &Predicate) -> Predicate 
 
 /// Returns the outcome of a property, or `harmless` in an excluded state. The assumption is evaluated only if it matters, so that
 /// cached answers depend on no more nodes than before.
-fn unless(assumption: &Predicate, view: &View<'_>, harmless: bool, property: &dyn Fn() -> Outcome) -> Outcome {
+fn unless(
+    assumption: &Predicate,
+    view: &View<'_>,
+    harmless: bool,
+    property: &dyn Fn() -> Outcome,
+) -> Outcome {
     match guard::catch(property) {
         Ok(outcome) if outcome.is_ok() == harmless => outcome,
         _ if !assumption.check(view).is_ok() => harmless.into(),

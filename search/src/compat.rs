@@ -36,7 +36,12 @@ pub fn bfs_from(starts: &[State], settings: &Settings) -> Results {
     BreadthFirst::new(settings).run(starts).results
 }
 
-#[doc = include_str!("../docs/together.md")]
+/// Searches together with other processes, which all call this with the same arguments. Returns the results, which are those of
+/// [`bfs`] in each of them, and the share of each process. See `docs/large-searches.md`.
+///
+/// # Errors
+///
+/// When another process is lost, or computes something else.
 pub fn bfs_with(peers: &Peers, start: &State, settings: &Settings) -> Result<(Results, Vec<Share>), Lost> {
     let searched = BreadthFirst::new(settings).run_with(slice::from_ref(start), peers)?;
     Ok((searched.results, searched.shares))
@@ -56,7 +61,7 @@ pub fn bfs_on_disk(starts: &[State], settings: &Settings, disk: &Disk) -> Result
     BreadthFirst::new(settings).run_on_disk(starts, disk).map(|searched| searched.results)
 }
 
-#[doc = include_str!("../docs/finish.md")]
+/// Decides whether a goal is reachable from every reachable state. See [`FinishAnswer`](crate::FinishAnswer) and `docs/liveness.md`.
 ///
 /// Goals and stuck states of the settings are ignored; invariants are checked as always.
 pub fn can_always_finish(start: &State, settings: &Settings, goal: &Predicate) -> CanFinish {

@@ -146,7 +146,11 @@ trait AnyMonitor: Send + Sync {
 impl Monitor {
     /// A monitor that the results of the clients are linearizable.
     pub fn linearizable<S: Specification>(specification: S) -> Self {
-        Self { name: "results are linearizable".into(), inner: Arc::new(Linearizable(specification)), history: None }
+        Self {
+            name: "results are linearizable".into(),
+            inner: Arc::new(Linearizable(specification)),
+            history: None,
+        }
     }
 
     pub(crate) fn of_history(name: String, history: Arc<dyn AnyHistory>) -> Self {

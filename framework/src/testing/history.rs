@@ -142,7 +142,11 @@ impl<H: Data> AnyHistory for Checked<H> {
         bytes_of(&self.variable.initial)
     }
 
-    fn step(&self, value: &[u8], (before, event, after): (&Local, &Event, &Local)) -> Result<Vec<u8>, String> {
+    fn step(
+        &self,
+        value: &[u8],
+        (before, event, after): (&Local, &Event, &Local),
+    ) -> Result<Vec<u8>, String> {
         let is_init = after.up && matches!(before.suspended(), Some(Stimulus::Init));
         if after.is_choosing() || is_init {
             return Ok(value.to_vec());
@@ -167,6 +171,8 @@ fn bytes_of<H: Data>(value: &H) -> Result<Vec<u8>, String> {
     if format!("{restored:?}") == format!("{value:?}") {
         Ok(bytes)
     } else {
-        Err(format!("the history {value:?} is {restored:?} after serialization; remove `serde(skip)` and the like"))
+        Err(format!(
+            "the history {value:?} is {restored:?} after serialization; remove `serde(skip)` and the like"
+        ))
     }
 }

@@ -155,7 +155,8 @@ pub(crate) fn step(
 /// Checks the invariant of a monitor's history variable in a state. Other monitors judge steps only.
 pub(crate) fn check(monitor: &Monitor, residual: &[u8], view: &View<'_>) -> Result<Outcome, String> {
     let Some(history) = monitor.history() else { return Ok(Outcome::holds()) };
-    guard::catch(|| history.check(&Knowledge::read(residual).residual, view)).unwrap_or_else(|panic| Err(panic.text))
+    guard::catch(|| history.check(&Knowledge::read(residual).residual, view))
+        .unwrap_or_else(|panic| Err(panic.text))
 }
 
 /// Returns whether one of some monitors has a history variable, and so must see every event.
@@ -206,7 +207,9 @@ impl<'m> Follower<'m> {
             .collect();
         let first = guard::catch(|| {
             if let Some(history) = monitor.history() {
-                return Ok(Knowledge { held: Vec::new(), residual: history.initial()? }.write(Outcome::holds()));
+                return Ok(
+                    Knowledge { held: Vec::new(), residual: history.initial()? }.write(Outcome::holds())
+                );
             }
             let started = |workers| monitor.initial(workers).map_err(|error| error.to_string());
             let MonitorStep { residual, mut outcome } = started(&workers)?;

@@ -157,8 +157,14 @@ impl Query {
     /// [omission](crate::Omission::Unchecked).
     pub fn require(&mut self, requirements: &Requirements) {
         self.assumptions.extend_from_slice(&requirements.assumptions);
-        let leads_to = requirements.leads_to.iter().cloned().map(|(trigger, response)| Liveness::LeadsTo(trigger, response));
-        for property in leads_to.chain(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways)) {
+        let leads_to = requirements
+            .leads_to
+            .iter()
+            .cloned()
+            .map(|(trigger, response)| Liveness::LeadsTo(trigger, response));
+        for property in
+            leads_to.chain(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways))
+        {
             self.liveness.push(property);
             if self.validate().is_err() {
                 self.unchecked.extend(self.liveness.pop().as_ref().map(Liveness::name));
@@ -168,7 +174,8 @@ impl Query {
 
     /// Returns whether liveness needs an explicit graph, and not only the visited states.
     fn needs_graph(&self) -> bool {
-        let is_simple = |property: &Liveness| matches!(property, Liveness::CanFinish(_) | Liveness::Eventually(_));
+        let is_simple =
+            |property: &Liveness| matches!(property, Liveness::CanFinish(_) | Liveness::Eventually(_));
         let has_assumptions = !self.assumptions.is_empty() && !self.liveness.is_empty();
         self.losses.is_some() || has_assumptions || !self.liveness.iter().all(is_simple)
     }

@@ -32,7 +32,7 @@ pub enum Omission {
     SkippedField(String),
     /// A sentence on a type that cannot be decoded. Its values are searched as they are, and cannot be deployed.
     Undecodable(String),
-    /// An invariant or monitor that applied to no node, or to none that ever changed.
+    /// An invariant or monitor that applied to no node, or to none that ever changed; a leads-to whose trigger never holds.
     Vacuous(String),
     /// The states that violate the assumption with this name.
     Assumed(String),
@@ -71,7 +71,9 @@ impl fmt::Display for Omission {
             Self::Assumed(name) => write!(f, "states that violate the assumption `{name}`"),
             Self::Losses(0) => f.write_str("lost messages, for liveness"),
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
-            Self::Unchecked(name) => write!(f, "the property `{name}`, which needs a plain breadth-first search"),
+            Self::Unchecked(name) => {
+                write!(f, "the property `{name}`, which needs a plain breadth-first search")
+            }
         }
     }
 }
@@ -133,8 +135,10 @@ pub(super) fn inapplicable(settings: &Settings, start: &State) -> Vec<String> {
         invariant.is_of_node() && start.addresses().iter().copied().all(at)
     });
     let workers = || start.locals.iter().filter_map(|local| local.node.as_worker());
-    let monitors =
-        settings.monitors.iter().filter(|monitor| monitor.history().is_none() && !workers().any(|worker| monitor.observes(worker)));
+    let monitors = settings
+        .monitors
+        .iter()
+        .filter(|monitor| monitor.history().is_none() && !workers().any(|worker| monitor.observes(worker)));
     let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
     names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
 }

@@ -107,9 +107,14 @@ impl Query {
             }
         };
         if self.liveness.is_empty() && self.settings.stuck.is_none() {
-            refuse(&[Feature::Losses], "a check of deadlock or liveness, since safety always covers loss", &[Feature::Losses])?;
+            refuse(
+                &[Feature::Losses],
+                "a check of deadlock or liveness, since safety always covers loss",
+                &[Feature::Losses],
+            )?;
         }
-        let liveness: Vec<Feature> = self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
+        let liveness: Vec<Feature> =
+            self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
         if self.strategy.samples() {
             refuse(&liveness, "all states", &[strategy])?;
             refuse(&[Symmetry, Reduce, Checkpoint, Processes], "a breadth-first search", &[strategy])?;
@@ -120,7 +125,11 @@ impl Query {
         }
         refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
         refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
-        refuse(&[Livelock, Feature::LeadsTo, Feature::EventuallyAlways], "runs that no bound cuts short", &[Feature::Prune])?;
+        refuse(
+            &[Livelock, Feature::LeadsTo, Feature::EventuallyAlways],
+            "runs that no bound cuts short",
+            &[Feature::Prune],
+        )?;
         refuse(&[Checkpoint], "a single process", &[Processes])?;
         refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
         let single = [&[UntilGoal], &liveness[..], &[Checkpoint, Processes]].concat();

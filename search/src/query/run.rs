@@ -4,13 +4,14 @@ use framework::testing::Predicate;
 use trace::numbers::counted;
 
 use super::keep_going::keep_going;
+use super::omission::Omission;
 use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
 use super::{DEFAULT_STATES, Liveness, Query, Strategy, omission};
 use crate::analysis::livelock::livelock;
 use crate::analysis::temporal::{self, Checked};
-use crate::assumption;
 use crate::analysis::trap::{CanFinish, FinishAnswer, can_always_finish_within};
+use crate::assumption;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
@@ -89,7 +90,10 @@ impl Query {
     /// Returns the reason why the query makes no sense for these states.
     fn objection(&self, starts: &[State], settings: &Settings) -> Option<String> {
         if self.losses.is_some_and(|_| !starts[0].links().may_lose()) {
-            return Some(format!("{} links lose no messages; choose other links, or allow no losses", starts[0].links()));
+            return Some(format!(
+                "{} links lose no messages; choose other links, or allow no losses",
+                starts[0].links()
+            ));
         }
         let name = starts.iter().find_map(|start| assumption::violated(settings, &start.view()))?;
         Some(format!("the assumption `{name}` does not hold at the start, so it excludes every execution"))
@@ -162,7 +166,10 @@ impl Run<'_> {
                 };
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
-                    inapplicable = omission::inapplicable(if query.assumptions.is_empty() { settings } else { &query.settings }, &starts[0]);
+                    inapplicable = omission::inapplicable(
+                        if query.assumptions.is_empty() { settings } else { &query.settings },
+                        &starts[0],
+                    );
                 }
                 results
             };
@@ -203,7 +210,8 @@ impl Run<'_> {
         for (number, goal) in (1..).zip(&query.reachable) {
             let folder = |disk: &Disk| Disk::new(disk.folder.join(format!("goal-{number}"))).or_resume();
             let (disk, mut details) = (query.disk.as_ref().map(folder), Ok(Details::default()));
-            let goal = query.assumptions.iter().fold(goal.clone(), |goal, it| assumption::restricted(&goal, it));
+            let goal =
+                query.assumptions.iter().fold(goal.clone(), |goal, it| assumption::restricted(&goal, it));
             let found = self.again(&self.settings.clone().goal(goal.clone()), &mut |starts, settings| {
                 split(query.search(starts, settings, disk.as_ref()), &mut details)
             });
@@ -246,14 +254,18 @@ impl Run<'_> {
     /// Checks deadlocks and all liveness properties on one graph.
     fn check_graph(&self, report: &mut Report) {
         let Query { liveness, losses, .. } = self.query;
-        if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) || !report.missed_goals.is_empty() {
+        if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
+            || !report.missed_goals.is_empty()
+        {
             return;
         }
         let mut answers = Vec::new();
         let found = self.again(&self.settings, &mut |starts, settings| {
-            let Checked { results, can_finish, notes } = temporal::check(starts, settings, liveness, *losses);
+            let Checked { results, can_finish, notes, vacuous } =
+                temporal::check(starts, settings, liveness, *losses);
             answers = can_finish;
             report.notes.extend(notes);
+            report.omissions.extend(vacuous.into_iter().map(Omission::Vacuous));
             results
         });
         if !matches!(found.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
@@ -265,13 +277,22 @@ impl Run<'_> {
         let states = counted(found.stats.states, "state");
         if found.verdict != Verdict::Exhausted {
             report.notes.push(format!("liveness is not decided after {states}"));
+            if report.results.verdict == Verdict::Exhausted {
+                report.omissions.insert(0, Omission::States(found.stats.states));
+            }
             report.results.verdict = found.verdict;
             return;
         }
-        report.notes.extend(losses.map(|lost| format!("with up to {} lost, there are {states}", counted(lost.into(), "message"))));
+        report.notes.extend(
+            losses.map(|lost| {
+                format!("with up to {} lost, there are {states}", counted(lost.into(), "message"))
+            }),
+        );
         report.notes.extend(liveness.iter().filter_map(|property| match property {
             Liveness::CanFinish(_) => None,
-            Liveness::Eventually(goal) => Some(format!("no livelock: every fair run reaches `{}`", goal.name())),
+            Liveness::Eventually(goal) => {
+                Some(format!("no livelock: every fair run reaches `{}`", goal.name()))
+            }
             _ => Some(format!("holds in every fair run: {}", property.name())),
         }));
     }

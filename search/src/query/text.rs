@@ -45,7 +45,7 @@ impl Report {
         self.details.reach.iter().for_each(|reach| add(reach.to_string()));
         self.details.reduction.iter().for_each(|reduction| add(one_line(&format!("reduction: {reduction}"))));
         match results.stats.states {
-            0 if results.verdict.is_failure() => {
+            0 if results.verdict.is_failure() && !matches!(results.verdict, Verdict::Refused { .. }) => {
                 add("the nodes could not be started, so no state was visited".to_owned())
             }
             0 => add("no state was visited".to_owned()),

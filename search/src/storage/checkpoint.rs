@@ -36,6 +36,7 @@ const VERSION: u32 = 3;
 pub(crate) struct Files {
     folder: PathBuf,
     pub(crate) store: Arc<Store>,
+    _lock: Lock,
     identity: Identity,
     interval: Duration,
     saved: Instant,
@@ -47,6 +48,15 @@ pub(crate) struct Files {
     pub(crate) plan: Plan,
     /// The checkpoint to resume from.
     last: Option<Checkpoint>,
+}
+
+/// The lock on the file of states. Closing the file would not release it while a child that another thread has just forked has a copy.
+struct Lock(File);
+
+impl Drop for Lock {
+    fn drop(&mut self) {
+        let _released_at_exit = self.0.unlock();
+    }
 }
 
 /// Everything on which the states, their order and the findings of a search depend.
@@ -110,6 +120,7 @@ impl Files {
             Err(TryLockError::WouldBlock) => return Err(DiskError::InUse(folder)),
             Err(TryLockError::Error(error)) => return Err(DiskError::io(&states, error)),
         }
+        let lock = Lock(file.try_clone().map_err(io(&states))?);
         if !disk.resume && (checkpoint.exists() || file.metadata().map_err(io(&states))?.len() > 0) {
             return Err(DiskError::Occupied(folder));
         }
@@ -127,6 +138,7 @@ impl Files {
         let mut files = Self {
             folder,
             store: Arc::new(Store::new(states, file, end)),
+            _lock: lock,
             identity,
             interval: disk.interval,
             saved: Instant::now(),
@@ -275,7 +287,8 @@ fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option
     };
     let ((difference, tables), search): ((_, Option<Tables>), _) =
         postcard::take_from_bytes(rest).map_err(|_| damaged())?;
-    let last = tables.map(|tables| Checkpoint { tables, steps, version: found.version, search: search.to_vec() });
+    let last =
+        tables.map(|tables| Checkpoint { tables, steps, version: found.version, search: search.to_vec() });
     Ok((Plan { mode, difference }, last))
 }
 
@@ -369,11 +382,13 @@ fn hash_of_steps(space: &Space) -> u64 {
 /// replay compares only the steps that the checkpoint knows.
 pub(crate) fn is_crash_point(space: &Space, Miss { node, component, event }: Miss) -> bool {
     let node = node as usize;
-    let (before, event) = (&space.nodes[node].locals[space.local_of(node, component) as usize], space.event(node, event));
+    let (before, event) =
+        (&space.nodes[node].locals[space.local_of(node, component) as usize], space.event(node, event));
     let has_no_effect = || {
         let mut after = Local::clone(&before.local);
         let applied = after.apply(event.node(), event.transition());
-        applied.is_ok_and(|applied| applied.sent.is_empty()) && after.encode().is_ok_and(|bytes| *bytes == *before.bytes)
+        applied.is_ok_and(|applied| applied.sent.is_empty())
+            && after.encode().is_ok_and(|bytes| *bytes == *before.bytes)
     };
     // A panic is that of the whole handler, which is a step of its own.
     guard::catch(has_no_effect) == Ok(false)

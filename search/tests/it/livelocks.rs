@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use search::{Settings, Verdict};
+use search::{Budget, Settings, Verdict};
 
 use crate::brute_force::{
     Claim, Dice, End, Happening, Mishaps, Question, Switches, Table, World, enumerate_some, follow, table,
@@ -126,7 +126,12 @@ fn livelocks_are_where_brute_force_finds_runs_without_end() {
                 }
                 Verdict::Exhausted => {
                     assert_eq!((&answer.end, endless), (&End::Exhausted, 0));
+                    assert!(results.coverage.prunes.iter().all(|(_, cut)| *cut == 0));
                     none += 1;
+                }
+                Verdict::BudgetSpent(Budget::States) => {
+                    assert_eq!((&answer.end, endless), (&End::Exhausted, 0));
+                    assert!(results.coverage.prunes[0].1 > 0);
                 }
                 Verdict::BudgetSpent(_) => {
                     assert_eq!((&answer.end, endless), (&End::Depth, 0));

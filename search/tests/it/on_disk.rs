@@ -315,15 +315,6 @@ impl Node for Counter {
     fn on_timer(&mut self, (): (), _: &mut Context<u8, ()>) {}
 }
 
-/// Changes the hash of the program in a checkpoint: it follows the version, which is one byte.
-fn pretend_another_build(folder: &Path) {
-    let mut bytes = fs::read(folder.join("checkpoint")).unwrap();
-    bytes.truncate(bytes.len() - 8);
-    bytes[1] ^= 1;
-    bytes.extend(xxhash_rust::xxh3::xxh3_64(&bytes).to_le_bytes());
-    fs::write(folder.join("checkpoint"), bytes).unwrap();
-}
-
 #[test]
 fn another_build_resumes_only_if_it_behaves_the_same() {
     let mut system = System::new();
@@ -338,7 +329,6 @@ fn another_build_resumes_only_if_it_behaves_the_same() {
             .reduce(reduce)
             .run_on_disk(&starts, &disk)
             .unwrap();
-        pretend_another_build(folder.path());
         let (search, disk) = (BreadthFirst::new(&settings).reduce(reduce), disk.or_resume());
         for (build, culprit) in [(1, "a handler"), (2, "a handler"), (3, "a handler"), (4, "an invariant")] {
             BUILD.store(build, Ordering::Relaxed);

@@ -153,7 +153,7 @@ fn has_the_verdicts_of_brute_force() {
 }
 
 /// The lab's Raft with one command for each client, up to a term.
-fn raft(servers: u16, clients: u16, term: u64) -> ([State; 1], Settings) {
+pub(crate) fn raft(servers: u16, clients: u16, term: u64) -> ([State; 1], Settings) {
     let own = raft_lab::Raft
         .options()
         .into_iter()

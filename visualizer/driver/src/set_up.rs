@@ -48,7 +48,8 @@ pub(crate) fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, 
 
 /// Returns the lab's assumptions and liveness properties.
 pub(crate) fn requirements(lab: &dyn Lab, options: &LabOptions) -> Result<Requirements, NoScenario> {
-    guard::catch(|| lab.requirements(options)).map_err(|panic| NoScenario::Panicked { lab: lab.name(), text: panic.text })
+    guard::catch(|| lab.requirements(options))
+        .map_err(|panic| NoScenario::Panicked { lab: lab.name(), text: panic.text })
 }
 
 /// Returns the lab's hints for a guided search of a scenario.

@@ -54,8 +54,8 @@ pub use check::Check;
 #[cfg(feature = "cli")]
 pub use cli::{installed::installed_main, program::main};
 pub use framework::testing::{
-    Action, Bound, Guidance, HistoryVariable, Lab, LabOption, LabOptions as Options, Links, Outcome, Predicate, StepPredicate,
-    System, View, Workload, predicate,
+    Action, Bound, Guidance, HistoryVariable, Lab, LabOption, LabOptions as Options, Links, Outcome,
+    Predicate, StepPredicate, System, View, Workload, predicate,
 };
 pub use framework::{
     Address, Application, Client, Context, Data, Durable, Node, Part, TimerLength, linearizability, testing,

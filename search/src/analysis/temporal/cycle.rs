@@ -25,7 +25,8 @@ impl Graph<'_> {
 
     /// Returns the first of `candidates` that a fair run among the states `within` can visit again and again, with one round of it.
     pub(super) fn fair_cycle(&self, within: &[bool], candidates: &[u32]) -> Option<(u32, Vec<Edge>)> {
-        let left: Vec<bool> = within.iter().zip(&self.status).map(|(is, it)| !is || *it != Status::Expanded).collect();
+        let left: Vec<bool> =
+            within.iter().zip(&self.status).map(|(is, it)| !is || *it != Status::Expanded).collect();
         let rows = self.states().map(|state| self.fair(state).map(|edge| edge.to));
         let mut component = components::of(&Predecessors::of_rows(rows), &left);
         // A state that is alone may still have steps to itself.
@@ -40,7 +41,8 @@ impl Graph<'_> {
                 let mut steps = self.fair(state).filter(|edge| edge.label == label).peekable();
                 steps.peek().is_none() || steps.any(|edge| component[edge.to as usize] == own)
             };
-            is_fair[own as usize] = self.fair(states[0]).all(|edge| states.iter().any(|state| has_turn(edge.label, *state)));
+            is_fair[own as usize] =
+                self.fair(states[0]).all(|edge| states.iter().any(|state| has_turn(edge.label, *state)));
         }
         let begin = *candidates.iter().find(|state| is_fair[component[**state as usize] as usize])?;
         Some((begin, self.round(begin, &component)))
@@ -51,7 +53,9 @@ impl Graph<'_> {
         if self.is_deadlock(begin) {
             return Vec::new();
         }
-        let is_turn = |label: u32, edge: Edge| edge.label == label || self.fair(edge.to).all(|next| next.label != label);
+        let is_turn = |label: u32, edge: Edge| {
+            edge.label == label || self.fair(edge.to).all(|next| next.label != label)
+        };
         let mut waiting: Vec<u32> = self.fair(begin).map(|edge| edge.label).collect();
         let (mut round, mut here) = (Vec::new(), begin);
         while !waiting.is_empty() || here != begin {
@@ -73,7 +77,9 @@ impl Graph<'_> {
         let mut before: AHashMap<u32, (Edge, u32)> = AHashMap::new();
         let mut open = VecDeque::from([from]);
         while let Some(mut here) = open.pop_front() {
-            for &edge in self.fair(here).filter(|edge| component[edge.to as usize] == component[from as usize]) {
+            for &edge in
+                self.fair(here).filter(|edge| component[edge.to as usize] == component[from as usize])
+            {
                 if wanted(edge) {
                     let mut path = vec![edge];
                     while let Some((edge, earlier)) = before.get(&here) {

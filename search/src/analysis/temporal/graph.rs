@@ -117,7 +117,8 @@ impl<'s> Graph<'s> {
                     return self.exclude(state);
                 }
                 let locals = self.stepper.engine.space.state_ref(self.words(state));
-                let is_large = (0..locals.len()).any(|node| locals.local(node).encode().is_ok_and(|bytes| bytes.len() > GROWTH_BYTES));
+                let is_large = (0..locals.len())
+                    .any(|node| locals.local(node).encode().is_ok_and(|bytes| bytes.len() > GROWTH_BYTES));
                 batch_end = level_end.min(state + if is_large { 1 } else { BATCH });
                 self.learn(state..batch_end)?;
             }
@@ -199,7 +200,8 @@ impl<'s> Graph<'s> {
         let of = |state: &u32| &words[*state as usize * *width..][..*width];
         let hash = |words: &[ComponentId]| ahash::RandomState::with_seeds(1, 2, 3, 4).hash_one(words);
         let next = self.status.len() as u32;
-        let state = *index.entry(hash(new), |state| of(state) == new, |state| hash(of(state))).or_insert(next).get();
+        let state =
+            *index.entry(hash(new), |state| of(state) == new, |state| hash(of(state))).or_insert(next).get();
         if state == next {
             words.extend_from_slice(new);
             self.parents.push(parent);
@@ -223,7 +225,19 @@ impl<'s> Graph<'s> {
         let (expanded, max_bytes) = (self.ends.len() as u64, engine.max_memory());
         if expanded % (1 << 14) < u64::from(BATCH) {
             let (depth, elapsed) = (engine.stats.depth, engine.elapsed());
-            engine.report(|_| Progress { states, depth, frontier: states, expanded, probes: 0, bytes, max_bytes, elapsed }, &[]);
+            engine.report(
+                |_| Progress {
+                    states,
+                    depth,
+                    frontier: states,
+                    expanded,
+                    probes: 0,
+                    bytes,
+                    max_bytes,
+                    elapsed,
+                },
+                &[],
+            );
         }
         if engine.settings.max_states.is_some_and(|max| states > max) {
             Some(Verdict::BudgetSpent(Budget::States))

@@ -53,30 +53,49 @@ pub(crate) struct Checked {
     pub(crate) can_finish: Vec<(String, FinishAnswer)>,
     /// The losses on the way into the first trap.
     pub(crate) notes: Vec<String>,
+    /// The names of the leads-to properties whose trigger never holds.
+    pub(crate) vacuous: Vec<String>,
 }
 
 /// Checks [`Settings::stuck`] and some properties, with up to `losses` lost messages. It ignores invariants, monitors and goals.
-pub(crate) fn check(starts: &[State], settings: &Settings, properties: &[Liveness], losses: Option<u16>) -> Checked {
+pub(crate) fn check(
+    starts: &[State],
+    settings: &Settings,
+    properties: &[Liveness],
+    losses: Option<u16>,
+) -> Checked {
     let (invariants, step_invariants, monitors, goals) = Default::default();
-    let settings = Settings { invariants, step_invariants, monitors, goals, symmetry: false, ..settings.clone() };
+    let settings =
+        Settings { invariants, step_invariants, monitors, goals, symmetry: false, ..settings.clone() };
     let starts = &State::with_crashes_in_init(starts, &settings);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,
-        Err(results) => return Checked { results: *results, can_finish: Vec::new(), notes: Vec::new() },
+        Err(results) => {
+            return Checked {
+                results: *results,
+                can_finish: Vec::new(),
+                notes: Vec::new(),
+                vacuous: Vec::new(),
+            };
+        }
     };
     let graph = Graph::new(Stepper::new(engine, &starts[0], losses));
-    let mut checker = Checker { graph, starts, can_finish: Vec::new(), notes: Vec::new() };
+    let mut checker =
+        Checker { graph, starts, can_finish: Vec::new(), notes: Vec::new(), vacuous: Vec::new() };
     let found = checker.run(settings.stuck.as_deref(), properties);
-    let Checker { mut graph, can_finish, notes, .. } = checker;
+    let Checker { mut graph, can_finish, notes, vacuous, .. } = checker;
     let (states, bytes) = (graph.states().end.into(), graph.bytes());
     let engine = &mut graph.stepper.engine;
     (engine.stats.states, engine.stats.bytes) = (states, bytes);
-    let results = match found {
+    let mut results = match found {
         Err(ending) => engine.finish(ending, starts),
         Ok(None) => engine.finish(Ending::Verdict(graph.verdict, None), starts),
-        Ok(Some((verdict, trace))) => Results { trace: Some(trace), ..engine.finish(Ending::Verdict(verdict, None), starts) },
+        Ok(Some((verdict, trace))) => {
+            Results { trace: Some(trace), ..engine.finish(Ending::Verdict(verdict, None), starts) }
+        }
     };
-    Checked { results, can_finish, notes }
+    results.coverage.commutation = "off because liveness needs every step".to_owned();
+    Checked { results, can_finish, notes, vacuous }
 }
 
 /// A counterexample, or the failure of a handler or a predicate.
@@ -87,6 +106,7 @@ struct Checker<'s> {
     starts: &'s [State],
     can_finish: Vec<(String, FinishAnswer)>,
     notes: Vec<String>,
+    vacuous: Vec<String>,
 }
 
 impl Checker<'_> {
@@ -113,6 +133,7 @@ impl Checker<'_> {
                 }
                 Liveness::LeadsTo(trigger, response) => {
                     let triggers = self.those(trigger, true)?;
+                    self.vacuous.extend(triggers.is_empty().then(|| property.name()));
                     self.unanswered(property, triggers, response)?
                 }
                 Liveness::EventuallyAlways(goal) => {
@@ -135,7 +156,9 @@ impl Checker<'_> {
             if state % (1 << 14) == 0 {
                 self.graph.stepper.engine.settings.supervision.still_works();
             }
-            if self.graph.status[state as usize] != Status::Excluded && self.graph.check(predicate, state)?.is_ok() == value {
+            if self.graph.status[state as usize] != Status::Excluded
+                && self.graph.check(predicate, state)?.is_ok() == value
+            {
                 states.push(state);
             }
         }
@@ -183,7 +206,13 @@ impl Checker<'_> {
     }
 
     /// Returns the counterexample that takes a path and then repeats a round, or rests if that is empty.
-    fn lasso(&mut self, property: &Liveness, goal: &Predicate, mut path: Vec<Edge>, round: Vec<Edge>) -> (Verdict, Trace) {
+    fn lasso(
+        &mut self,
+        property: &Liveness,
+        goal: &Predicate,
+        mut path: Vec<Edge>,
+        round: Vec<Edge>,
+    ) -> (Verdict, Trace) {
         let (begin, prefix) = (path[path.len() - 1].to, self.trace(&path).0.events.len());
         path.extend(round);
         let (trace, mut remarks) = self.trace(&path);
@@ -211,7 +240,9 @@ impl Checker<'_> {
             open.iter().for_each(|state| reaches[*state as usize] = true);
             while let Some(state) = open.pop() {
                 let before = predecessors.of_state(state).iter();
-                open.extend(before.filter(|before| !std::mem::replace(&mut reaches[**before as usize], true)));
+                open.extend(
+                    before.filter(|before| !std::mem::replace(&mut reaches[**before as usize], true)),
+                );
             }
             reaches
         };
@@ -221,7 +252,8 @@ impl Checker<'_> {
         let traps: Vec<u32> = having(Status::Expanded).filter(is_trap).collect();
         let Some(&first) = traps.first() else {
             let unknown = having(Status::Open).filter(|state| !finishes[*state as usize]).count();
-            let reason = format!("a limit or a prune hides the successors of {} states", having(Status::Open).count());
+            let reason =
+                format!("a limit or a prune hides the successors of {} states", having(Status::Open).count());
             return Ok(match exhausted && unknown == 0 {
                 true => FinishAnswer::Always { goal_states },
                 false => FinishAnswer::NotDecided { reason, probe: None },
@@ -229,8 +261,11 @@ impl Checker<'_> {
         };
         let at_rest = traps.iter().filter(|state| graph.is_deadlock(**state)).count() as u64;
         let (trace, losses) = self.trace(&self.graph.path_to(first));
-        self.notes.extend(losses.into_iter().map(|loss| format!("on the way into the trap of `{}`, {loss}", goal.name())));
-        let state = self.graph.stepper.engine.space.to_state(self.graph.words(first), &trace.start, &trace.events);
+        self.notes.extend(
+            losses.into_iter().map(|loss| format!("on the way into the trap of `{}`, {loss}", goal.name())),
+        );
+        let state =
+            self.graph.stepper.engine.space.to_state(self.graph.words(first), &trace.start, &trace.events);
         let traps = traps.len() as u64;
         Ok(FinishAnswer::Trap(Box::new(Trap { state, trace, traps, at_rest, goal_states, exhausted })))
     }
@@ -247,19 +282,30 @@ impl Checker<'_> {
             (Move::Event(_), _) => None,
             (Move::Lose(envelope), 0) => Some(format!("{} is lost at the start", text(envelope))),
             (Move::Lose(envelope), event) => Some(format!("{} is lost after event {event}", text(envelope))),
-            (Move::Unsend(envelope), event) => Some(format!("the crash at event {event} comes before {} is sent", text(envelope))),
+            (Move::Unsend(envelope), event) => {
+                Some(format!("the crash at event {event} comes before {} is sent", text(envelope)))
+            }
         };
         let losses = moves.iter().enumerate().filter_map(describe).collect();
         let space = &self.graph.stepper.engine.space;
-        let events: Vec<_> = events(&moves).into_iter().map(|(node, event)| space.event(node, event)).collect();
-        (Trace { start: self.starts[start].clone(), found_len: events.len(), events }.with_crashes_in_init(), losses)
+        let events: Vec<_> =
+            events(&moves).into_iter().map(|(node, event)| space.event(node, event)).collect();
+        (
+            Trace { start: self.starts[start].clone(), found_len: events.len(), events }
+                .with_crashes_in_init(),
+            losses,
+        )
     }
 
     /// Returns the reason why a state is no goal, followed by remarks.
     fn explain(&self, state: u32, why: &dyn Fn(&View<'_>) -> Outcome, remarks: Vec<String>) -> Outcome {
         let state = self.graph.stepper.engine.space.state_ref(self.graph.words(state));
         let outcome = guard::catch(|| why(&View::new(&state))).unwrap_or_default();
-        let parts: Vec<String> = [outcome.reason().to_owned()].into_iter().chain(remarks).filter(|part| !part.is_empty()).collect();
+        let parts: Vec<String> = [outcome.reason().to_owned()]
+            .into_iter()
+            .chain(remarks)
+            .filter(|part| !part.is_empty())
+            .collect();
         outcome.because(parts.join("; "))
     }
 }

@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use ahash::AHashMap;
-use framework::model::{Input, Sent, Transition, guard};
 use framework::Address;
+use framework::model::{Input, Sent, Transition, guard};
 use framework::testing::{Envelope, Local};
 
 use crate::model::faults::Used;
@@ -99,7 +99,12 @@ impl<'s> Stepper<'s> {
         let mut steps = Vec::new();
         for (place, successor) in self.events(&here)? {
             let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
-            self.take(&Step { fair: is_fair.then_some(place), ..here.clone() }, place, successor, &mut steps)?;
+            self.take(
+                &Step { fair: is_fair.then_some(place), ..here.clone() },
+                place,
+                successor,
+                &mut steps,
+            )?;
         }
         let lost = words.len() - 1;
         if words[lost] < self.budget.unwrap_or(0).into() {
@@ -120,7 +125,7 @@ impl<'s> Stepper<'s> {
         for (place, ids) in states.chunks(space.width() + 1).enumerate() {
             space.for_each_step(ids, |node, event, successor| {
                 let miss = Miss { node: node as u32, component: ids[node], event };
- misses.extend(successor.is_none().then_some((miss, place)));
+                misses.extend(successor.is_none().then_some((miss, place)));
                 true
             });
         }
@@ -165,7 +170,13 @@ impl<'s> Stepper<'s> {
     }
 
     /// Adds every way in which the handler of an event ends.
-    fn take(&mut self, from: &Step, place: Place, successor: ComponentId, steps: &mut Vec<Step>) -> Result<(), Halt> {
+    fn take(
+        &mut self,
+        from: &Step,
+        place: Place,
+        successor: ComponentId,
+        steps: &mut Vec<Step>,
+    ) -> Result<(), Halt> {
         let (mut next, (node, event)) = (self.advance(from, place, successor), place);
         if self.local(&next.to, node).is_choosing() {
             return self.choose(&next, node, steps);
@@ -184,7 +195,9 @@ impl<'s> Stepper<'s> {
 
     /// Continues a handler with each of its options.
     fn choose(&mut self, at: &Step, node: usize, steps: &mut Vec<Step>) -> Result<(), Halt> {
-        if at.moves.iter().filter(|part| matches!(part, Move::Event((of, _)) if *of == node)).count() > CHOICES_MAX {
+        if at.moves.iter().filter(|part| matches!(part, Move::Event((of, _)) if *of == node)).count()
+            > CHOICES_MAX
+        {
             return Err(Halt::Endless);
         }
         for (place, successor) in self.events(at)? {
@@ -198,7 +211,9 @@ impl<'s> Stepper<'s> {
     fn may_interrupt(&self, ids: &[ComponentId], node: usize) -> bool {
         let space = &self.engine.space;
         let has_crash = |budget| Used::from_word(ids[space.len()]).crash_left(budget);
-        self.budget.is_some() && space.may_crash(node) && space.faults.as_ref().is_some_and(|it| has_crash(it.budget))
+        self.budget.is_some()
+            && space.may_crash(node)
+            && space.faults.as_ref().is_some_and(|it| has_crash(it.budget))
     }
 
     /// Adds the crashes between the sends that end a handler. Each is the whole handler, then a crash, and then its last messages
@@ -222,13 +237,15 @@ impl<'s> Stepper<'s> {
             at = self.advance(&at, place, successor);
         }
         for (number, message) in sent.iter().enumerate().skip(*kept).rev() {
-            let is_it = |(envelope, _): &&(Rc<Envelope>, _)| envelope.to == message.0 && envelope.message == message.1;
+            let is_it = |(envelope, _): &&(Rc<Envelope>, _)| {
+                envelope.to == message.0 && envelope.message == message.1
+            };
             let was_sent = sent[..number].contains(message) || before.iter().any(|loss| is_it(&loss));
-            if was_sent && !self.engine.space.links.consume() {
-                continue;
-            }
+            let stays = was_sent && !self.engine.space.links.consume();
             if let Some((envelope, word)) = self.losses_at(&at.to, node).iter().rfind(is_it) {
-                at.to[self.network_word(node)] = *word;
+                if !stays {
+                    at.to[self.network_word(node)] = *word;
+                }
                 at.moves.push(Move::Unsend(Rc::clone(envelope)));
                 steps.push(at.clone());
             }
@@ -282,10 +299,15 @@ impl<'s> Stepper<'s> {
 /// Runs a handler again that the engine has checked, for the order of its effects.
 fn sends_of(local: &Local, address: Address, transition: Transition<'_>) -> (Vec<Sent>, usize) {
     let apply = |transition| {
-        guard::catch(|| local.clone().apply(address, transition)).ok().and_then(Result::ok).unwrap_or_default()
+        guard::catch(|| local.clone().apply(address, transition))
+            .ok()
+            .and_then(Result::ok)
+            .unwrap_or_default()
     };
     let applied = apply(transition);
-    let writes = if let Transition::CrashIn { persist, .. } = transition { persist } else { applied.crash_points };
-    let before = |persist| Some(apply(Transition::CrashIn { input: transition.input()?, persist }).sent.len());
+    let writes =
+        if let Transition::CrashIn { persist, .. } = transition { persist } else { applied.crash_points };
+    let before =
+        |persist| Some(apply(Transition::CrashIn { input: transition.input()?, persist }).sent.len());
     (applied.sent, (0..writes).filter_map(before).max().unwrap_or(0))
 }

@@ -123,14 +123,22 @@ impl Space {
         violated.or_else(|| self.sees_all.then(|| self.violated_history(ids, residuals))?)
     }
 
-    fn violated_history(&self, ids: &[ComponentId], residuals: &[ResidualId]) -> Option<Result<usize, MonitorFault>> {
+    fn violated_history(
+        &self,
+        ids: &[ComponentId],
+        residuals: &[ResidualId],
+    ) -> Option<Result<usize, MonitorFault>> {
         let state = self.state_ref(ids);
-        self.monitors.iter().zip(residuals).enumerate().find_map(|(number, (table, id))| {
-            match observe::check(&table.monitor, &table.residuals[*id as usize], &View::new(&state)) {
+        self.monitors.iter().zip(residuals).enumerate().find_map(
+            |(number, (table, id))| match observe::check(
+                &table.monitor,
+                &table.residuals[*id as usize],
+                &View::new(&state),
+            ) {
                 Ok(outcome) => (!outcome.is_ok()).then_some(Ok(number)),
                 Err(reason) => Some(Err((table.monitor.name().to_owned(), reason))),
-            }
-        })
+            },
+        )
     }
 
     /// Returns the node whose message an event delivers, if a monitor looks at that node.

@@ -106,12 +106,13 @@ impl Space {
                     Transition::Change { local, sent } if self.links.consume() => {
                         let sends = self.note_sends(i, (component, miss.event), &sent);
                         let is_step = sends || self.consumed(i, miss.event).is_some() || self.sees_all;
-                        self.intern_component(i, local, Some(component), &[])
-                            .or(is_step.then_some(component))
+                        self.intern_component(i, local, Some(component), &[]).or(is_step.then_some(component))
                     }
                     Transition::Change { local, sent } => {
                         let successor = self.intern_component(i, local, Some(component), &sent);
-                        successor.inspect(|successor| self.include_successor(i, *successor)).or(self.sees_all.then_some(component))
+                        successor
+                            .inspect(|successor| self.include_successor(i, *successor))
+                            .or(self.sees_all.then_some(component))
                     }
                     Transition::Fault => {
                         let (kind, problem) = self.problems[&(i, local, miss.event)].clone();
@@ -224,7 +225,10 @@ impl Space {
                 }
                 let transition = match effect {
                     // A message that its handler ignores still leaves the network.
-                    Effect::None if event.group() < self.outboxes.len() || self.sees_all && self.faults_of(*event) == 0 => {
+                    Effect::None
+                        if event.group() < self.outboxes.len()
+                            || self.sees_all && self.faults_of(*event) == 0 =>
+                    {
                         Some(Transition::Change { local, sent: Box::default() })
                     }
                     Effect::None => self.no_op(i, local, *event),

@@ -30,7 +30,8 @@ impl Space {
                     let event = source.first.plus(enabled.trailing_zeros() as usize);
                     enabled &= enabled - 1;
                     let successor = self.nodes[i].components.successor(&self.layouts[i], ids[i], event);
-                    let is_idle = !self.sees_all && successor == Some(ids[i]) && self.restores_outbox(ids, i, event);
+                    let is_idle =
+                        !self.sees_all && successor == Some(ids[i]) && self.restores_outbox(ids, i, event);
                     if is_idle || self.coupling.is_some() && self.is_blocked(ids, i, event) {
                         continue;
                     }
@@ -69,11 +70,19 @@ impl Space {
 
     /// Returns whether a state can change: some event other than a crash may happen and is not known to change nothing.
     pub(crate) fn can_change(&self, ids: &[ComponentId]) -> bool {
-        !self.for_each_step(ids, |node, event, next| self.crashes(event) || self.stutters(ids, node, event, next))
+        !self.for_each_step(ids, |node, event, next| {
+            self.crashes(event) || self.stutters(ids, node, event, next)
+        })
     }
 
     /// Returns whether a step changes at most a history variable.
-    pub(crate) fn stutters(&self, ids: &[ComponentId], node: usize, event: EventId, successor: Option<ComponentId>) -> bool {
+    pub(crate) fn stutters(
+        &self,
+        ids: &[ComponentId],
+        node: usize,
+        event: EventId,
+        successor: Option<ComponentId>,
+    ) -> bool {
         self.sees_all && successor == Some(ids[node]) && self.faults_of(event) == 0 && {
             let mut after = ids.to_vec();
             self.advance_outboxes(&mut after, node, event) && after == ids
@@ -96,7 +105,9 @@ impl Space {
         !self.can_change(ids)
             || self.choosing.as_ref().is_some_and(|system| {
                 self.for_each_step(ids, |node, event, next| {
-                    self.crashes(event) || self.stutters(ids, node, event, next) || opens_choice(node, event, next)
+                    self.crashes(event)
+                        || self.stutters(ids, node, event, next)
+                        || opens_choice(node, event, next)
                 }) && deadlock::is_idle(&self.to_state(ids, system, &[]), &self.delivery)
             })
     }

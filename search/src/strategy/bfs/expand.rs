@@ -379,7 +379,9 @@ impl Expander<'_> {
             return;
         }
         push_candidate(reached, (state, hash), (node, before, successor), ids_after);
-        if !self.engine.settings.step_invariants.is_empty() && !space.stutters(ids, node, event, Some(successor)) {
+        if !self.engine.settings.step_invariants.is_empty()
+            && !space.stutters(ids, node, event, Some(successor))
+        {
             self.check_step(ids, (state, hash), (node, event), successor, output);
         }
     }

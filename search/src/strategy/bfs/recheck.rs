@@ -50,13 +50,16 @@ impl Bfs<'_> {
                     if visit.state.is_multiple_of(1 << 12) {
                         engine.settings.supervision.still_works();
                     }
-                    if self.recheck_state(at, visit, evaluator, tally) && record_of(visit.state) < unexpanded[shard] {
+                    if self.recheck_state(at, visit, evaluator, tally)
+                        && record_of(visit.state) < unexpanded[shard]
+                    {
                         self.recheck_steps(at, visit, evaluator, tally);
                     }
                 })
             })
         })?;
-        let pruned = (0..engine.pruned.len()).map(|prune| tallies.iter().map(|it| it.pruned[prune]).sum::<u64>());
+        let pruned =
+            (0..engine.pruned.len()).map(|prune| tallies.iter().map(|it| it.pruned[prune]).sum::<u64>());
         let violated_step = tallies.iter().flat_map(|it| it.violated_steps.iter().copied()).min();
         let agree = !tallies.iter().any(|it| it.other_predicates)
             && pruned.eq(engine.pruned.iter().copied())
@@ -68,7 +71,13 @@ impl Bfs<'_> {
     }
 
     /// Checks a state. Returns whether a search expands it.
-    fn recheck_state(&self, at: &Position, visit: Visit<'_>, evaluator: &mut Evaluator, tally: &mut Tally) -> bool {
+    fn recheck_state(
+        &self,
+        at: &Position,
+        visit: Visit<'_>,
+        evaluator: &mut Evaluator,
+        tally: &mut Tally,
+    ) -> bool {
         let (space, properties) = (&self.engine.space, &self.engine.properties);
         let (violated, goals) = (at.findings.violated, &at.findings.goals);
         let is_start = self.engine.starts.iter().any(|start| start == visit.ids);
@@ -87,7 +96,13 @@ impl Bfs<'_> {
             Some(Finding::Panics(..)) => true,
         };
         if let Some(symmetry) = space.symmetry.as_deref().filter(|_| !is_start) {
-            let difference = evaluator.difference(properties, (space, symmetry), visit.ids, Changed::Everything, finding.as_ref());
+            let difference = evaluator.difference(
+                properties,
+                (space, symmetry),
+                visit.ids,
+                Changed::Everything,
+                finding.as_ref(),
+            );
             tally.other_predicates |= difference.is_some();
         }
         finding.is_none()
@@ -99,8 +114,11 @@ impl Bfs<'_> {
         let is_early = visit.depth < at.depth;
         let has_steps = !settings.step_invariants.is_empty();
         let mut check = |node: usize, event, successor| match successor {
-            None if space.layer_of(event).0 > 0 && tally.tried.insert((node, space.local_of(node, ids[node]), event)) => {
-                tally.other_handlers |= is_crash_point(space, Miss { node: node as u32, component: ids[node], event });
+            None if space.layer_of(event).0 > 0
+                && tally.tried.insert((node, space.local_of(node, ids[node]), event)) =>
+            {
+                tally.other_handlers |=
+                    is_crash_point(space, Miss { node: node as u32, component: ids[node], event });
             }
             Some(next) if has_steps && !space.stutters(ids, node, event, successor) => {
                 match evaluator.check_step(&self.engine.properties, space, ids, (node, event), next) {
@@ -121,7 +139,8 @@ impl Bfs<'_> {
         let may_end = |ids: &[ComponentId]| deadlock::may_end(ends, &View::new(&space.state_ref(ids)));
         let here = may_end(ids);
         tally.is_stuck |= here == Ok(false);
-        tally.other_predicates |=
-            here.is_err() || (is_early && here == Ok(false)) || space.images(ids).any(|image| may_end(&image) != here);
+        tally.other_predicates |= here.is_err()
+            || (is_early && here == Ok(false))
+            || space.images(ids).any(|image| may_end(&image) != here);
     }
 }

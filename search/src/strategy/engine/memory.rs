@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Below this limit only the count matters: the program itself would take much of it.
-const MEASURED_MIN: u64 = 128 << 20;
+pub(super) const MEASURED_MIN: u64 = 128 << 20;
 
 /// The numbers of scopes that have begun and ended in this process.
 static BEGUN: AtomicU64 = AtomicU64::new(0);
@@ -65,7 +65,8 @@ pub(crate) struct Gauge {
 impl Gauge {
     pub(crate) fn new(limit: u64) -> Self {
         // The rest is for one more round, and for a table that doubles in it.
-        let gauge = Self { limit, scope: Scope::enter(), counted: limit.into(), alarm: (limit / 8 * 7).into() };
+        let gauge =
+            Self { limit, scope: Scope::enter(), counted: limit.into(), alarm: (limit / 8 * 7).into() };
         gauge.alarm.fetch_max(gauge.used().unwrap_or(0) + limit / 64, Ordering::Relaxed);
         gauge
     }
@@ -74,7 +75,8 @@ impl Gauge {
     /// was small before the search counts as a whole.
     fn used(&self) -> Option<u64> {
         let Baseline { resident, number } = self.scope.baseline;
-        let before = resident.filter(|_| self.limit >= MEASURED_MIN && BEGUN.load(Ordering::SeqCst) == number + 1)?;
+        let before =
+            resident.filter(|_| self.limit >= MEASURED_MIN && BEGUN.load(Ordering::SeqCst) == number + 1)?;
         Some(supervisor::resident()?.saturating_sub(before.saturating_sub(self.limit / 8)))
     }
 
@@ -92,7 +94,7 @@ impl Gauge {
 
     /// Returns whether the process is past the limit, so that spilling has not helped.
     pub(crate) fn is_exceeded(&self) -> bool {
-        self.used().is_some_and(|used| used >= self.limit + self.limit / 12)
+        self.used().is_some_and(|used| used >= self.limit + self.limit / 16)
     }
 
     /// Returns the bytes that a search which counts `bytes` may still allocate.

@@ -13,16 +13,16 @@ use supervisor::{Activity, FatalInput};
 
 use crate::analysis::profile::varied::most_varied;
 use crate::counterexample::shorten;
-use crate::model::{deadlock, observe};
 use crate::model::state::State;
 use crate::model::state::init_crashes::INIT_CRASHES_MAX;
 use crate::model::unserialized;
+use crate::model::{deadlock, observe};
 use crate::results::{Budget, Coverage, HandlerFault, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers};
 use crate::storage::space::{ComponentId, EventId, Fault, FaultKind, Miss, Space, SpaceError};
 use crate::storage::visited::Shard;
-use crate::strategy::engine::memory::Gauge;
+use crate::strategy::engine::memory::{Gauge, MEASURED_MIN};
 use crate::strategy::engine::pool::Pool;
 use crate::strategy::engine::tally::Tally;
 use crate::strategy::properties::Properties;
@@ -39,9 +39,6 @@ pub(crate) const VACUITY_STATES: u64 = 10;
 
 /// The steps that are worked out before the budgets are looked at again.
 const RESOLVE_MAX: usize = 1 << 15;
-
-/// The encoded bytes of the nodes of those steps, however low the memory limit.
-const BATCH_BYTES_MIN: u64 = 256 << 10;
 
 /// A change to the tables. A checkpoint has these in place of the tables.
 #[derive(Serialize, Deserialize)]
@@ -168,9 +165,14 @@ impl<'s> Engine<'s> {
     /// Takes from `misses` the steps to compute before the budgets are checked again. Each may make a copy of its node, whose heap can be
     /// thirty times its bytes. The result is the same in every process.
     pub(crate) fn next_batch<'m>(&self, misses: &mut &'m [Miss]) -> Option<&'m [Miss]> {
-        let mut room = self.settings.max_memory.map_or(u64::MAX, |limit| (limit / 512).max(BATCH_BYTES_MIN));
+        let mut room = self
+            .settings
+            .max_memory
+            .filter(|limit| *limit >= MEASURED_MIN)
+            .map_or(u64::MAX, |limit| limit / 1024);
         let fitting = misses.iter().take(RESOLVE_MAX).take_while(|Miss { node, component, .. }| {
-            let local = &self.space.nodes[*node as usize].locals[self.space.local_of(*node as usize, *component) as usize];
+            let local = &self.space.nodes[*node as usize].locals
+                [self.space.local_of(*node as usize, *component) as usize];
             let left = room.saturating_sub(local.bytes.len() as u64 + 32);
             std::mem::replace(&mut room, left) > 0
         });
@@ -400,7 +402,9 @@ impl<'s> Engine<'s> {
         Coverage {
             commutation: match self.settings.commutation_off() {
                 None if self.commutation => "on",
-                None if space.coupling == Some(observe::SEES_ALL) => "off because a history variable sees every event",
+                None if space.coupling == Some(observe::SEES_ALL) => {
+                    "off because a history variable sees every event"
+                }
                 None if space.coupling.is_some() => "off because a step can disable an event of another node",
                 None => "off because a state stands for others",
                 Some(reason) => reason,

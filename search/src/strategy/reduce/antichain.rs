@@ -27,7 +27,7 @@ pub(super) struct Record {
     pub(super) origin: Origin,
     pub(super) tuple: u32,
     pub(super) depth: u32,
-    is_queued: bool,
+    pub(super) is_queued: bool,
     /// `None` once another state dominates it. The record stays, for the traces of its successors.
     pub(super) messages: Option<Box<[MessageId]>>,
 }

@@ -63,15 +63,18 @@ impl Reduced<'_> {
         self.judge(hits).map(|()| true)
     }
 
-    /// Checks the step invariants again, on the steps of all undominated states.
+    /// Checks the step invariants again, on the steps of the undominated states that were expanded.
     fn violated_steps(&self) -> Vec<(Hit, Origin)> {
         let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
         if engine.settings.step_invariants.is_empty() {
             return Vec::new();
         }
         let hits = on_all(engine, false, shards.iter().enumerate().collect(), |(number, shard)| {
-            let is_open = |record: &u32| !shard.tuples[shard.records[*record as usize].tuple as usize].is_closed;
-            let records: Vec<u32> = (0..shard.records.len() as u32).filter(is_open).collect();
+            let is_expanded = |number: &u32| {
+                let record = &shard.records[*number as usize];
+                !record.is_queued && !shard.tuples[record.tuple as usize].is_closed
+            };
+            let records: Vec<u32> = (0..shard.records.len() as u32).filter(is_expanded).collect();
             engine.properties.with_evaluator(|evaluator| {
                 let mut worker = Worker { engine, effects, evaluator };
                 let hits = records.chunks(1 << 10).flat_map(|block| {
@@ -87,13 +90,20 @@ impl Reduced<'_> {
 
 /// Returns whether a known handler can crash at a point that the search has not tried.
 fn has_new_crash_point(space: &Space, effects: &Effects) -> bool {
-    let mut rows = (0..).zip(&effects.rows).flat_map(|(node, rows)| (0..).zip(rows).map(move |row| (node, row)));
+    let mut rows =
+        (0..).zip(&effects.rows).flat_map(|(node, rows)| (0..).zip(rows).map(move |row| (node, row)));
     space.layers > 1
         && rows.any(|(node, (component, row))| {
             let own = row.own.iter().flatten().map(|(event, _)| *event);
             let inbox = &effects.inboxes[node as usize];
             let messages = row.known().map(|(slot, _)| effects.messages[usize::from(inbox[slot])].event);
-            let mut crashes = own.chain(messages).flat_map(|event| with_crashes(space, Miss { node, component, event }).skip(1));
-            crashes.any(|crash| successor(space, crash).is_none() && !effects.faults.contains_key(&crash) && is_crash_point(space, crash))
+            let mut crashes = own
+                .chain(messages)
+                .flat_map(|event| with_crashes(space, Miss { node, component, event }).skip(1));
+            crashes.any(|crash| {
+                successor(space, crash).is_none()
+                    && !effects.faults.contains_key(&crash)
+                    && is_crash_point(space, crash)
+            })
         })
 }

@@ -9,7 +9,7 @@ use super::answers::Questions;
 use super::rules::Rules;
 use super::sampler::Care;
 use super::table::Move;
-use crate::model::observe::Follower;
+use crate::model::observe::{self, Follower};
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::space::SpaceError;
@@ -32,6 +32,8 @@ pub(crate) struct Plan {
     pub(crate) sizes: Vec<usize>,
     /// The knowledge of the monitors at the start.
     pub(crate) residuals: Vec<Vec<u8>>,
+    /// Whether a history variable sees the events that change nothing, which must then be part of the trace.
+    pub(crate) sees_all: bool,
     /// For each node whether a monitor observes it.
     pub(crate) observed: Vec<bool>,
     /// The depth at which walks end.
@@ -52,6 +54,7 @@ impl Plan {
         followers: &[Follower<'_>],
     ) -> Result<Arc<Self>, SpaceError> {
         let observes = |worker| settings.monitors.iter().any(|monitor| monitor.observes(worker));
+        let sees_all = observe::has_history(&settings.monitors);
         let deepest = settings.max_depth.unwrap_or(start.depth().saturating_add(EVENTS_MAX));
         // A state is stuck if no event changes anything, which only bytes can tell.
         let is_exact = settings.stuck.is_some() || deepest.saturating_sub(start.depth()) <= SHORT;
@@ -64,7 +67,12 @@ impl Plan {
             rules: Rules::new(start, settings),
             questions: Questions::new(settings, &start.view()),
             residuals: followers.iter().map(|follower| follower.residual.clone()).collect(),
-            observed: start.locals.iter().map(|local| local.node.as_worker().is_some_and(observes)).collect(),
+            observed: start
+                .locals
+                .iter()
+                .map(|local| sees_all || local.node.as_worker().is_some_and(observes))
+                .collect(),
+            sees_all,
             deepest,
             care: if is_exact { Care::Exact } else { Care::Fast },
             blocks: AtomicU64::new(u64::MAX),

@@ -2,9 +2,11 @@
 
 use std::rc::Rc;
 
+use framework::linearizability::MonitorStep;
 use framework::testing::{Local, Outcome, Step, View, guard};
 
 use super::{Stop, Walker};
+use crate::assumption;
 use crate::model::{deadlock, observe};
 use crate::results::Verdict;
 use crate::strategy::engine::predicate_failed;
@@ -90,22 +92,30 @@ impl Walker<'_> {
         Ok(())
     }
 
-    /// Shows a step to the monitors. They need the node as it was only if it is their client.
+    /// Shows a step to the monitors. They need the node as it was only if they observe it.
     pub(super) fn show_monitors(&mut self, step: Move, before: Option<&Local>) -> Result<(), End> {
         for (number, monitor) in self.plan.settings.monitors.iter().enumerate() {
             let (event, after) = (&self.world.table[step].event, self.world.local(step.node()));
-            match observe::step(
+            let scene = Scene::now(&self.world);
+            let seen = observe::step(
                 monitor,
                 &self.world.residuals[number],
                 event.node(),
                 (before.unwrap_or(after), event, after),
-            ) {
-                Err(reason) => return Err(self.panicked(monitor.name().to_owned(), reason)),
+            );
+            let judge = |seen: Option<MonitorStep>| {
+                let Some(seen) = seen else { return Ok(None) };
+                let holds = seen.outcome.is_ok()
+                    && observe::check(monitor, &seen.residual, &View::new(&scene))?.is_ok();
+                Ok(Some((holds, seen.residual)))
+            };
+            match seen.and_then(judge) {
                 Ok(None) => {}
-                Ok(Some(seen)) if seen.outcome.is_ok() => {
-                    Rc::make_mut(&mut self.world.residuals)[number] = seen.residual;
-                }
+                Ok(Some((true, residual))) => Rc::make_mut(&mut self.world.residuals)[number] = residual,
+                // The walk ends here, at the assumption's prune.
+                _ if assumption::violated(&self.plan.settings, &View::new(&scene)).is_some() => break,
                 Ok(Some(_)) => return Err(self.violated(monitor.name())),
+                Err(reason) => return Err(self.panicked(monitor.name().to_owned(), reason)),
             }
         }
         Ok(())

@@ -213,7 +213,7 @@ impl<'p> Walker<'p> {
         } else if self.world.facts(node).age >= MEASURE_PERIOD {
             self.fingerprint(node)?;
         }
-        if is_step {
+        if is_step || self.plan.sees_all {
             self.world.push(step);
             self.walked.states += 1;
             self.walked.depth = self.walked.depth.max(self.depth());
