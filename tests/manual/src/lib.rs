@@ -25,5 +25,8 @@ mod predicates {}
 #[doc = include_str!("../../../docs/linearizability.md")]
 mod linearizability {}
 
+#[doc = include_str!("../../../docs/liveness.md")]
+mod liveness {}
+
 #[doc = include_str!("../../../docs/stages.md")]
 mod stages {}
