@@ -69,7 +69,7 @@ mod drawing;
 mod explain;
 pub(crate) mod history;
 pub(crate) mod judge;
-mod monitor;
+pub(crate) mod monitor;
 mod object;
 mod residual;
 mod search;

@@ -15,7 +15,7 @@ use crate::linearizability::residual::{CONFIGURATIONS_MAX, Residual, ResidualErr
 use crate::linearizability::specification::Specification;
 use crate::linearizability::worker_step::{Action, WorkerStep, command, response};
 use crate::node::Data;
-use crate::testing::AnyHistory;
+use crate::testing::history::AnyHistory;
 use crate::testing::predicate::Outcome;
 use crate::testing::workload::AnyWorker;
 

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::encoding::{decode, encode};
-use crate::linearizability::Monitor;
+use crate::linearizability::monitor::Monitor;
 use crate::model::{Event, Input, Local, Stimulus, Transition};
 use crate::node::Data;
-use crate::testing::{Outcome, View};
+use crate::testing::predicate::Outcome;
+use crate::testing::view::View;
 
 type Fold<H> = dyn Fn(&mut H, &Observed<'_>) + Send + Sync;
 type Check<H> = dyn Fn(&H, &View<'_>) -> Outcome + Send + Sync;

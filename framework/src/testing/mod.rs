@@ -39,7 +39,7 @@
 //! ```
 
 mod guidance;
-mod history;
+pub(crate) mod history;
 mod lab;
 pub mod predicate;
 mod view;
