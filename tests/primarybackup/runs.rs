@@ -151,6 +151,7 @@ impl<D: Design> Group<D> {
         let settings =
             test.simulated().invariant(results_ok()).check(Check::Every(Duration::from_millis(50)));
         let settings = settings.step_invariant(views_follow_each_other::<D::ViewServer>());
+        test.rules(primarybackup::rules::<D::ViewServer, D::Server>());
         let run = test.start(&system(&D::default(), 1, [])?, settings)?;
         let mut group = Self { talk: Talk::new(run, &[S1], clients, || D::default().client())? };
         group.wait(view(1, S1, None))?;

@@ -66,9 +66,17 @@ pub(crate) fn initial<D: Design>(
     workloads: impl IntoIterator<Item = KvWorkload>,
 ) -> Result<State, Failed> {
     let clients = (1..).map(Address::client).zip(workloads);
+    search.rules(primarybackup::rules::<D::ViewServer, D::Server>()).lend_timers(disturbs::<D>);
     let start = search.start(&system(&D::default(), servers, clients)?)?;
     check_undecided(&start.view())?;
     Ok(start)
+}
+
+/// The states in which the pings of a server have changed the view since `start`. The view server's timer is never lent.
+fn disturbs<D: Design>(start: &State, server: Address) -> Option<Predicate> {
+    start.view().node::<D::Server>(server)?;
+    let view_server = start.view().node::<D::ViewServer>(VIEW_SERVER)?;
+    Some(view_above::<D::ViewServer>(primarybackup::InspectViewServer::view(view_server).number))
 }
 
 /// The [`initial`] state; every later stage checks that no finished append is lost.

@@ -2,7 +2,7 @@
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
-use framework::testing::predicate::clients_done;
+use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario, Summary,
     System,
@@ -96,6 +96,10 @@ impl Lab for Paxos {
             Ok(0) => Group::<PaxosServer>::of(system).guidance(),
             _ => Guidance::default(),
         }
+    }
+
+    fn rules(&self, _: &LabOptions, system: &System) -> Vec<Rule> {
+        Group::<PaxosServer>::of(system).rules()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

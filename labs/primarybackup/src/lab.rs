@@ -2,7 +2,7 @@
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
-use framework::testing::predicate::clients_done;
+use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, Exchange, Guidance, Lab, LabOptions, Outcome, Scenario, Summary, System,
 };
@@ -69,6 +69,10 @@ impl Lab for PrimaryBackup {
 
     fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
         crate::predicates::guidance::<ViewServer, StoreServer>()
+    }
+
+    fn rules(&self, _: &LabOptions, _: &System) -> Vec<Rule> {
+        crate::rules::<ViewServer, StoreServer>()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

@@ -46,13 +46,22 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// When a node cannot be started.
     pub fn start(&self, search: &mut SearchTest) -> Result<State, Failed> {
+        storekit::decided(&self.initial(search)?)
+    }
+
+    /// The same with the choices of `init` still open, for guided searches.
+    ///
+    /// # Errors
+    ///
+    /// When a node cannot be started.
+    pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
         for invariant in &self.invariants {
             search.invariant(invariant.clone());
         }
         for invariant in &self.step_invariants {
             search.step_invariant(invariant.clone());
         }
-        search.start(&self.system)
+        search.rules(self.group.rules()).lend_timers(disturbs::<D>).start(&self.system)
     }
 
     /// Starts a run that checks all properties of states and steps.
@@ -71,7 +80,7 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// As [`run`](Self::run).
     pub fn long_run(&self, test: &mut RunTest, settings: Settings) -> Result<Run, Failed> {
-        test.start(&self.system, settings.invariants(self.invariants.clone()))
+        test.rules(self.group.rules()).start(&self.system, settings.invariants(self.invariants.clone()))
     }
 
     /// Starts a run of `servers` servers with `clients` clients that the test controls.
@@ -126,6 +135,14 @@ impl<D: Reconfigurable + Default> Setup<D> {
         let step_invariants = group.changing_step_invariants(alpha);
         Ok(Self { system, servers, group, invariants, step_invariants })
     }
+}
+
+/// The states in which a server has begun or ceased to lead since `start`.
+fn disturbs<D: Design>(start: &State, server: Address) -> Option<Predicate> {
+    let led = start.view().node::<D::Server>(server)?.leads();
+    Some(Predicate::holds(format!("a timer of {server} has changed its role"), move |view| {
+        view.node::<D::Server>(server).is_some_and(|node| node.leads() != led)
+    }))
 }
 
 /// Waits until each of these servers knows all that is chosen. Meanwhile client `number` reads a key now and then: a server may learn what is

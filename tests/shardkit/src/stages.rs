@@ -40,13 +40,22 @@ pub fn start<D: Design, C: Client>(
     for (number, workload) in (1..).zip(workloads) {
         system.add_client(Address::client(number), client(design.client(&masters)), workload)?;
     }
-    let start = search.start(&system)?;
+    let start = search.lend_timers(disturbs::<D>).start(&system)?;
     let outcome = none_decided().check(&start.view());
     check!(outcome.is_ok(), "no message has arrived yet, but {}", outcome.reason());
     if layout.servers == 1 {
         search.invariant(one_group_serves_a_shard::<D::Server>());
     }
     Ok(start)
+}
+
+/// The states in which a server of a group has begun another configuration since `start`.
+fn disturbs<D: Design>(start: &State, server: Address) -> Option<Predicate> {
+    let configuration = shardedstore::Inspect::configuration;
+    let number = configuration(start.view().node::<D::Server>(server)?);
+    Some(Predicate::holds(format!("{server} has left configuration {number}"), move |view| {
+        view.node::<D::Server>(server).is_some_and(|node| configuration(node) != number)
+    }))
 }
 
 /// The stages in which the shard master executes commands of the operator, one after the other, and nothing else happens.

@@ -9,12 +9,14 @@ mod goals;
 mod log;
 mod members;
 mod progress;
+mod rules;
 mod steps;
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use framework::testing::predicate::with_first_options;
 use framework::testing::{Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Durable, Node};
 
@@ -46,9 +48,11 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the server at `address` as it would be after a restart with this durable state.
     fn restarted(&self, address: Address, durable: Option<&Durable>) -> Option<N> {
         let (_, made) = self.servers.iter().find(|(member, _)| *member == address)?;
-        let mut node = made.clone();
-        node.recover(durable.cloned(), &mut Context::new(address));
-        Some(node)
+        with_first_options(|| {
+            let mut node = made.clone();
+            node.recover(durable.cloned(), &mut Context::new(address));
+            Some(node)
+        })
     }
 
     /// Returns all servers as they are; those that are down, as they will be after their restart.

@@ -1,0 +1,89 @@
+//! The rules that name the first wrong step of a counterexample. They decide no points.
+
+use clientserver::{KvCommand, KvResponse, KvStore};
+use framework::testing::predicate::{Breach, Execution, Rule};
+use framework::{Application, Node};
+
+use crate::inspect::{InspectServer, InspectViewServer};
+use crate::predicates::views_follow_each_other;
+
+/// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
+pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule> {
+    vec![
+        Rule::of_steps(views_follow_each_other::<V>()).about("primary backup view"),
+        Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>)
+            .about("acknowledged ping view"),
+        Rule::new("views never go back", view_never_goes_back::<S>).about("view number"),
+        Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>)
+            .about("view number primary"),
+        Rule::new("the backup has what the primary answers", backup_has_answer::<S>)
+            .about("reply backup forward"),
+    ]
+}
+
+/// The view server counts a view as acknowledged, or leaves it, only after a message that its primary sent in that view.
+fn view_was_acknowledged<V: Node + InspectViewServer, S: Node + InspectServer>(
+    path: &Execution<'_>,
+    number: usize,
+) -> Option<Breach> {
+    let node = path.event(number).node();
+    let (before, after): (&V, &V) = (path.after(number - 1).node(node)?, path.after(number).node(node)?);
+    let view = before.view();
+    let primary = view.primary.filter(|_| !before.is_acknowledged())?;
+    let acknowledges = |at: usize| {
+        path.received(at).is_some_and(|(message, sent)| {
+            let sender = path.after(sent).node::<S>(primary);
+            message.from == primary && sender.is_none_or(|sender| sender.view().number >= view.number)
+        })
+    };
+    let verb = match (after.view() == view, after.is_acknowledged()) {
+        (true, false) => return None,
+        (true, true) => "counted as acknowledged",
+        (false, _) => "left",
+    };
+    let reason =
+        format!("{node} {verb} view {}, which its primary {primary} had not acknowledged", view.number);
+    (!path.events_at(node, number).any(acknowledges)).then(|| Breach::at(number, reason))
+}
+
+fn view_never_goes_back<S: Node + InspectServer>(path: &Execution<'_>, number: usize) -> Option<Breach> {
+    let server = path.event(number).node();
+    let view = |at: usize| Some(path.after(at).node::<S>(server)?.view().number);
+    let (old, new) = (view(number - 1)?, view(number)?);
+    (new < old).then(|| Breach::at(number, format!("{server} went back from view {old} to view {new}")))
+}
+
+fn backup_follows_its_view<S: Node + InspectServer>(path: &Execution<'_>, number: usize) -> Option<Breach> {
+    let (message, sent) = path.received(number)?;
+    let (before, after): (&S, &S) =
+        (path.after(number - 1).node(message.to)?, path.after(number).node(message.to)?);
+    let (view, theirs) = (after.view(), path.after(sent).node::<S>(message.from)?.view());
+    let stored = |server: &S| framework::testing::encode(server.store()).ok();
+    let reason = format!(
+        "{}, in view {}, changed its store on a message that {} sent in view {}",
+        message.to, view.number, message.from, theirs.number
+    );
+    (theirs.number < view.number && stored(before) != stored(after)).then(|| Breach::at(number, reason))
+}
+
+/// A client gets the result of an append only after the backup of the answering server's view has had that value.
+fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usize) -> Option<Breach> {
+    let (reply, sent) = path.received(number)?;
+    let (done, client) =
+        (path.after(number - 1).worker(reply.to)?.result_count(), path.after(number).worker(reply.to)?);
+    let (KvCommand::Append { key, .. }, KvResponse::AppendResult { value }) =
+        (client.command(done)?, client.results::<KvResponse>()?.get(done)?)
+    else {
+        return None;
+    };
+    let has = |store: &KvStore| {
+        let found = store.clone().execute(&KvCommand::Get { key: key.clone() });
+        matches!(found, KvResponse::GetResult { value: found } if found.starts_with(value))
+    };
+    let (server, primary) = (reply.from, path.after(sent).node::<S>(reply.from)?);
+    // Otherwise the result is wrong, or was overwritten since.
+    let backup = primary.view().backup.filter(|_| has(primary.store()))?;
+    let had = |at| path.after(at).node::<S>(backup).is_none_or(|backup| has(backup.store()));
+    let reason = format!("{server} answered an append of {} before its backup {backup} had it", reply.to);
+    (!path.events_at(backup, sent).any(had)).then(|| Breach::at(sent, reason))
+}
