@@ -23,6 +23,7 @@ use crate::console::{Console, ProgressLine};
 use crate::corpus;
 use crate::failed::{Failure, WIDTH};
 use crate::filters::Filters;
+use crate::lines::Locator;
 use crate::part::{Part, Test};
 use crate::places::Places;
 use crate::request::{Answer, Request};
@@ -50,12 +51,14 @@ const INTERNAL: u8 = 70;
 /// | `TESTKIT_OUT=DIR` | the folder of results and traces, instead of `target/grades/<part>` and `target/traces` |
 /// | `TESTKIT_FAILURES=off` | failing traces of earlier runs are neither tried nor kept |
 /// | `TESTKIT_TRACES=off` | failures have their verdict and cause, but no trace |
+/// | `TESTKIT_LINES=off` | failures keep the locations inferred from the source text, as they do with `TESTKIT_OUT` unless this is `on` |
 /// | `TESTKIT_SEED=N` | the seed of all tests, instead of each test's own. Results depend on the code *and* the seed |
 /// | `TESTKIT_RESUME=1` | tests with a record of the same executable in `results.jsonl` do not run again |
 /// | `TESTKIT_TIME=F` | a factor for all time limits |
 /// | `TESTKIT_CHANNEL=stdin` | the standard input is a socket to a grader, which reads the records there instead of files |
 /// | `TESTKIT_THREADS=N` | the number of threads of a search |
 /// | `TESTKIT_NOTES=1` | failures have notes for the author of a test: prunes that cut nothing, messages never delivered, … |
+/// | `TESTKIT_AUDIT=1` | for correct solutions: a test fails if an explaining rule fires in its last run or on the way to a goal |
 /// | `TESTKIT_HUNT=STRATEGY,SECONDS` | guided tests measure the time to a bug with `bfs`, `random` or `guided` |
 /// | `COLUMNS=N` | the columns of a line; otherwise values are cut only on a terminal |
 ///
@@ -107,6 +110,7 @@ struct Session {
     places: Places,
     store: Store,
     channel: Option<Channel>,
+    locator: Option<Locator>,
     seed: Option<u64>,
     time: f64,
     threads: Option<usize>,
@@ -140,6 +144,7 @@ impl Session {
         })?;
         Ok(Self {
             store,
+            locator: Locator::wanted(&places.root, part.lab).filter(|_| channel.is_none()),
             channel,
             seed: number("TESTKIT_SEED")?,
             time: number("TESTKIT_TIME")?.unwrap_or(1.0),
@@ -260,11 +265,11 @@ impl Session {
             verdict_only: env::var_os("TESTKIT_TRACES").is_some_and(|word| word == "off"),
             graded: self.channel.is_some(),
         };
-        let outcome = supervise::run(&request, test.backstop.mul_f64(self.time), progress);
+        let outcome = supervise::run(&request, test.backstop.mul_f64(self.time), progress.clone());
         if let Some(live) = live {
             let _never_written = std::fs::remove_file(live);
         }
-        let outcome = outcome.unwrap_or_else(|error| {
+        let mut outcome = outcome.unwrap_or_else(|error| {
             let message = format!("cannot start the test's process: {error}");
             let failure = Some(Failure::fail("not-started", message));
             let answer = Answer { failure, ..Answer::default() };
@@ -273,11 +278,30 @@ impl Session {
         if self.show {
             console::show(&outcome.output);
         }
+        if let Some(failure) = &mut outcome.answer.failure {
+            self.add_source(failure, progress.as_ref());
+        }
         let record = self.record(test, request.seed, outcome);
         if let Some(file) = self.corpus(test).filter(|_| record.verdict != Judgement::Pass) {
             corpus::remember(&file, record.steps);
         }
         record
+    }
+
+    /// Adds what the lab's source says about a failure: the lines that ran, or the likely causes of nondeterminism.
+    fn add_source(&self, failure: &mut Failure, progress: Option<&ProgressLine>) {
+        let root = &self.places.root;
+        if failure.cause == "nondeterministic" {
+            trace::code::hazards(root, self.part.lab).iter().for_each(|hint| failure.say(hint));
+        // The location of a handler's own fault is exact.
+        } else if let (Some(locator), Some(trace), false) =
+            (&self.locator, &failure.trace, failure.cause.starts_with("handler-"))
+        {
+            progress.inspect(|progress| {
+                progress("failed; finding the lines that ran (the first time, this compiles)")
+            });
+            locator.refine(&mut failure.lines, root, &self.places.trace_shown(trace), self.width);
+        }
     }
 
     /// Makes the record of a test.

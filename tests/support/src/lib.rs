@@ -58,6 +58,7 @@ mod harness;
 mod judge;
 mod judge_run;
 mod left_out;
+mod lines;
 mod live;
 mod part;
 mod places;

@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, debug, help, supervise};
+use crate::{cluster, coverage, debug, help, locate, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -101,6 +101,13 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
     };
     match matches.subcommand() {
         Some(("debug", matches)) => debug::run(matches, console),
+        Some((name @ ("locate" | "coverage"), matches)) => {
+            let run = if name == "locate" { locate::run } else { coverage::run };
+            run(matches, console).unwrap_or_else(|(code, problem)| {
+                console.error(trace::text::one_line(&problem));
+                code
+            })
+        }
         Some(("demo", matches)) => demo(matches, console),
         Some(("schema", _)) => {
             let written = console.print(&[TraceFile::SCHEMA.trim_end()]);
@@ -151,7 +158,7 @@ fn definition() -> Command {
                 .arg(path.help("Where to save the trace, instead of `target/traces/demo.json`")),
         )
         .subcommands(["show", "export", "explore", "replay"].map(of_viewer))
-        .subcommand(debug::definition())
+        .subcommands([debug::definition(), locate::definition(), coverage::definition()])
         .subcommands(cluster::definitions())
         .subcommand(Command::new(BENCH.0).about(BENCH.1))
         .subcommand(Command::new("schema").about("Print the JSON Schema of trace files"))

@@ -112,11 +112,12 @@ fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (E
     Err((ExitCode::Internal, format!("cannot start {name}: {error}")))
 }
 
-/// The event with a number; by default the last one with a handler, up to the failure.
+/// The event with a number; by default the last one with a handler, up to the first wrong step, or else the failure.
 fn event(model: &Model, wanted: Option<usize>) -> Result<(usize, &Happening), String> {
     let events: Vec<&Happening> = model.file().events().collect();
+    let wrong = model.file().wrong_step().map(|wrong| wrong.event);
     let has_handler = |event: &&Happening| !matches!(event, Happening::Crash { during: None, .. });
-    let last = events[..model.number(model.first_violation())].iter().rposition(has_handler);
+    let last = events[..wrong.unwrap_or(model.number(model.first_violation()))].iter().rposition(has_handler);
     let number = wanted.unwrap_or(last.unwrap_or_default() + 1);
     match events.get(number.wrapping_sub(1)) {
         Some(event) if has_handler(event) => Ok((number, event)),

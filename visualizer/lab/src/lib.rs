@@ -14,9 +14,12 @@
 
 mod cluster;
 mod command;
+mod coverage;
 mod debug;
 mod help;
+mod instrument;
 mod launch;
+mod locate;
 mod origin;
 mod progress;
 mod supervise;

@@ -44,15 +44,7 @@ pub(crate) fn build(
         code
     };
     let root = found.map_err(|error| fail(error.to_string(), ExitCode::Usage))?.root;
-    let (kind, name) = match trace.test() {
-        Some(test) if TestOrigin::is_own(&test.suite) => ("example", test.suite),
-        Some(test) => ("test", test.suite),
-        None => ("bin", format!("{lab}-driver")),
-    };
-    // Cargo would expand a pattern.
-    if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
-        return Err(fail(format!("`{name}` is not the name of a suite"), ExitCode::BadFile));
-    }
+    let (kind, name) = target(trace).map_err(|(code, problem)| fail(problem, code))?;
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo
         .current_dir(&root)
@@ -78,8 +70,22 @@ pub(crate) fn build(
     })
 }
 
+/// The kind and the name of the cargo target that saved a trace.
+pub(crate) fn target(trace: &TraceFile) -> Result<(&'static str, String), (ExitCode, String)> {
+    let (kind, name) = match trace.test() {
+        Some(test) if TestOrigin::is_own(&test.suite) => ("example", test.suite),
+        Some(test) => ("test", test.suite),
+        None => ("bin", format!("{}-driver", trace.origin.lab)),
+    };
+    // Cargo would expand a pattern.
+    if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
+        return Err((ExitCode::BadFile, format!("`{name}` is not the name of a suite")));
+    }
+    Ok((kind, name))
+}
+
 /// The names of the packages at most `depth` folders below one.
-fn packages(folder: &Path, depth: usize) -> Vec<String> {
+pub(crate) fn packages(folder: &Path, depth: usize) -> Vec<String> {
     let manifest = fs::read_to_string(folder.join("Cargo.toml")).unwrap_or_default();
     let name = manifest.lines().find_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
     let below = fs::read_dir(folder).into_iter().flatten().flatten().filter(|_| depth > 0);

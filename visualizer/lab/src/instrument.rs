@@ -1,0 +1,153 @@
+//! Builds the labs with coverage counters, and reads the counters with the program `coverage`.
+//!
+//! `RUSTFLAGS` would compile the engine again. So the labs get a profile setting of their own, under which cargo keeps their builds
+//! apart, and a wrapper of `rustc`, which cargo does not fingerprint, instruments the crates that have that setting.
+
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Component, Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::{env, fs, io};
+
+use shell::ExitCode;
+
+/// A failure, with its exit code.
+pub(crate) type Problem = (ExitCode, String);
+
+/// The folder of the wrapper and of the profiles.
+pub(crate) const FOLDER: &str = "target/lab-coverage";
+/// The factor for time limits, since instrumented labs are not optimized.
+pub(crate) const SLOWER: u32 = 20;
+/// The profile setting that marks a crate.
+const MARK: &str = "codegen-units=251";
+/// The flags of LLVM's continuous mode, in which the counters are a mapped file: current at any time, and after a kill.
+const CONTINUOUS: &str = if cfg!(target_os = "macos") {
+    "-Clink-arg=-Wl,-sectalign,__DATA,__llvm_prf_cnts,0x4000,-sectalign,__DATA,__llvm_prf_bits,0x4000,-sectalign,__DATA,__llvm_prf_data,0x4000"
+} else {
+    "-Cllvm-args=-runtime-counter-relocation"
+};
+
+/// A region of a lab's source.
+pub(crate) struct Region {
+    /// The index of the pair of profiles.
+    pub(crate) pair: usize,
+    pub(crate) count: u64,
+    pub(crate) lines: std::ops::RangeInclusive<usize>,
+    /// The path, relative to the workspace.
+    pub(crate) file: String,
+}
+
+pub(crate) fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
+    move |error| (ExitCode::Internal, format!("cannot {what}: {error}"))
+}
+
+/// Builds an instrumented target, such as `("test", "part3")`. Returns its program and the folder of its package.
+pub(crate) fn build(
+    root: &Path,
+    (kind, name): (&str, &str),
+    whole: bool,
+) -> Result<(PathBuf, PathBuf), Problem> {
+    let wrapper = root.join(FOLDER).join("rustc");
+    let script = format!(
+        "#!/bin/sh\ncase \" $* \" in *\" {MARK} \"*) exec \"$@\" -Cinstrument-coverage {CONTINUOUS};; esac\nexec \"$@\"\n"
+    );
+    // Another command may be running it.
+    if fs::read_to_string(&wrapper).ok().as_ref() != Some(&script) {
+        fs::create_dir_all(root.join(FOLDER))
+            .and_then(|()| fs::write(&wrapper, script))
+            .and_then(|()| fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)))
+            .map_err(internal("write the wrapper of rustc"))?;
+    }
+    let mut cargo = cargo_build(root);
+    cargo.env("RUSTC_WRAPPER", wrapper).arg(format!("--{kind}={name}")).args(whole.then_some("--workspace"));
+    for package in crate::origin::packages(&root.join("labs"), 3) {
+        let settings = [MARK, "opt-level=0", "debug=false"];
+        cargo.args(settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")));
+    }
+    artifact(cargo, name)
+}
+
+fn cargo_build(root: &Path) -> Command {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.current_dir(root).args(["build", "--quiet", "--message-format=json"]).stdin(Stdio::null());
+    cargo
+}
+
+/// Runs cargo. Warnings are not shown: the ordinary build has shown them.
+fn artifact(mut cargo: Command, name: &str) -> Result<(PathBuf, PathBuf), Problem> {
+    let output = cargo.output().map_err(internal("start cargo"))?;
+    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
+    let messages: Vec<_> = messages.map_while(Result::ok).collect();
+    let built = messages.iter().filter(|message| message["target"]["name"] == name).find_map(|message| {
+        let package = Path::new(message["manifest_path"].as_str()?).parent()?;
+        Some((PathBuf::from(message["executable"].as_str()?), package.to_owned()))
+    });
+    built.ok_or_else(|| {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let error =
+            messages.iter().map(|message| &message["message"]).find(|message| message["level"] == "error");
+        let why = error.and_then(|error| error["message"].as_str());
+        let why = why
+            .or_else(|| stderr.lines().find_map(|line| line.strip_prefix("error: ")))
+            .unwrap_or("no such program");
+        (ExitCode::DoesNotCompile, format!("cannot build `{name}`: {why}"))
+    })
+}
+
+/// Returns the regions of the labs' sources; `mode` and `profiles` are the reader's arguments.
+pub(crate) fn read(
+    root: &Path,
+    mode: &str,
+    program: &Path,
+    profiles: &[PathBuf],
+) -> Result<Vec<Region>, Problem> {
+    let mut cargo = cargo_build(root);
+    cargo.args(["--package", "coverage"]);
+    let (reader, _) = artifact(cargo, "coverage")?;
+    let output = Command::new(reader).arg(mode).arg(program).args(profiles).output();
+    let output = output.map_err(internal("start the reader of coverage data"))?;
+    if !output.status.success() {
+        let why = String::from_utf8_lossy(&output.stderr);
+        return Err((ExitCode::Internal, format!("cannot read the coverage data: {why}")));
+    }
+    let canonical = root.canonicalize().map_err(internal("find the workspace"))?;
+    let region = |line: &str| {
+        let mut words = line.splitn(5, '\t');
+        let (pair, count) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+        let lines = words.next()?.parse().ok()?..=words.next()?.parse().ok()?;
+        let path = Path::new(words.next()?);
+        let file = normal(path.strip_prefix(&canonical).or_else(|_| path.strip_prefix(root)).ok()?);
+        file.starts_with("labs/").then_some(Region { pair, count, lines, file })
+    };
+    Ok(String::from_utf8_lossy(&output.stdout).lines().filter_map(region).collect())
+}
+
+/// Resolves `..`, by which lab 4 includes the files of lab 3.
+fn normal(path: &Path) -> String {
+    let mut normal = PathBuf::new();
+    for part in path.components() {
+        if part == Component::ParentDir {
+            normal.pop();
+        } else {
+            normal.push(part);
+        }
+    }
+    normal.to_string_lossy().into_owned()
+}
+
+/// A folder for the profiles of this process, which is removed with this value.
+pub(crate) struct Scratch(pub(crate) PathBuf);
+
+impl Scratch {
+    pub(crate) fn new(root: &Path) -> Result<Self, Problem> {
+        let scratch = Self(root.join(FOLDER).join(std::process::id().to_string()));
+        let _not_there = fs::remove_dir_all(&scratch.0);
+        fs::create_dir_all(&scratch.0).map_err(internal("create a folder for the coverage data"))?;
+        Ok(scratch)
+    }
+}
+
+impl Drop for Scratch {
+    fn drop(&mut self) {
+        let _left_over = fs::remove_dir_all(&self.0);
+    }
+}

@@ -1,0 +1,165 @@
+//! `cargo lab locate`: replays a trace with coverage counters, stores the lines that ran in it, and lists the most suspect ones.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::{Duration, Instant};
+use std::{fs, process, thread};
+
+use clap::{Arg, ArgMatches, Command, value_parser};
+use shell::{Console, ExitCode, Workspace};
+use trace::code::{self, Executed};
+use trace::question::{Counting, DEBUG, Job};
+use trace::{Model, TraceFile, text};
+
+use crate::instrument::{self, Problem, Scratch, internal};
+use crate::origin;
+
+/// The number of events at the end of a trace whose lines are recorded, beside the suspect ones.
+const LAST_EVENTS: usize = 30;
+/// The time after which a replay is given up.
+const TIME_LIMIT: Duration = Duration::from_secs(120);
+
+/// What an event did, by the names of its effects.
+type Effects = BTreeMap<String, String>;
+
+pub(crate) fn definition() -> Command {
+    let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).required(true);
+    let against =
+        Arg::new("against").long("against").value_name("PROGRAM").value_parser(value_parser!(PathBuf));
+    Command::new("locate")
+        .about("List the lines that ran in the wrong step of a saved trace, and store them in it")
+        .arg(file.help("A trace that a test or a search saved"))
+        .arg(against.help(
+            "Also find the first event at which another build of its suite or driver behaves differently",
+        ))
+}
+
+pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, Problem> {
+    let usage = |problem: &str| (ExitCode::Usage, problem.to_owned());
+    let path = console.here.join(matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
+    let mut trace = TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?;
+    if !trace.is_of_a_lab() {
+        return Err(usage("the trace is not of a lab's system, so it cannot be run again"));
+    }
+    let root = Workspace::find(&console.here).map_err(|error| usage(&error.to_string()))?.root;
+    let suspects = Model::new(trace.clone()).suspect_events();
+    if suspects.is_empty() {
+        return Err(usage(
+            "no event of this trace is to blame, or its failure already has an exact location",
+        ));
+    }
+    let (executed, effects) = executed(&trace, &suspects, &root)?;
+    code::add_executed(&mut trace, &executed, &root);
+    trace.save(&path).map_err(|error| (ExitCode::Internal, error.to_string()))?;
+    let model = Model::new(trace);
+    let mut lines = vec!["Where:".to_owned()];
+    for (number, site) in code::suspects(&model) {
+        lines.push(text::fit(&format!("  {site}: event {number}, {}", site.action()), text::UNCUT));
+        let source = code::source(&root, &site.file).unwrap_or_default();
+        let line = source.lines().nth(site.line.wrapping_sub(1));
+        lines.extend(line.map(|line| text::fit(&format!("      {}", line.trim()), console.width)));
+    }
+    if let Some(other) = matches.get_one::<PathBuf>("against") {
+        let scratch = Scratch::new(&root)?;
+        let theirs = replay(
+            &console.here.join(other),
+            &root,
+            model.file(),
+            &Counting::new(scratch.0.clone(), Vec::new()),
+        )?;
+        let differs = |at: &usize| theirs.get(*at).is_none_or(|theirs| differ(&effects[*at], theirs));
+        let first = (0..effects.len()).find(differs).map_or("none".to_owned(), |at| (at + 1).to_string());
+        lines.extend([format!("named event: {}", suspects[0]), format!("first difference: {first}")]);
+    }
+    let written = console.print(&lines);
+    Ok(console.written(written, ExitCode::Success))
+}
+
+/// Whether the effects of an event differ in anything that both programs have: one may have more fields.
+fn differ(own: &Effects, theirs: &Effects) -> bool {
+    own.iter().any(|(name, value)| theirs.get(name).is_some_and(|other| other != value))
+}
+
+/// The number of events whose handlers returned. One that failed is not run again.
+fn returned(trace: &TraceFile) -> usize {
+    trace.history.len() + trace.steps.iter().take_while(|step| step.fault.is_none()).count()
+}
+
+/// Repeats the events of a trace in a program; returns the effects of those that could happen.
+fn replay(
+    program: &Path,
+    root: &Path,
+    trace: &TraceFile,
+    counting: &Counting,
+) -> Result<Vec<Effects>, Problem> {
+    let job = counting.folder.join("job.json");
+    let json = serde_json::to_vec(&Job::of_events(trace, 0..returned(trace))).unwrap_or_default();
+    fs::write(&job, json).map_err(internal("write the job"))?;
+    let mut replay = process::Command::new(program);
+    replay
+        .arg(DEBUG)
+        .arg(job)
+        .current_dir(root)
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
+    replay.env(Counting::VARIABLE, serde_json::json!(counting).to_string());
+    replay.env("LLVM_PROFILE_FILE", counting.folder.join(format!("%c{}", Counting::LIVE)));
+    wait(replay.spawn().map_err(internal("start the replay"))?)?;
+    let stale = |_| {
+        (
+            ExitCode::Usage,
+            format!("`{}` no longer reaches the trace's system; run the test again", program.display()),
+        )
+    };
+    let effects = fs::read_to_string(counting.folder.join(Counting::EFFECTS)).map_err(stale)?;
+    Ok(effects.lines().map_while(|line| serde_json::from_str(line).ok()).collect())
+}
+
+/// Replays the trace with today's code. Returns the lines of the suspect events and of the last ones, and the effects of all.
+fn executed(
+    trace: &TraceFile,
+    suspects: &[usize],
+    root: &Path,
+) -> Result<(BTreeMap<usize, Executed>, Vec<Effects>), Problem> {
+    let (kind, name) = origin::target(trace)?;
+    let (program, _) = instrument::build(root, (kind, &name), trace.origin.lab == "etcd")?;
+    let scratch = Scratch::new(root)?;
+    let events: BTreeSet<usize> =
+        (1..=returned(trace)).rev().take(LAST_EVENTS).chain(suspects.iter().copied()).collect();
+    let mut counting = Counting::new(scratch.0.clone(), events.into_iter().collect());
+    // A property about durability runs `recover` itself, so no event shows that code.
+    let reason = trace.wrong_step().map_or_else(|| trace.verdict.reason.clone(), |wrong| wrong.reason);
+    counting.restart_after = reason.contains("restart").then_some(suspects[0]);
+    let effects = replay(&program, root, trace, &counting)?;
+    let counted = counting.events.iter().copied().filter(|number| counting.snapshots(*number)[1].exists());
+    let counted: Vec<usize> = counted.collect();
+    if !counted.contains(&suspects[0]) {
+        let problem = format!("event {} cannot happen with today's code; run the test again", suspects[0]);
+        return Err((ExitCode::Usage, problem));
+    }
+    let profiles: Vec<PathBuf> = counted.iter().flat_map(|number| counting.snapshots(*number)).collect();
+    let mut executed: BTreeMap<usize, Executed> =
+        counted.iter().map(|number| (*number, Executed::new())).collect();
+    for region in instrument::read(root, "differences", &program, &profiles)? {
+        if let Some(files) =
+            counted.get(region.pair).filter(|_| region.count > 0).and_then(|n| executed.get_mut(n))
+        {
+            files.entry(region.file).or_default().extend(region.lines);
+        }
+    }
+    Ok((executed, effects))
+}
+
+fn wait(mut replay: process::Child) -> Result<(), Problem> {
+    let began = Instant::now();
+    while replay.try_wait().map_err(internal("wait for the replay"))?.is_none() {
+        if began.elapsed() > TIME_LIMIT {
+            let _already_gone = replay.kill().and_then(|()| replay.wait());
+            return Err((ExitCode::BudgetSpent, format!("the replay was not done after {TIME_LIMIT:?}")));
+        }
+        thread::sleep(Duration::from_millis(10));
+    }
+    Ok(())
+}
