@@ -1,6 +1,7 @@
 //! The source pane: the locations of a step, and the code around the selected one.
 
 use trace::code;
+use trace::file::{Site, SiteKind};
 use trace::model::line::{Line, Role};
 
 use super::{Row, RowStyle, Signs};
@@ -34,12 +35,16 @@ pub(super) fn rows(session: &Session, style: RowStyle) -> Vec<Row> {
             shell::program()
         )));
     }
+    let ran: Vec<_> = sites.iter().filter(|other| other.file == site.file).flat_map(Site::executed).collect();
     for (number, text) in (1..).zip(text.lines()).skip(site.line.saturating_sub(BEFORE + 1)).take(LINES) {
-        let is_site = sites.iter().any(|other| other.line == number && other.file == site.file);
+        let is_site = sites
+            .iter()
+            .any(|other| other.kind != SiteKind::Ran && other.line == number && other.file == site.file);
         let (mark, role) = match (number == site.line, is_site) {
             (true, _) => ('>', Role::Changed),
             (_, true) => ('*', Role::Label),
-            _ => (' ', Role::Plain),
+            _ if ran.iter().any(|lines| lines.contains(&number)) => ('+', Role::Plain),
+            _ => (' ', if ran.is_empty() { Role::Plain } else { Role::Dim }),
         };
         // Half the indentation: the pane is narrow.
         let text = text.replace('\t', "    ");

@@ -21,6 +21,13 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     let (model, step) = (session.model(), session.step());
     let head = Line::of(Role::Strong, format!("{}  ", model.number(step)));
     let mut rows = wrapped(&head.with(Role::Plain, model.headline(step, TEXT_MAX)), None, style);
+    if let Some(wrong) = model.file().wrong_step().filter(|wrong| wrong.event == model.number(step)) {
+        rows.extend(wrapped(
+            &Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)),
+            None,
+            style,
+        ));
+    }
     rows.extend(origin(model, step, style));
     rows.extend(effects(model, step, session.is_live(), style));
     rows.extend(causes(model, step, style));
@@ -88,6 +95,10 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
     };
     let item = |verb: &str, text: String| if words { format!("{verb} {text}") } else { format!("   {text}") };
 
+    // First, so that a small panel shows what its reader printed on purpose.
+    let logged =
+        happened.log.iter().take(PRINTS_MAX).map(|text| (Line::plain(item("logged:", text.clone())), None));
+    section("logged", logged.collect());
     let changed = changed.into_iter().map(|change| {
         let name =
             if words { model.field_name(&change.field) } else { field::shown(&change.field.path).to_owned() };
@@ -120,9 +131,6 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
         (line.with(Role::Dim, format!("{from}{} {} {}", message.from, style.arrow(), message.to)), None)
     });
     section("lost then", lost.collect());
-    let logged =
-        happened.log.iter().take(PRINTS_MAX).map(|text| (Line::plain(item("logged:", text.clone())), None));
-    section("logged", logged.collect());
     rows
 }
 

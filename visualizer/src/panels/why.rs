@@ -110,7 +110,7 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     rows
 }
 
-/// `acceptor2: 8 Prepare 2 for proposer2, then 9 Accept 1 A for proposer1`, with what changed in between.
+/// `acceptor2: 8 Prepare 2 (affects proposer2), then 9 Accept 1 A (affects proposer1)`, with what changed in between.
 fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     if !why.meetings.is_empty() {
@@ -120,7 +120,7 @@ fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
         let of = |step: usize, place: usize| {
             let field = why.blamed[place].field.as_ref();
             let owner = field.map_or("", |field| model.address(field.node));
-            (format!("{} {}", model.number(step), model.label(step, 30)), format!(" for {owner}"))
+            (format!("{} {}", model.number(step), model.label(step, 30)), format!(" (affects {owner})"))
         };
         let mut line = Line::of(Role::Cause, " = ").with(Role::Node, model.address(meeting.node));
         for (word, (label, owner)) in [

@@ -93,9 +93,9 @@ impl Done {
 }
 
 impl Session {
-    /// Begins at the violation.
+    /// Begins at the first wrong step, or else at the violation.
     pub fn new(model: Model, path: Option<PathBuf>) -> Self {
-        let step = model.first_violation();
+        let step = model.opening_step();
         let node = model.acting(step).or_else(|| model.lanes().first().copied()).unwrap_or_default();
         Self {
             notebook: Notebook::new(&model, path),

@@ -20,10 +20,10 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// The index of the location at which the pane opens: a panic, else the function that handles the event.
+    /// The index of the location at which the pane opens: a panic, else the most suspect line, else the function that handles the event.
     pub(crate) fn first(model: &Model, step: usize) -> usize {
         let of = |kind| model.sites(model.number(step)).iter().position(|site| site.kind == kind);
-        of(SiteKind::Panic).or_else(|| of(SiteKind::Callee)).unwrap_or_default()
+        [SiteKind::Panic, SiteKind::Suspect, SiteKind::Callee].into_iter().find_map(of).unwrap_or_default()
     }
 }
 

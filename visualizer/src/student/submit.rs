@@ -156,9 +156,13 @@ fn pack(root: &Path, out: &Path, check: bool) -> Result<(usize, Vec<String>), Su
 fn report(root: &Path, handout: &Handout, tree: &GradedTree, about: &SubmissionInfo) -> Vec<String> {
     let width = tree.taken.keys().map(String::len).max().unwrap_or_default();
     let mut lines = Vec::new();
-    for (path, text) in &tree.taken {
-        let note = if handout.is_skeleton(path, text) { "  as it was handed out" } else { "" };
-        lines.push(format!("  {path:width$}  {:>11}{note}", bytes(text.len() as u64)));
+    let (unchanged, own): (Vec<_>, Vec<_>) =
+        tree.taken.iter().partition(|(path, text)| handout.is_skeleton(path, text));
+    for (path, text) in own {
+        lines.push(format!("  {path:width$}  {:>11}", bytes(text.len() as u64)));
+    }
+    if !unchanged.is_empty() {
+        lines.push(format!("  and {} that you have not changed", counted(unchanged.len() as u64, "file")));
     }
     lines.push(format!("content {:.12}, handout {}", about.content, about.handout.name()));
     lines.push("your last runs (the graders run all tests again):".to_owned());

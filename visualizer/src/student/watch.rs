@@ -156,7 +156,7 @@ impl Watch {
         let mut round = self.next_round();
         loop {
             console.print(&[self.headline(&round)])?;
-            match self.play(&round)? {
+            match self.play(&round, console)? {
                 Ended::Quit => return Ok(()),
                 Ended::Saved => {
                     console.print(&["saved; beginning again"])?;
@@ -164,7 +164,10 @@ impl Watch {
                     continue;
                 }
                 // The results of the last run say nothing about code that does not compile.
-                Ended::Ran(None) => console.print(&["\nno test ran; the compiler's messages are above"])?,
+                Ended::Ran(None) => {
+                    console.print(&["\nno test ran; the compiler's messages are above"])?;
+                    console.print(&self.hazards())?;
+                }
                 Ended::Ran(Some(results)) => {
                     if self.learn(&round, *results) {
                         round = Round::All;
@@ -181,6 +184,14 @@ impl Watch {
         }
     }
 
+    /// The hints about `Rc`, clocks and the like in the suite's lab, whose compile errors name other files.
+    fn hazards(&self) -> Vec<String> {
+        let suite = std::slice::from_ref(&self.suite);
+        let labs = Workspace::of_project(&self.root).labs().into_iter();
+        let own = labs.filter(|lab| suites_of(&self.root, lab, suite).is_some_and(|found| !found.is_empty()));
+        own.flat_map(|lab| trace::code::hazards(&self.root, &lab)).collect()
+    }
+
     fn next_round(&self) -> Round {
         self.focus.clone().map_or(Round::All, Round::One)
     }
@@ -193,7 +204,7 @@ impl Watch {
     }
 
     /// Runs tests until they end, a file is saved, or the student quits.
-    fn play(&mut self, round: &Round) -> io::Result<Ended> {
+    fn play(&mut self, round: &Round, console: &mut Console<'_>) -> io::Result<Ended> {
         let folder = self.results(round);
         // Results of an earlier run: tests that do not compile leave none.
         let before = Results::read(&folder).map(|results| results.header.run);
@@ -211,7 +222,14 @@ impl Watch {
             }
             match self.lines.next().as_deref() {
                 Some("q") => break Ended::Quit,
-                Some(_) => self.lines.ask(),
+                Some(line) => {
+                    if line == "h" {
+                        let hint = self.hint();
+                        // The tests must be ended even if nobody reads.
+                        let _unread = console.print(&hint);
+                    }
+                    self.lines.ask();
+                }
                 None => {}
             }
             if self.sources.changed(&self.root) {
@@ -236,6 +254,7 @@ impl Watch {
         command.args(["test", "--quiet", "--test", &self.suite]).current_dir(&self.root).stdin(Stdio::null());
         if let Round::One(test) = round {
             command.args(["--", "--exact", test]).env("TESTKIT_OUT", folder);
+            command.env("TESTKIT_LINES", std::env::var_os("TESTKIT_LINES").unwrap_or_else(|| "on".into()));
         }
         // A group of its own, to end it with everything that it started.
         #[cfg(unix)]

@@ -37,6 +37,9 @@ const ASCII_FOCUS: border::Set<'_> = border::Set {
     ..ASCII_BORDER
 };
 
+/// The width of a screen from which the source pane shares it with other panels.
+const CODE_COLUMNS: u16 = 120;
+
 /// Draws everything, and remembers the places.
 pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
@@ -44,12 +47,18 @@ pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let (panel, side, zoomed) = (app.session.cursor.panel, app.side, app.zoomed);
     let predicates = app.session.model().predicates().len();
     let explained = app.session.explains();
-    let Some(places) = Places::new(area, panel, side, zoomed, predicates, explained) else {
+    // Code and prints need whole lines, which a narrow screen has only for one panel.
+    let reads = panel == Panel::Step && app.session.source.shown;
+    let zoomed = zoomed || (reads && area.width < CODE_COLUMNS);
+    let Some(mut places) = Places::new(area, panel, side, zoomed, predicates, explained) else {
         let text =
             format!("terminal too small: {}x{}, need {WIDTH_MIN}x{HEIGHT_MIN}", area.width, area.height);
         put(app, frame.buffer_mut(), area, 0, &Line::plain(text));
         return;
     };
+    if app.session.source.shown && !matches!(panel, Panel::Tree | Panel::Notes) {
+        places.enlarge_step();
+    }
     let title = panels::title(&app.session, app.row_style(places.title.width.into()));
     let strip = app.row_style(places.strip.width.into());
     let strip = panels::strip(&app.session, strip, places.strip.height.into());

@@ -135,6 +135,14 @@ impl Places {
         Some(places)
     }
 
+    /// Gives the step panel the places of the tree and the notes below it, if all three are shown.
+    pub(super) fn enlarge_step(&mut self) {
+        if let [.., (Panel::Step, step), (Panel::Tree, _), (Panel::Notes, notes)] = &mut self.panels[..] {
+            *step = step.union(*notes);
+            self.panels.truncate(self.panels.len() - 2);
+        }
+    }
+
     /// Whether a panel is on the screen.
     pub(super) fn shows(&self, panel: Panel) -> bool {
         self.panels.iter().any(|(shown, _)| *shown == panel)

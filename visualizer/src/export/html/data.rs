@@ -26,6 +26,8 @@ pub(super) struct Data<'a> {
     /// The number by which people call step 0.
     first: usize,
     violation: usize,
+    /// The step at which the page opens.
+    opening: usize,
     /// Whether it is one, rather than a goal.
     bad: bool,
     nodes: Vec<Node>,
@@ -175,6 +177,7 @@ pub(super) fn of<'a>(
     Data {
         first: model.number(0),
         violation: model.first_violation(),
+        opening: model.opening_step(),
         bad: model.is_failure(),
         nodes: model.lanes().iter().map(node).collect(),
         steps: steps(model, effects),

@@ -27,9 +27,12 @@ pub(crate) fn files(model: &Model, root: &Path, solutions: bool) -> Files {
     named.into_iter().filter_map(read).collect()
 }
 
-/// The index of the location to show first, and the file, the line and the description of each.
+/// The index of the location to show first, and all locations.
 #[derive(Serialize)]
-struct Sites(usize, Vec<(String, usize, String)>);
+struct Sites(usize, Vec<Location>);
+
+/// A file, a line, a description, and the ranges of lines that ran.
+type Location = (String, usize, String, Vec<(usize, usize)>);
 
 #[derive(Serialize)]
 pub(super) struct Code<'a> {
@@ -46,7 +49,10 @@ pub(super) fn of<'a>(model: &Model, files: &'a Files) -> Code<'a> {
     for step in 0..=model.len() {
         let sites = model.sites(model.number(step));
         code.steps.push(*known.entry(sites.first().map(std::ptr::from_ref)).or_insert_with(|| {
-            let sites = sites.iter().map(|site| (harmless(&site.file), site.line, harmless(&site.action())));
+            let sites = sites.iter().map(|site| {
+                let ran = site.executed().map(|lines| lines.into_inner()).collect();
+                (harmless(&site.file), site.line, harmless(&site.action()), ran)
+            });
             code.sites.push(Sites(Source::first(model, step), sites.collect()));
             code.sites.len() - 1
         }));

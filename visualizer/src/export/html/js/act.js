@@ -162,6 +162,6 @@
   for (const id of ['strip', 'side', 'bar']) $(id).hidden = false;
   names();
   document.documentElement.classList.add('js');
-  look(data.steps[data.violation].node ?? 0);
-  go(linked() ?? data.violation);
+  look(data.steps[data.opening].node ?? 0);
+  go(linked() ?? data.opening);
 })();

@@ -78,7 +78,11 @@
     if (!lines) return box.append(make('p', 'dim', 'the page was exported without this file'));
     const code = make('ol', 'code');
     for (const text of lines) code.append(make('li', '', text));
-    for (const [other, at] of sites) if (other === file) code.children[at - 1]?.classList.add(at === line ? 'selected' : 'site');
+    for (const [other, at, , ran] of sites) {
+      if (other !== file) continue;
+      if (at === line || !ran.length) code.children[at - 1]?.classList.add(at === line ? 'selected' : 'site');
+      for (const [from, to] of ran) for (const row of [...code.children].slice(from - 1, to)) row.classList.add('ran');
+    }
     box.append(code);
     code.querySelector('.selected')?.scrollIntoView({ block: 'center' });
   }
