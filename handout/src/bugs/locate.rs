@@ -1,159 +1,194 @@
-//! Measures over seeded bugs whether failures replay, and whether their blocks name the code that the patch changed.
+//! Measures over seeded bugs whether failures name the first wrong event and the faulty line.
+//!
+//! The first wrong event is the first at which the reference, given the same events, does something else.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow};
-use format::{Judgement, Kind, Selection};
+use format::{Judgement, Kind};
 
 use crate::bugs::Bug;
 use crate::cargo::{self, Cargo};
 use crate::console::say;
+use crate::manifest::{self, Suite};
 use crate::place::{Place, is_built};
-use crate::reference::solved;
 use crate::results::Record;
 use crate::tree::Tree;
-use crate::{generate, manifest, suite};
+use crate::{generate, suite};
 
-/// The share of safety bugs that must be located, in percent.
-const TARGET: usize = 80;
+/// The shares of safety bugs whose event and whose line must be found, in percent.
+const TARGETS: [usize; 2] = [85, 70];
+/// The number of locations that count, and their greatest distance from the patch.
+const LOCATIONS: usize = 3;
+const NEAR: usize = 2;
 
-/// The distance of a location from a patch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Distance {
-    Function,
-    Caller,
-    Elsewhere,
+/// The measurement of one bug.
+struct Located {
+    /// Whether it is in the half of the bugs that rules and rankings are never tuned on.
+    is_held_out: bool,
+    is_safety: bool,
+    /// Whether the named event is the first wrong one; `None` if the reference does the same in all events.
+    event: Option<bool>,
+    line: bool,
 }
 
-/// Runs the bugs one by one, and prints a line for each. True if all replay, and enough are located.
+/// Runs the bugs one by one, and prints a line for each. True if the held-out safety bugs reach the targets.
 pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
-    let reference = solved(&generate::build(root, &Selection::default())?)?;
+    let reference = generate::read_source(root)?;
     let (suites, place) = (manifest::suites(&reference)?, Place::of_job(root, 0)?);
-    let built = Cargo::new(root).run(&["build", "--bin", "viewer", cargo::MESSAGES])?;
-    let viewer = cargo::artifacts(&String::from_utf8_lossy(&built.stdout))
-        .into_iter()
-        .find_map(|built| built.executable);
-    let viewer =
-        viewer.with_context(|| format!("the viewer does not compile:\n{}", built.stderr_tail(20)))?;
-    let (mut replays, mut distances) = (Vec::new(), Vec::new());
+    let lab = build(&Cargo::new(root), "--bin", "lab")?;
+    let (mut references, mut all) = (BTreeMap::new(), Vec::new());
     for bug in bugs {
+        let suite = suites.iter().find(|suite| suite.name == bug.part);
+        let suite = suite.with_context(|| format!("{}: unknown suite `{}`", bug.name, bug.part))?;
+        if !references.contains_key(&bug.part) {
+            reference.sync(&place.work, &is_built)?;
+            let copy = place.scratch.join(format!("reference-{}", suite.name));
+            fs::copy(build(&place.cargo(), "--test", &suite.name)?, &copy)?;
+            references.insert(&bug.part, copy);
+        }
         let mut tree = reference.clone();
         bug.patch.apply(&mut tree).with_context(|| bug.name.clone())?;
         tree.sync(&place.work, &is_built)?;
-        let suite = suites.iter().find(|suite| suite.name == bug.part);
-        let suite = suite.with_context(|| format!("{}: unknown suite `{}`", bug.name, bug.part))?;
-        let program =
-            suite::build(&place, suite)?.map_err(|why| anyhow!("{} does not compile:\n{why}", bug.name))?;
         let out = root.join("target/handout-bugs/located").join(&bug.lab).join(&bug.name);
-        fs::create_dir_all(&out)?;
-        let only: Vec<String> = bug.kills.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
-        let mut failures = suite::run_program(&place, suite, &program, &only, &out, &[])?;
-        failures.retain(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
-        let Some(first) = failures.iter().min_by_key(|record| record.number) else {
-            say(format!("{}: no search or run fails", bug.name));
+        let Some((record, trace)) = first_to_read(bug, named, &place, suite, &out)? else {
+            say(format!("{}: no search or run fails with a trace", bug.name));
             continue;
         };
-        let mut replay = Command::new(&viewer);
-        replay
-            .current_dir(&place.work)
-            .env("LAB_DRIVER", &program)
-            .stdin(Stdio::null())
-            .args(["replay", "--check"]);
-        let output = first.trace.as_ref().map(|trace| replay.arg(out.join(trace)).output()).transpose()?;
-        let is_same = output.is_some_and(|output| {
-            output.status.code() == Some(10)
-                && String::from_utf8_lossy(&output.stdout).contains("every step does what was recorded")
-        });
-        replays.push(is_same);
-        // The harness tells students to begin with the shortest trace.
-        let violations = failures.iter().filter(|record| record.cause.as_deref() == Some("violated"));
-        let shortest = violations.min_by_key(|record| (record.steps.unwrap_or(usize::MAX), record.number));
-        let found = shortest.map(|record| distance(record, bug, &reference, &tree)).transpose()?;
-        distances.extend(found);
-        let located = match found {
-            Some(Distance::Function) => "located in the changed function",
-            Some(Distance::Caller) => "located in its caller",
-            Some(Distance::Elsewhere) => "NOT LOCATED",
-            None => "no invariant is violated",
+        let mut locate = Command::new(&lab);
+        locate.arg("locate").arg(trace).arg("--against").arg(&references[&bug.part]).current_dir(&place.work);
+        let output =
+            locate.env("CARGO_TARGET_DIR", place.scratch.join("target-0")).stdin(Stdio::null()).output()?;
+        let said = String::from_utf8_lossy(&output.stdout);
+        fs::write(out.join("located.txt"), said.as_bytes())?;
+        let events =
+            |start: &str| said.lines().find_map(|line| line.strip_prefix(start)?.parse::<usize>().ok());
+        let (named, wrong) = (events("named event: "), events("first difference: "));
+        let located = Located {
+            is_held_out: format::hash(bug.name.as_bytes()).as_str() >= "8",
+            is_safety: record.cause.as_deref() == Some("violated"),
+            event: wrong.map(|wrong| named == Some(wrong)),
+            line: is_near(&said, bug, &reference, &tree)?,
         };
+        let number = |event: Option<usize>| event.map_or("none".to_owned(), |event| event.to_string());
         say(format!(
-            "{}: {} {}; {located}",
+            "{}: {}, {}: named event {}, first wrong event {}; line {}{}",
             bug.name,
-            first.test,
-            if is_same { "replays" } else { "DOES NOT REPLAY" }
+            record.test,
+            record.cause.as_deref().unwrap_or_default(),
+            number(named),
+            number(wrong),
+            if located.line { "found" } else { "NOT FOUND" },
+            String::from_utf8_lossy(&output.stderr)
+                .lines()
+                .last()
+                .map(|why| format!(" ({why})"))
+                .unwrap_or_default(),
         ));
+        all.push(located);
     }
-    let within = |most: Distance| distances.iter().filter(|distance| **distance <= most).count();
-    let (replayed, located) = (replays.iter().filter(|is_same| **is_same).count(), within(Distance::Caller));
-    say(format!("{replayed} of {} first failures replay", replays.len()));
-    say(format!(
-        "{located} of {} safety bugs are located, {} of them in the changed function; the target is {TARGET} %",
-        distances.len(),
-        within(Distance::Function)
-    ));
-    Ok(replayed == replays.len() && located * 100 >= distances.len() * TARGET)
+    Ok(summarize(&all))
 }
 
-/// The distance of the nearest location in a failure block.
-fn distance(record: &Record, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<Distance> {
-    let mut changed = BTreeSet::new();
-    for path in bug.patch.paths() {
-        let old = functions(reference.text(path)?);
-        let new =
-            functions(tree.text(path)?).into_iter().filter(|new| old.iter().all(|old| old.text != new.text));
-        changed.extend(new.map(|function| (path, function.lines.start, function.name)));
-    }
-    let of = |line: &String| {
+/// Builds a target without naming its package, as `cargo lab` does, so that both share the engine.
+fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
+    let built = cargo.run(&["build", kind, name, cargo::MESSAGES])?;
+    let artifacts = cargo::artifacts(&String::from_utf8_lossy(&built.stdout));
+    let program = artifacts.into_iter().find_map(|built| built.executable.filter(|_| built.name == name));
+    program.ok_or_else(|| anyhow!("`{name}` does not compile:\n{}", built.stderr_tail(20)))
+}
+
+/// Runs the suite. Returns the failure that a student reads first, a violation with a short trace, and that trace.
+fn first_to_read(
+    bug: &Bug,
+    named: bool,
+    place: &Place,
+    suite: &Suite,
+    out: &Path,
+) -> Result<Option<(Record, PathBuf)>> {
+    let program = build(&place.cargo(), "--test", &suite.name).with_context(|| bug.name.clone())?;
+    fs::create_dir_all(out)?;
+    let only: Vec<String> = bug.kills.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
+    let records = suite::run_program(place, suite, &program, &only, out, &[("TESTKIT_LINES", "off")])?;
+    let failures = records
+        .into_iter()
+        .filter(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
+    let traced = failures.filter_map(|record| Some((out.join(record.trace.as_ref()?), record)));
+    let first = traced
+        .min_by_key(|(_, record)| (record.cause.as_deref() != Some("violated"), record.steps, record.number));
+    Ok(first.map(|(trace, record)| (record, trace)))
+}
+
+/// Whether one of the first locations is near the patch.
+fn is_near(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
+    let location = |line: &str| {
         let (path, line) = line.trim().split_once(": event ")?.0.rsplit_once(':')?;
-        let line: usize = line.parse().ok()?;
-        let function =
-            functions(tree.text(path).ok()?).into_iter().find(|function| function.lines.contains(&line))?;
-        if changed.contains(&(path, function.lines.start, function.name)) {
-            return Some(Distance::Function);
+        Some((path.to_owned(), line.parse::<usize>().ok()?))
+    };
+    for (path, line) in said.lines().filter_map(location).take(LOCATIONS) {
+        if bug.patch.paths().any(|patched| patched == path)
+            && near_changes(reference.text(&path)?, tree.text(&path)?).contains(&line)
+        {
+            return Ok(true);
         }
-        changed.iter().any(|(.., name)| function.calls(name)).then_some(Distance::Caller)
-    };
-    let places = record.block.iter().skip_while(|line| line.trim() != "Where:").skip(1).take(5);
-    Ok(places.filter_map(of).min().unwrap_or(Distance::Elsewhere))
-}
-
-struct Function<'a> {
-    name: &'a str,
-    lines: Range<usize>,
-    text: Vec<&'a str>,
-}
-
-impl Function<'_> {
-    /// Whether it calls any function of this name.
-    fn calls(&self, name: &str) -> bool {
-        let call = format!("{name}(");
-        let is_whole = |before: &str| !before.ends_with(|c: char| c.is_alphanumeric() || c == '_');
-        self.text[1..].iter().any(|line| line.match_indices(&call).any(|(at, _)| is_whole(&line[..at])))
     }
+    Ok(false)
 }
 
-/// The functions of a formatted file, by indentation: independent of the scanner whose results are judged.
-fn functions(text: &str) -> Vec<Function<'_>> {
-    let lines: Vec<&str> = text.lines().collect();
-    let at = |first: usize| {
-        let (before, rest) = lines[first].split_once("fn ").filter(|(before, _)| !before.contains("//"))?;
-        let end = format!("{}}}", &before[..before.len() - before.trim_start().len()]);
-        let length = if rest.ends_with(['}', ';']) {
-            0
+/// The lines of `new` that are near an inserted line or near the gap of a deleted one, by a longest common subsequence.
+fn near_changes(old: &str, new: &str) -> BTreeSet<usize> {
+    let (old, new): (Vec<&str>, Vec<&str>) = (old.lines().collect(), new.lines().collect());
+    let mut common = vec![vec![0; new.len() + 1]; old.len() + 1];
+    for (i, j) in (0..old.len()).rev().flat_map(|i| (0..new.len()).rev().map(move |j| (i, j))) {
+        common[i][j] = if old[i] == new[j] {
+            common[i + 1][j + 1] + 1
         } else {
-            lines[first..].iter().position(|line| *line == end)?
+            usize::max(common[i + 1][j], common[i][j + 1])
         };
-        Some(Function {
-            name: rest.split(['(', '<']).next()?,
-            lines: first + 1..first + length + 2,
-            text: lines[first..=first + length].to_vec(),
-        })
-    };
-    (0..lines.len()).filter_map(at).collect()
+    }
+    let (mut near, mut i, mut j) = (BTreeSet::new(), 0, 0);
+    while i < old.len() || j < new.len() {
+        if i < old.len() && old.get(i) == new.get(j) {
+            (i, j) = (i + 1, j + 1);
+        } else if j < new.len() && (i == old.len() || common[i][j + 1] >= common[i + 1][j]) {
+            j += 1;
+            near.extend(j.saturating_sub(NEAR)..=j + NEAR);
+        } else {
+            i += 1;
+            near.extend((j + 1).saturating_sub(NEAR)..=j + NEAR);
+        }
+    }
+    near
+}
+
+/// Prints the totals, and returns whether the targets are reached.
+fn summarize(all: &[Located]) -> bool {
+    let mut is_reached = true;
+    for (is_held_out, half) in [(false, "development"), (true, "held-out")] {
+        for (is_safety, kind) in [(true, "safety"), (false, "other")] {
+            let bugs: Vec<_> = all
+                .iter()
+                .filter(|bug| (bug.is_held_out, bug.is_safety) == (is_held_out, is_safety))
+                .collect();
+            let events: Vec<bool> = bugs.iter().filter_map(|bug| bug.event).collect();
+            let (event, line) =
+                (events.iter().filter(|right| **right).count(), bugs.iter().filter(|bug| bug.line).count());
+            say(format!(
+                "{half} half, {kind} bugs: the event in {event} of {}, the line in {line} of {}",
+                events.len(),
+                bugs.len()
+            ));
+            if is_held_out && is_safety {
+                is_reached =
+                    event * 100 >= events.len() * TARGETS[0] && line * 100 >= bugs.len() * TARGETS[1];
+            }
+        }
+    }
+    say(format!("the targets for held-out safety bugs are {} % and {} %", TARGETS[0], TARGETS[1]));
+    is_reached
 }
 
 #[cfg(test)]
@@ -161,14 +196,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn functions_have_their_lines_and_their_calls() {
-        let found = functions(
-            "impl A {\n    fn a() {\n        if b() {\n            on_c()\n        }\n    }\n    fn c() {}\n}\n",
-        );
-        assert_eq!(
-            Vec::from_iter(found.iter().map(|f| (f.name, f.lines.clone()))),
-            [("a", 2..7), ("c", 7..8)]
-        );
-        assert_eq!(["a", "b", "c"].map(|name| found[0].calls(name)), [false, true, false]);
+    fn two_lines_on_each_side_of_a_change_are_near() {
+        let old = "a\nb\nc\nd\ne\nf\ng\n";
+        assert_eq!(near_changes(old, &old.replace('d', "x")), (2..=6).collect());
+        assert_eq!(near_changes(old, &old.replace("d\n", "")), (2..=5).collect());
+        assert!(near_changes(old, old).is_empty());
     }
 }
