@@ -1,7 +1,7 @@
 //! The driver of `cargo lab demo`: finds a classic mistake in Paxos, as a first look at what all this is for.
 
 fn main() -> std::process::ExitCode {
-    let demo = driver::Demo {
+    let demo = child::Demo {
         name: "paxos demo",
         command: "cargo lab demo",
         introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower \

@@ -16,13 +16,18 @@ const _: () = {
     use deploy::{PeerCertificates, Tls, install_tls};
 };
 const _: () = {
-    use deploy::replay::{is_complete};
+    use deploy::replay::is_complete;
 };
 const _: () = {
     use driver::{definitions, enter};
 };
 const _: () = {
-    use everyorder::{Action, Address, Application, Bound, Check, Client, Context, Data, Durable, Guidance, Lab, LabOption, Links, Model, Node, Options, Outcome, Part, Predicate, Protocol, Report, StepPredicate, System, TimerLength, Verdict, View, Workload, foreign, linearizability, main, predicate, runner, search, testing, trace};
+    use everyorder::{
+        Action, Address, Application, Bound, Check, Client, Context, Data, Durable, Guidance, Lab, LabOption,
+        Links, Model, Node, Options, Outcome, Part, Predicate, Protocol, Report, StepPredicate, System,
+        TimerLength, Verdict, View, Workload, foreign, linearizability, main, predicate, runner, search,
+        testing, trace,
+    };
 };
 const _: () = {
     use foreign::{Audit, CheckError, Checked, Codec, Foreign, Host, Identity, Opaque, Outputs, check};
@@ -31,22 +36,30 @@ const _: () = {
     use format::{Choice, Files, GradedTree, declared_modules, lab_of, newer_schema, other_layout, stubs};
 };
 const _: () = {
-    use framework::testing::{Action, Bound, Call, Calls, Guidance, Healing, Links, Shape, collect_calls, within_budget};
+    use framework::testing::{
+        Action, Bound, Call, Calls, Guidance, Healing, Links, Shape, collect_calls, within_budget,
+    };
 };
 const _: () = {
-    use paxos::predicates::{proposes};
+    use paxos::predicates::proposes;
 };
 const _: () = {
-    use primarybackup::predicates::{guidance};
+    use primarybackup::predicates::guidance;
 };
 const _: () = {
-    use raft::predicates::{changes_happen_once, describe_shape, handover_stops_commands, matching_entries_stay, new_voters_have_caught_up, pre_votes_keep_the_term};
+    use raft::predicates::{
+        changes_happen_once, describe_shape, handover_stops_commands, matching_entries_stay,
+        new_voters_have_caught_up, pre_votes_keep_the_term,
+    };
 };
 const _: () = {
-    use runner::{Ending};
+    use runner::Ending;
 };
 const _: () = {
-    use search::{BreadthFirst, Findings, GUIDED_STEPS, Guided, Random, Reach, Reduction, Searched, can_always_finish_within, guided, keep_going};
+    use search::{
+        BreadthFirst, Findings, GUIDED_STEPS, Guided, Random, Reach, Reduction, Searched,
+        can_always_finish_within, guided, keep_going,
+    };
 };
 const _: () = {
     use search::record::{new_messages, system_of};
@@ -55,7 +68,7 @@ const _: () = {
     use shell::{LINKS_OPTION, Standalone, check_workload, command, program};
 };
 const _: () = {
-    use supervisor::{Capture};
+    use supervisor::Capture;
 };
 const _: () = {
     use testkit::{Drawn, Script};

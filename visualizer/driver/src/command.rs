@@ -7,13 +7,13 @@ mod output;
 
 use std::ffi::OsString;
 
+use child::Process;
 use framework::testing::Lab;
 use search::{CancelToken, Strategy};
 use shell::{Console, ExitCode};
 use supervisor::{Activity, Supervision};
 
 use self::job::Job;
-pub(crate) use self::job::Process;
 use crate::options;
 use crate::set_up::NoScenario;
 use crate::together::Together;

@@ -26,13 +26,11 @@
 //! | `live.rs` | the system of a viewer's question |
 //! | `cluster/` | the commands that run nodes as processes |
 //! | `together.rs` | a search that several processes share |
-//! | `demo.rs` | a search that is configured in code |
 
 mod amount;
 mod bounds;
 mod cluster;
 mod command;
-mod demo;
 mod doctor;
 mod ending;
 mod fault;
@@ -51,19 +49,15 @@ mod together;
 
 use std::env;
 use std::ffi::OsString;
-use std::io::{self, Write};
+use std::io;
 use std::process::ExitCode as ProcessExitCode;
 
+use child::{answer, supervised, unsupervised};
 use deploy::Gateway;
 use framework::testing::Lab;
-use shell::{Answer, Console, ExitCode};
-use supervisor::Child;
 use trace::question::Job;
-use trace::text::columns;
 
-use crate::command::Process;
-
-pub use demo::Demo;
+pub use child::Demo;
 pub use live::perform;
 
 /// The `main` of a lab's driver.
@@ -109,40 +103,4 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
             serde_json::to_vec(&reply).map_err(io::Error::other).and_then(|bytes| child.finish(&bytes))
         }
     })
-}
-
-/// Runs a command in this process, and sends its exit code and its output to the supervisor.
-fn answer(child: Child, run: impl FnOnce(&Process, &mut Console<'_>) -> ExitCode) -> io::Result<()> {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let process = Process { cancel: child.cancel.clone(), supervision: child.supervision };
-    let here = env::current_dir().unwrap_or_default();
-    // The process that prints the answer sets the variable if it does so on a terminal.
-    let width = columns(false);
-    let code = run(&process, &mut Console { width, ..Console::buffered(&mut out, &mut err, here) });
-    let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let answer = Answer { code: code.number(), out: text(out), err: text(err) };
-    child.finish(&serde_json::to_vec(&answer).map_err(io::Error::other)?)
-}
-
-/// Runs the child's side of a supervised process, if this is one.
-fn supervised(run: impl FnOnce(Child) -> io::Result<()>) -> Option<ProcessExitCode> {
-    let problem = match Child::enter() {
-        Ok(Some(child)) => match run(child) {
-            // Exits at once: no `Drop` and no thread of a node runs any more.
-            Ok(()) => std::process::exit(0),
-            Err(error) => format!("cannot hand over the result: {error}"),
-        },
-        Ok(None) => return None,
-        Err(error) => error.to_string(),
-    };
-    Some(refuse(&problem))
-}
-
-fn unsupervised() -> ProcessExitCode {
-    refuse("this is the driver of a lab, which `cargo lab` starts; try `cargo lab --help`")
-}
-
-fn refuse(problem: &str) -> ProcessExitCode {
-    let _reader_is_gone = writeln!(io::stderr(), "error: {problem}");
-    ExitCode::Usage.into()
 }

@@ -339,7 +339,7 @@ impl Components {
             let mask = start + layout.known(event.group());
             set_bit(&mut self.records[mask..mask + layout.words(event.group())], event.bit());
         }
-        debug_assert_eq!(row.len(), new_len);
+        assert_eq!(row.len(), new_len);
         let place = self.row_place(old_start, old_len, new_len);
         self.rows[place..place + new_len].copy_from_slice(&row);
         self.records[start + ROW] = place as u64;

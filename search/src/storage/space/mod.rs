@@ -83,7 +83,7 @@ const RESTART_BIT: usize = 1;
 
 impl EventId {
     pub(crate) fn new(group: usize, bit: usize) -> Self {
-        debug_assert!(group < GROUPS_MAX && bit < 1 << BIT_BITS);
+        assert!(group < GROUPS_MAX && bit < 1 << BIT_BITS);
         #[expect(clippy::cast_possible_truncation, reason = "checked where groups and bits are made")]
         Self((group as u32) << BIT_BITS | bit as u32)
     }

@@ -75,7 +75,7 @@ impl Space {
     /// and without repetitions. Returns the steps that fail, in order; from now on they count as steps that change
     /// nothing. If a handler does not return or is known to end the process, the other steps stay unknown.
     pub(crate) fn resolve(&mut self, misses: &[Miss], pool: &mut Pool, handler_time: Duration) -> Vec<Fault> {
-        debug_assert!(misses.is_sorted_by(|a, b| a < b));
+        assert!(misses.is_sorted_by(|a, b| a < b));
         self.memo_misses += misses.len() as u64;
         let worked_out = match self.run_handlers(misses, pool, handler_time) {
             Ok(worked_out) => worked_out,

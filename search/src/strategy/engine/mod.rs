@@ -333,7 +333,7 @@ impl<'s> Engine<'s> {
             let components = &self.space.nodes[*node].components;
             if let Some(successor) = components.successor(&self.space.layouts[*node], ids[*node], *event) {
                 let known = self.space.advance(&mut ids, *node, *event, successor);
-                debug_assert!(known, "the steps to visited states were shown to the monitors");
+                assert!(known, "the steps to visited states were shown to the monitors");
             }
         }
         ids

@@ -2,26 +2,19 @@
 
 use std::sync::Arc;
 
+use child::Process;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
 use search::{
-    Budget, CancelToken, Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings,
-    Verdict,
+    Budget, Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Verdict,
 };
 use shell::{Console, ExitCode};
-use supervisor::{Activity, Supervision};
+use supervisor::Activity;
 
 use super::output::Output;
 use crate::options::Request;
 use crate::set_up::{self, NoScenario};
 use crate::together::{self, Together};
-
-/// The process in which a command runs, as its supervisor configured it.
-#[derive(Clone, Debug)]
-pub(crate) struct Process {
-    pub(crate) cancel: CancelToken,
-    pub(crate) supervision: &'static Supervision,
-}
 
 /// A search that is ready to run.
 pub(super) struct Job<'a> {

@@ -10,6 +10,7 @@ use crate::notices::PACKAGE_PREFIX;
 /// The packages of this project that `everyorder` depends on.
 pub(super) const PACKAGES: &[&str] = &[
     "asynchronous",
+    "child",
     "deploy",
     "driver",
     "foreign",

@@ -12,8 +12,7 @@ use trace::TraceFile;
 use trace::file::Origin;
 use trace::text::{self, Layout};
 
-use crate::command::Process;
-use crate::{answer, supervised, unsupervised};
+use crate::{Process, answer, supervised, unsupervised};
 
 /// The largest number of lines that a demo prints.
 const LINES_MAX: usize = 40;
