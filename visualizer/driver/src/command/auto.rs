@@ -2,12 +2,13 @@
 
 use std::ffi::OsString;
 
+use child::Process;
 use framework::testing::{Lab, guard};
 use search::{Conclusion, Random, Turn, Verdict};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 
-use super::job::{Job, Process, failed};
+use super::job::{Job, failed};
 use super::output::Output;
 use crate::options;
 
