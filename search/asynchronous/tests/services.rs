@@ -1,5 +1,6 @@
 //! Small services that each use one feature of tokio or of `Io`, searched and simulated.
-#![cfg(all(test, tokio_unstable))]
+#![cfg(test)]
+#![cfg(tokio_unstable)]
 
 use std::cell::RefCell;
 use std::collections::HashSet;
