@@ -213,7 +213,7 @@ impl World {
             next.history.iter_mut().filter(open).for_each(|op| op.returned = Some((self.now(), response)));
             return Some(next);
         }
-        let value = next.values[usize::try_from(to.number()? - 1).ok()?].as_mut()?;
+        let value = next.values[usize::from(to.number()? - 1)].as_mut()?;
         match message {
             Message::Request(command @ Command::Write(new)) => {
                 *value = new;

@@ -112,7 +112,8 @@ fn other_budgets_and_links_are_noticed() {
 
 #[test]
 fn other_properties_with_the_same_name_are_noticed() {
-    let properties: [(&str, fn(bool) -> Settings); 5] = [
+    type Edit = fn(bool) -> Settings;
+    let properties: [(&str, Edit); 5] = [
         ("invariant", |strict| {
             Settings::default().invariant(Predicate::holds("it", move |view| !strict || epochs(view) != 1))
         }),

@@ -181,8 +181,8 @@ impl<'s> Graph<'s> {
     }
 
     fn expand(&mut self, state: u32) -> Result<(), Halt> {
-        let mut edges = Vec::new();
-        for Step { to, fair, .. } in self.stepper.steps(&self.words(state).to_vec())? {
+        let (mut edges, words) = (Vec::new(), self.words(state).to_vec());
+        for Step { to, fair, .. } in self.stepper.steps(&words)? {
             let next = self.labels.len() as u32;
             let label = fair.map_or(FAULT, |place| *self.labels.entry(place).or_insert(next));
             edges.push(Edge { label, to: self.add(&to, state) });
@@ -293,7 +293,8 @@ impl<'s> Graph<'s> {
     pub(super) fn moves_along(&mut self, path: &[Edge]) -> (usize, Vec<Move>) {
         let (start, mut moves) = self.roots[path[0].to as usize].clone();
         for pair in path.windows(2) {
-            let steps = self.stepper.steps(&self.words(pair[0].to).to_vec()).unwrap_or_default();
+            let words = self.words(pair[0].to).to_vec();
+            let steps = self.stepper.steps(&words).unwrap_or_default();
             let label = |step: &Step| step.fair.map_or(FAULT, |place| self.labels[&place]);
             let is_it = |step: &Step| step.to == self.words(pair[1].to) && label(step) == pair[1].label;
             let step = steps.into_iter().filter(is_it).min_by_key(|step| step.moves.len());

@@ -111,7 +111,8 @@ impl<'c, 'p> Cursor<'c, 'p> {
     pub(super) fn enter(&mut self) -> Result<(), End> {
         self.walker.jump_to_start();
         self.in_flight.clear();
-        self.launch(&self.walker.world.messages().to_vec());
+        let messages = self.walker.world.messages().to_vec();
+        self.launch(&messages);
         if self.initial.is_empty() {
             let shape = |node| self.shape(&*self.walker.world.local(node).node).map(Rc::new);
             self.initial = (0..self.clients.len()).map(shape).collect::<Result<_, _>>()?;
