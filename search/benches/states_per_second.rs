@@ -151,7 +151,7 @@ fn cases(quick: bool) -> Vec<Case> {
             delivery_log(2, None, 9_573, true, &[]),
             flood(20, 10_648, &[]),
             crashes(6, 8_161, &[]),
-            monitored(3, 1_987, &[]),
+            monitored(3, 2_103, &[]),
         ];
     }
     const FAST: &[Target] = &[Target::TimesStateright(60.0)];
@@ -173,7 +173,7 @@ fn cases(quick: bool) -> Vec<Case> {
         delivery_log(3, None, 9_510_278, false, &[]),
         flood(50, 140_608, NEVER_SLOWER),
         crashes(9, 553_504, MILLION),
-        monitored(8, 5_368_529, MILLION),
+        monitored(8, 7_288_353, MILLION),
     ]
 }
 
