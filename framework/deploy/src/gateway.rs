@@ -55,7 +55,7 @@ pub trait Gateway: Sync {
         Err("this lab has no backups".to_owned())
     }
 
-    /// Makes a backup of a [salvaged](crate::salvage) node.
+    /// Makes a backup of a [salvaged](fn@crate::salvage) node.
     ///
     /// # Errors
     ///

@@ -1,4 +1,4 @@
-//! The one way into a search: a [`Query`] says what to check and how, and running it gives a [`Report`].
+//! The one way into a search: a [`Query`] says what to check and how, and running it gives a [`Report`](report::Report).
 //!
 //! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
 //! its refusals.

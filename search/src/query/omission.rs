@@ -50,8 +50,25 @@ impl Omission {
 
     /// Returns the line of a report for some omissions, unless there are none.
     pub fn line<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Option<String> {
-        let parts: Vec<String> = omissions.into_iter().map(Self::to_string).collect();
+        let mut parts = Vec::new();
+        let omissions: Vec<&Self> = omissions.into_iter().collect();
+        for group in omissions.chunk_by(|a, b| a.listed().zip(b.listed()).is_some_and(|(a, b)| a.0 == b.0)) {
+            let names: Vec<&str> = group.iter().filter_map(|omission| Some(omission.listed()?.1)).collect();
+            parts.push(match group[0].listed() {
+                Some((heading, _)) if group.len() > 1 => format!("{heading} `{}`", names.join("`, `")),
+                _ => group[0].to_string(),
+            });
+        }
         (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
+    }
+
+    /// Returns the heading under which several of its kind are listed, and its name in that list.
+    fn listed(&self) -> Option<(&'static str, &str)> {
+        match self {
+            Self::Pruned(name) => Some(("states after", name)),
+            Self::Vacuous(name) => Some(("invariants that applied to nothing:", name)),
+            _ => None,
+        }
     }
 }
 
