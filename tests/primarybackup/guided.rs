@@ -26,6 +26,7 @@ pub(crate) fn drawn<D: Design, const CRASHES: u16>(search: &mut SearchTest) -> R
     search.guided(|search, random, number| {
         let servers = [2, 3, 1, 2, 4, 5][number % 6];
         let clients = (1..).map(Address::client).zip(drawn_workloads(random, 2, 4, 60));
+        search.rules(primarybackup::rules::<D::ViewServer, D::Server>());
         let start = search.start(&system(&D::default(), servers, clients)?)?;
         search
             .invariant(finished_appends_are_kept::<D::ViewServer, D::Server>())

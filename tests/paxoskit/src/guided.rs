@@ -28,7 +28,7 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
         let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 60))?;
         search.monitor(store_linearizable());
         let description = format!("{}, {clients} clients", counted(servers, "server"));
-        Ok(Drawn::new(description, setup.start(search)?, setup.group.guidance(), steps).crashes(CRASHES))
+        Ok(Drawn::new(description, setup.initial(search)?, setup.group.guidance(), steps).crashes(CRASHES))
     })
 }
 
@@ -53,7 +53,7 @@ pub fn changes<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<R
             .push(Workload::commands(changes.map(|value| KvCommand::Put { key: MEMBERS.to_owned(), value })));
         let setup = Setup::<D>::changing(members, servers, alpha, workloads)?;
         search.monitor(store_linearizable());
-        let drawn = Drawn::of(description, setup.start(search)?, setup.group.guidance());
+        let drawn = Drawn::of(description, setup.initial(search)?, setup.group.guidance());
         Ok(drawn.crashes(random.pick(&[0, 6])))
     })
 }

@@ -32,7 +32,7 @@ pub fn elections<D: Design + Default>(search: &mut SearchTest) -> Result<Reached
         setup.group.election_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
         setup.group.election_step_invariants().into_iter().fold(&mut *search, SearchTest::step_invariant);
         setup.group.cause_invariants(false).into_iter().fold(&mut *search, SearchTest::step_invariant);
-        Ok(Drawn::of(counted(servers, "server"), setup.start(search)?, setup.group.election_guidance()))
+        Ok(Drawn::of(counted(servers, "server"), setup.start_open(search)?, setup.group.election_guidance()))
     })
 }
 
@@ -52,7 +52,7 @@ pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest)
         if PART == 6 {
             search.invariant(reads_make_no_entries::<D::Server>());
         }
-        let start = setup.start(search)?;
+        let start = setup.start_open(search)?;
         Ok(plan.finish(&setup, search, start, &[]))
     })
 }
@@ -73,7 +73,7 @@ pub fn transfers<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result
         if !commands.is_empty() {
             search.step_invariant(handover_stops_commands::<D::Server>());
         }
-        let start = setup.start(search)?;
+        let start = setup.start_open(search)?;
         Ok(plan.finish(&setup, search, start, &commands))
     })
 }
@@ -108,7 +108,7 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
         search.invariant(changes_happen_once(&setup.group, parsed.collect::<Result<_, _>>()?));
         search.step_invariant(new_voters_have_caught_up(&setup.group));
         // A server that waits to be added need not set a timer.
-        let start = search.start(&setup.system)?;
+        let start = setup.initial(search)?;
         Ok(plan.finish(&setup, search, start, &commands))
     })
 }

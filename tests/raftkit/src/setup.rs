@@ -71,12 +71,21 @@ impl<D: Design + Default> Setup<D> {
     /// When a node cannot be started or does nothing, or a server already is leader: a goal that holds before the first
     /// event would be worthless.
     pub fn start(&self, search: &mut SearchTest) -> Result<State, Failed> {
-        let start = self.start_changing(search)?;
-        self.check_beginning(&start.view())?;
+        storekit::decided(&self.start_open(search)?)
+    }
+
+    /// The same with the choices of `init` still open, for guided searches.
+    ///
+    /// # Errors
+    ///
+    /// As [`start`](Self::start).
+    pub fn start_open(&self, search: &mut SearchTest) -> Result<State, Failed> {
+        let start = self.initial(search)?;
+        self.check_beginning(&storekit::decided(&start)?.view())?;
         Ok(start)
     }
 
-    /// The same for a group whose members change: a spare server needs no timer, and a single voter may lead at once.
+    /// As [`start`](Self::start), for a group whose members change: a spare server needs no timer, and a single voter may lead at once.
     ///
     /// # Errors
     ///
@@ -85,7 +94,7 @@ impl<D: Design + Default> Setup<D> {
         storekit::decided(&self.initial(search)?)
     }
 
-    /// The initial state with the choices of `init` still open, for guided searches.
+    /// The initial state, unchecked and with the choices of `init` still open.
     ///
     /// # Errors
     ///
