@@ -28,7 +28,9 @@ impl Locator {
     pub(crate) fn wanted(root: &Path, lab: &str) -> Option<Self> {
         let is_wanted =
             env::var_os("TESTKIT_LINES").map_or(env::var_os("TESTKIT_OUT").is_none(), |word| word != "off");
-        let cargo = env::var_os("CARGO").filter(|_| is_wanted && root.join("labs").join(lab).is_dir())?;
+        let cargo = env::var_os("CARGO").filter(|_| {
+            is_wanted && root.join("labs").join(lab).is_dir() && root.join("visualizer/lab").is_dir()
+        })?;
         Some(Self { cargo, spent: Mutex::new(None) })
     }
 
