@@ -95,7 +95,10 @@ fn a_newcomer_implements_lab_0() {
     assert_eq!(code, Some(101), "{text}");
     assert!(!text.contains("warning"), "{text}");
     assert!(text.contains("0/10 points"), "{text}");
-    assert!(text.contains("nothing passes yet. Begin with \"The server\" and \"The client\" in"), "{text}");
+    assert!(
+        text.contains("5 tests stopped at a `todo!`. Begin there: labs/pingpong/src/client.rs:"),
+        "{text}"
+    );
     let (code, text) = copy.cargo("lab submit");
     assert_eq!(code, Some(66), "{text}");
     assert!(!text.contains("warning") && !text.contains("Compiling framework"), "{text}");
