@@ -121,11 +121,15 @@ impl Model {
             let message = self.message(id);
             (&message.from, &message.to, &message.kind)
         };
-        let last_sent = |id: MessageId| file.steps.iter().rposition(|step| step.sent.contains(&id));
-        let stall = |message, ignored| Stall {
-            message,
-            sent: last_sent(message).map(|at| self.number(at + 1)),
-            ignored,
+        // `ignored` is the step in which the message arrived.
+        let stall = |message, ignored: Option<usize>| {
+            let before = &file.steps[..ignored.map_or(file.steps.len(), |step| step - 1)];
+            let sent = before.iter().rposition(|step| step.sent.contains(&message));
+            Stall {
+                message,
+                sent: sent.map(|at| self.number(at + 1)),
+                ignored: ignored.map(|step| self.number(step)),
+            }
         };
         let arrived: BTreeSet<MessageId> = file.events().filter_map(Happening::message).collect();
         let repeating = file.steps.iter().skip(self.len() - file.verdict.round.min(self.len()));
@@ -146,7 +150,7 @@ impl Model {
             if is_idle && known.insert(&self.message(id).kind) {
                 // Followers rightly ignore the requests of clients.
                 let of_client = file.node(&self.message(id).from).is_some_and(|node| self.is_client(node));
-                ignored.push((of_client, stall(id, Some(self.number(step)))));
+                ignored.push((of_client, stall(id, Some(step))));
             }
         }
         ignored.sort_by_key(|(of_client, _)| *of_client);
