@@ -177,7 +177,10 @@ fn the_cause_of_the_demo_is_found_within_six_keys() {
     // The first key.
     app.press(keys[0]);
     let text = screen(&mut app, 80, 24);
-    assert!(text.contains("acceptor2: 8 Prepare 2 for"), "{text}");
+    assert!(
+        text.contains("acceptor2: 8 Prepare 2") && text.contains("(affects proposer2), then 9"),
+        "{text}"
+    );
     for key in &keys[1..] {
         app.press(key);
         screen(&mut app, 80, 24);
