@@ -104,10 +104,9 @@ fn a_pass_says_what_it_left_out() {
     assert_eq!(left_out(check().max_states(5).crashes(1)), "all but the first 5 states; crashes beyond 1");
     assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
-    let both = check().prune(count("one", |n| n == 1)).invariant(Predicate::always());
+    let vacuous = counter().invariant(Predicate::always()).invariant(Predicate::always().named("yes"));
     assert!(
-        left_out(both.invariant(Predicate::always().named("yes")))
-            .ends_with("applied to nothing: `true`, `yes`")
+        left_out(Check::new(vacuous).links(Links::AtMostOnce)).ends_with("applied to nothing: `true`, `yes`")
     );
 }
 
