@@ -6,7 +6,7 @@ extern crate etcd_raft as raft;
 extern crate etcd_store as clientserver;
 
 #[path = "../../../raft/tests/variants/src/lib.rs"]
-#[expect(unreachable_pub, unused_imports, reason = "the root of a library")]
+#[expect(unreachable_pub, reason = "the root of a library")]
 mod designs;
 mod flaws;
 mod limits;
@@ -15,3 +15,6 @@ mod responses;
 mod runs;
 mod searches;
 mod support;
+
+// Only the Raft lab's suites run these designs; without a use here, they are dead code.
+const _: usize = designs::TIMED.len();
