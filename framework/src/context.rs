@@ -4,6 +4,7 @@
 use std::cell::RefCell;
 use std::fmt;
 use std::panic::{self, AssertUnwindSafe};
+use std::time::Duration;
 
 use crate::address::Address;
 use crate::calls::{self, Call};
@@ -74,7 +75,7 @@ impl<M, T> Context<M, T> {
         }
     }
 
-    /// Sets a timer, of a fixed length (a [`Duration`](std::time::Duration)) or of one that lies in a range.
+    /// Sets a timer, of a fixed length (a [`Duration`]) or of one that lies in a range.
     ///
     /// A node may have many timers, even equal ones. [`reset_timer`](Self::reset_timer) keeps only one.
     ///
@@ -87,7 +88,45 @@ impl<M, T> Context<M, T> {
         self.effects.push(Effect::SetTimer { timer, length: length.into() });
     }
 
-    /// Cancels all pending timers that equal `timer`, whatever their lengths, including those that this handler has set so far.
+    /// Sets a *lease*: a timer that expires after at most `length` on this node's clock. Once it is overdue, the node handles the
+    /// expiry before anything else. So a handler that runs while a lease is pending knows that at most `length` has passed since it
+    /// was set, even if the node was paused.
+    ///
+    /// A search lets it expire at any earlier time too. The system must [state its drift](crate::model::System::set_drift).
+    #[track_caller]
+    pub fn set_lease(&mut self, timer: T, length: Duration) {
+        self.set_timer(timer, TimerLength::lease(length));
+    }
+
+    /// Sets a *wait*: a timer that fires after at least `length` on this node's clock. Its handler knows that so much time has
+    /// passed, so that a shorter [lease](Self::set_lease) which any node set earlier is over.
+    ///
+    /// A search lets it fire at any later time too. The system must [state its drift](crate::model::System::set_drift).
+    #[track_caller]
+    pub fn set_wait(&mut self, timer: T, length: Duration) {
+        self.set_timer(timer, TimerLength::wait(length));
+    }
+
+    /// [Cancels](Self::cancel_timer) a timer and sets it again as a [lease](Self::set_lease).
+    #[track_caller]
+    pub fn reset_lease(&mut self, timer: T, length: Duration)
+    where
+        T: Clone,
+    {
+        self.reset_timer(timer, TimerLength::lease(length));
+    }
+
+    /// [Cancels](Self::cancel_timer) a timer and sets it again as a [wait](Self::set_wait).
+    #[track_caller]
+    pub fn reset_wait(&mut self, timer: T, length: Duration)
+    where
+        T: Clone,
+    {
+        self.reset_timer(timer, TimerLength::wait(length));
+    }
+
+    /// Cancels all pending timers, leases and waits that equal `timer`, whatever their lengths, including those that this handler has
+    /// set so far.
     pub fn cancel_timer(&mut self, timer: T) {
         self.effects.push(Effect::SetTimer { timer, length: TimerLength::CANCEL });
     }
@@ -162,7 +201,8 @@ impl<M, T> Context<M, T> {
             self.effects.push(match effect {
                 Effect::Send { to, message } => Effect::Send { to, message: (embedding.message)(message) },
                 Effect::SetTimer { timer, length } => {
-                    let length = if length.is_cancel() { length } else { (embedding.length)(length) };
+                    let is_fixed = length.is_cancel() || length.timed().is_some();
+                    let length = if is_fixed { length } else { (embedding.length)(length) };
                     Effect::SetTimer { timer: (embedding.timer)(timer), length }
                 }
                 Effect::Persist(durable) => Effect::Persist((embedding.durable)(durable)),
@@ -254,7 +294,8 @@ impl<'a, M, T, M2, T2> Embedding<'a, M, T, M2, T2> {
         Self { message: Box::new(message), timer: Box::new(timer), length, durable }
     }
 
-    /// Sets the lengths of the host's timers for those that the embedded node sets.
+    /// Sets the lengths of the host's timers for those that the embedded node sets. Leases and waits keep theirs, on which safety
+    /// depends.
     #[must_use]
     pub fn lengths(mut self, length: impl Fn(TimerLength) -> TimerLength + 'a) -> Self {
         self.length = Box::new(length);

@@ -80,6 +80,7 @@ pub use address::Address;
 pub use application::Application;
 pub use client::Client;
 pub use context::{Context, Durable};
+pub use model::Drift;
 pub use node::{Data, Node};
 pub use part::Part;
 pub use timer::TimerLength;

@@ -34,6 +34,8 @@ pub struct Local {
     choosing: Option<Arc<Choosing>>,
     /// Not part of its identity.
     cancelled: Vec<usize>,
+    /// See [`ended`](Self::ended). Not part of its identity.
+    ended: u64,
 }
 
 /// A message with its receiver, as a handler sent it.
@@ -91,6 +93,7 @@ impl Local {
             spent: Vec::new(),
             choosing: None,
             cancelled: Vec::new(),
+            ended: 0,
         }
     }
 
@@ -115,13 +118,39 @@ impl Local {
         up: bool,
     ) -> Self {
         let made = Arc::clone(&self.made);
-        Self { node, timers, durable, up, made, spent: Vec::new(), choosing: None, cancelled: Vec::new() }
+        Self {
+            node,
+            timers,
+            durable,
+            up,
+            made,
+            spent: Vec::new(),
+            choosing: None,
+            cancelled: Vec::new(),
+            ended: 0,
+        }
     }
 
     /// The places in the queue of the timers that the last event cancelled, for callers that keep deadlines. Each place counts after
     /// the removal of those before it, and of the timer that fired.
     pub fn cancelled(&self) -> &[usize] {
         &self.cancelled
+    }
+
+    /// The leases and waits that the last event fired, cancelled or lost, as a bit set over the first 64 that were
+    /// [pending](TimerQueue::timed) before it. The others are now the first in the queue. Comparing queues would miss a reset.
+    pub fn ended(&self) -> u64 {
+        self.ended
+    }
+
+    /// Notes that the timer at a place, which is older than the running handler, is about to leave the queue.
+    fn end(&mut self, place: usize) {
+        let is_timed = |pending: &&PendingTimer| pending.length.timed().is_some();
+        let timers = self.timers.timers();
+        if is_timed(&&timers[place]) {
+            let mut remaining = (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| self.ended & bit == 0);
+            self.ended |= remaining.nth(timers[..place].iter().filter(is_timed).count()).unwrap_or(0);
+        }
     }
 
     /// Checks that the node accepts an input now. Links, [`Delivery`](super::Delivery) and [shared budgets](within_budget) may
@@ -192,6 +221,7 @@ impl Local {
         transition: Transition<'_>,
     ) -> Result<Applied, EncodeError> {
         self.cancelled.clear();
+        self.ended = 0;
         match transition {
             Transition::Handle(input) => self.run_until(address, input, None),
             Transition::Crash if self.up => self.crash().map(|()| Applied::default()),
@@ -334,6 +364,7 @@ impl Local {
     /// Also returns the number of pending timers that are older than the handler.
     fn run_unsaved(&mut self, address: Address, input: Input<'_>) -> Result<(Unsaved, usize), EncodeError> {
         self.cancelled.clear();
+        self.ended = 0;
         let effects = self.run(address, input)?;
         let (mut unsaved, mut old_timers) =
             (Unsaved { sent: Vec::new(), persisted: None }, self.timers.timers().len());
@@ -353,10 +384,14 @@ impl Local {
 
     /// Cancels timers, and keeps count of those that are older than the handler.
     fn cancel_timer(&mut self, value: &Payload, old_timers: &mut usize) {
-        let timers = self.timers.timers();
-        for place in (0..timers.len()).rev().filter(|place| timers[*place].timer == *value) {
-            self.cancelled.push(place);
-            *old_timers -= usize::from(place < *old_timers);
+        for place in (0..self.timers.timers().len()).rev() {
+            if self.timers.as_slice()[place].timer == *value {
+                self.cancelled.push(place);
+                if place < *old_timers {
+                    self.end(place);
+                    *old_timers -= 1;
+                }
+            }
         }
         self.timers.cancel(value);
     }
@@ -382,6 +417,11 @@ impl Local {
             Input::Message { from, message } => self.node.on_message(address, from, message),
             Input::Timer(pending) => {
                 let effects = self.node.on_timer(address, &pending.timer)?;
+                if pending.length.timed().is_some()
+                    && let Some(place) = self.timers.timers().iter().position(|other| other == pending)
+                {
+                    self.end(place);
+                }
                 self.timers.remove(pending);
                 Ok(effects)
             }
@@ -395,6 +435,7 @@ impl Local {
     fn crash(&mut self) -> Result<(), EncodeError> {
         self.node = self.made.boxed();
         self.timers.clear();
+        self.ended = u64::MAX;
         self.choosing = None;
         self.up = false;
         self.read_back()
@@ -433,6 +474,8 @@ mod tests {
         fn on_message(&mut self, _: Address, by: u32, ctx: &mut Context<u32, String>) {
             self.count += by;
             ctx.set_timer(format!("after {by}"), Duration::from_millis(5)..=Duration::MAX);
+            ctx.set_wait(format!("after {by}"), Duration::from_millis(5));
+            ctx.set_lease(format!("until {by}"), Duration::from_millis(7));
             ctx.persist(self.count);
         }
     }

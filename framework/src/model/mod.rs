@@ -5,6 +5,7 @@
 //! | what a step or a crash does to its node | [`Local::apply`], for a [`Transition`] |
 //! | which inputs a node accepts | [`Local::admits`], [`TimerQueue::fireable`], [`within_budget`] |
 //! | which timer waits for which | [`blockers`] |
+//! | how long leases and waits last, and what an overdue lease rules out | [`Drift`], [`TimerQueue::overdue_lease`], [`TimerQueue::binding_leases`] |
 //! | which messages may arrive, and what a delivery removes | [`Links`]; [`Outbox`] applies it to the messages of one sender |
 //! | partitions and stopped timers | [`Delivery`] |
 //!
@@ -12,6 +13,7 @@
 
 pub(crate) mod action;
 pub(crate) mod any_node;
+mod clocks;
 mod delivery;
 pub(crate) mod event;
 mod fault;
@@ -26,6 +28,7 @@ mod with_actions;
 
 pub use action::Action;
 pub use any_node::{AnyEffect, AnyNode, Effects};
+pub use clocks::Drift;
 pub use delivery::Delivery;
 pub use event::{Envelope, Event, Interrupted};
 pub use fault::HandlerFault;

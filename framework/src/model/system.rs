@@ -6,6 +6,7 @@ use crate::address::Address;
 use crate::client::Client;
 use crate::model::action::Action;
 use crate::model::any_node::AnyNode;
+use crate::model::clocks::Drift;
 use crate::model::links::Links;
 use crate::model::with_actions::{actions_of, with_action};
 use crate::node::Node;
@@ -50,6 +51,7 @@ pub struct System {
     nodes: Vec<(Address, Box<dyn AnyNode>)>,
     down: BTreeSet<Address>,
     links: Links,
+    drift: Option<Drift>,
 }
 
 impl System {
@@ -185,6 +187,16 @@ impl System {
     /// The guarantees of all links.
     pub fn links(&self) -> Links {
         self.links
+    }
+
+    /// States the bound on the drift of all clocks. A search refuses leases and waits in a system that states none.
+    pub fn set_drift(&mut self, drift: Drift) {
+        self.drift = Some(drift);
+    }
+
+    /// The bound on the drift of all clocks, if the system states one.
+    pub fn drift(&self) -> Option<Drift> {
+        self.drift
     }
 
     /// Whether the node at `address` was added as one that has not started.

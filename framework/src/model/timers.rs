@@ -73,7 +73,8 @@ impl fmt::Debug for PendingTimer {
 /// The pending timers of one node, in the order in which they were set; of those of one handler, the shorter come first.
 ///
 /// A timer may fire unless an earlier one in the queue is certain to fire before it, which is one whose maximum is at
-/// most this one's minimum. Equal timers are one event; the first of them is removed when it fires.
+/// most this one's minimum. Equal timers are one event; the first of them is removed when it fires. Leases and
+/// waits take part with the bounds of [`TimerLength::order`].
 ///
 /// Source: DSLabs `TimerQueue`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -87,7 +88,7 @@ impl TimerQueue {
     pub fn set(&mut self, timer: PendingTimer) {
         let end = self.timers().len();
         match timer.length.kind() {
-            Kind::Timer => self.timers.insert(end, timer),
+            Kind::Timer | Kind::Lease | Kind::Wait => self.timers.insert(end, timer),
             Kind::Cancel => self.cancel(&timer.timer),
             Kind::Action | Kind::Choice => {
                 let place = end + self.timers[end..].partition_point(|offer| *offer < timer);
@@ -100,8 +101,12 @@ impl TimerQueue {
     /// end before another must block it, whichever statement came first. Others keep their order.
     pub(super) fn order_from(&mut self, first: usize) {
         for place in first + 1..self.timers().len() {
-            let max = self.timers[place].length.at_most();
-            if let Some(longer) = (first..place).find(|other| max < self.timers[*other].length.at_least()) {
+            let length = self.timers[place].length;
+            let is_longer = |other: TimerLength| {
+                let are_leases = length.is_lease() && other.is_lease();
+                length.at_most() < if are_leases { other.at_most() } else { other.at_least() }
+            };
+            if let Some(longer) = (first..place).find(|other| is_longer(self.timers[*other].length)) {
                 self.timers[longer..=place].rotate_right(1);
             }
         }
@@ -164,12 +169,12 @@ impl TimerQueue {
 
     /// The first timer that is certain to fire before the one at `place`, if there is one.
     pub fn blocker(&self, place: usize) -> Option<&PendingTimer> {
-        let least = self.timers().get(place)?.length.at_least();
-        self.timers[..place].iter().find(|earlier| precedes(earlier.length.at_most(), least))
+        let (least, _) = self.timers().get(place)?.length.order();
+        self.timers[..place].iter().find(|earlier| precedes(earlier.length.order().1, least))
     }
 
     fn blockers(&self) -> impl Iterator<Item = Option<usize>> {
-        blockers(self.timers().iter().map(|pending| (pending.length.at_least(), pending.length.at_most())))
+        blockers(self.timers().iter().map(|pending| pending.length.order()))
     }
 }
 

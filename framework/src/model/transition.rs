@@ -52,7 +52,7 @@ impl<'a> From<&'a PendingTimer> for Input<'a> {
     /// The input that an entry of a [`TimerQueue`](super::TimerQueue) stands for.
     fn from(entry: &'a PendingTimer) -> Self {
         match entry.length.kind() {
-            Kind::Timer | Kind::Cancel => Self::Timer(entry),
+            Kind::Timer | Kind::Lease | Kind::Wait | Kind::Cancel => Self::Timer(entry),
             Kind::Action => Self::Action(&entry.timer),
             Kind::Choice => Self::Choice(&entry.timer),
         }

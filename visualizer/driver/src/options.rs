@@ -7,9 +7,10 @@ use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+use framework::Drift;
 use framework::testing::{Bound, Lab, LabOption, LabOptions, Links};
 use search::{Disk, Strategy};
-use shell::{ExitCode, LINKS_OPTION};
+use shell::{DRIFT_OPTION, ExitCode, LINKS_OPTION};
 
 use crate::switches::{self, LinkSwitch, NodeSwitch, Partition, Switches};
 use crate::{amount, bounds};
@@ -71,7 +72,7 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
     let command = with_common_options(Command::new(verb)).bin_name(shell::command(verb, lab.name()));
     let command = command.args(lab.bounds().iter().map(bounds::option));
     let command =
-        with_links(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()));
+        with_environment(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()));
     if verb != "search" {
         let refused = ["checkpoint", "resume", "processes", "hosts", "reduce"];
         return refused
@@ -85,11 +86,19 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
     })
 }
 
-fn with_links(command: Command) -> Command {
+fn with_environment(command: Command) -> Command {
     let kinds = PossibleValuesParser::new(Links::ALL.iter().map(|links| links.name()));
     let links =
         valued("links", "KIND").id(LINKS_OPTION).value_parser(kinds).help_heading("Network and timers");
-    unless_taken(command, links.help("The guarantees of all links, instead of the system's own"))
+    let drift = valued("drift", "RATE")
+        .id(DRIFT_OPTION)
+        .value_parser(str::parse::<Drift>)
+        .allow_hyphen_values(true)
+        .help_heading("Network and timers")
+        .help("The bound on clock drift for leases and waits, such as `1%` or `200ppm`, instead of the system's own");
+    let command =
+        unless_taken(command, links.help("The guarantees of all links, instead of the system's own"));
+    unless_taken(command, drift)
 }
 
 /// Adds an option, unless the lab has its own with that name.
@@ -132,7 +141,7 @@ pub(crate) struct Explored {
 pub(crate) fn explore_command(lab: &dyn Lab) -> Command {
     let name = lab.name();
     let command = with_explore_options(Command::new("explore").bin_name(shell::command("explore", name)));
-    with_links(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()))
+    with_environment(with_own_options(command.no_binary_name(true).about(lab.about()), &lab.options()))
 }
 
 /// The end of the help of `explore`.
@@ -404,6 +413,9 @@ fn lab_options(matches: &ArgMatches, own: &[LabOption]) -> LabOptions {
     let mut own = own_options(matches, own);
     if let Ok(Some(links)) = matches.try_get_one::<String>(LINKS_OPTION) {
         own.insert(LINKS_OPTION.to_owned(), links.clone());
+    }
+    if let Ok(Some(drift)) = matches.try_get_one::<Drift>(DRIFT_OPTION) {
+        own.insert(DRIFT_OPTION.to_owned(), drift.to_string());
     }
     LabOptions {
         servers: matches.get_one("servers").copied(),

@@ -40,6 +40,9 @@ pub(crate) fn scenario(lab: &dyn Lab, options: &LabOptions) -> Result<Scenario, 
             if let Some(links) = options.own.get(shell::LINKS_OPTION) {
                 scenario.system.set_links(links.parse().map_err(NoScenario::Refused)?);
             }
+            if let Some(drift) = options.own.get(shell::DRIFT_OPTION) {
+                scenario.system.set_drift(drift.parse().map_err(NoScenario::Refused)?);
+            }
             Ok(scenario)
         }
         Err(panic) => Err(NoScenario::Panicked { lab: lab.name(), text: panic.text }),

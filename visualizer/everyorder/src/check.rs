@@ -5,6 +5,7 @@ use std::rc::Rc;
 use std::{slice, thread};
 
 use foreign::{Host, Identity};
+use framework::Drift;
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use search::{Disk, Liveness, Omission, Query, Results, Search, Settings, Start, State, Strategy, Verdict};
 use trace::file::{Options, Origin};
@@ -68,6 +69,13 @@ impl Check {
     pub fn links(mut self, links: Links) -> Self {
         self.model = self.model.links(links);
         self.origin.options.own.insert(shell::LINKS_OPTION.to_owned(), links.to_string());
+        self
+    }
+
+    /// Replaces the model's bound on clock drift.
+    pub fn drift(mut self, drift: Drift) -> Self {
+        self.model = self.model.drift(drift);
+        self.origin.options.own.insert(shell::DRIFT_OPTION.to_owned(), drift.to_string());
         self
     }
 
@@ -246,9 +254,9 @@ impl Check {
         settings.symmetry &= !strategy.samples() && settings.step_invariants.is_empty();
         settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
         self.query.require(&self.model.requirements);
-        let links = self.model.system().links();
+        let (links, drift) = (self.model.system().links(), self.model.system().drift());
         let answer = match &self.foreign {
-            Some((identity, build)) => self.query.run(&Foreign { identity: *identity, build, links }),
+            Some((identity, build)) => self.query.run(&Foreign { identity: *identity, build, links, drift }),
             None => self.query.run(&start),
         };
         match answer {
@@ -268,12 +276,16 @@ struct Foreign<'a> {
     identity: Identity,
     build: &'a Build,
     links: Links,
+    drift: Option<Drift>,
 }
 
 impl Start for Foreign<'_> {
     /// Notes the identity on which the verdict rests.
     fn search(&self, settings: &Settings, search: Search<'_>, notes: &mut Vec<String>) -> Results {
-        let build = |host: &Host| Ok((self.build)(host).links(self.links).scenario.system);
+        let build = |host: &Host| {
+            let model = (self.build)(host).links(self.links);
+            Ok(self.drift.into_iter().fold(model, Model::drift).scenario.system)
+        };
         let checked = foreign::check(self.identity, build, settings, |start, settings| {
             search(slice::from_ref(start), settings)
         });

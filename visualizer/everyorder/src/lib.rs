@@ -58,7 +58,8 @@ pub use framework::testing::{
     Predicate, StepPredicate, System, View, Workload, predicate,
 };
 pub use framework::{
-    Address, Application, Client, Context, Data, Durable, Node, Part, TimerLength, linearizability, testing,
+    Address, Application, Client, Context, Data, Drift, Durable, Node, Part, TimerLength, linearizability,
+    testing,
 };
 pub use model::Model;
 pub use protocol::Protocol;

@@ -5,7 +5,7 @@ use framework::linearizability::Monitor;
 use framework::testing::{
     Action, Guidance, Links, Predicate, Requirements, Scenario, StepPredicate, System, SystemError, Workload,
 };
-use framework::{Address, Client, Node};
+use framework::{Address, Client, Drift, Node};
 
 /// Nodes, and the properties that they should have.
 ///
@@ -60,6 +60,13 @@ impl Model {
     /// Sets the guarantees of all links. By default they lose, duplicate and reorder messages.
     pub fn links(mut self, links: Links) -> Self {
         self.scenario.system.set_links(links);
+        self
+    }
+
+    /// States the bound on clock drift, which a model with [leases](crate::Context::set_lease) or [waits](crate::Context::set_wait)
+    /// needs.
+    pub fn drift(mut self, drift: Drift) -> Self {
+        self.scenario.system.set_drift(drift);
         self
     }
 

@@ -29,3 +29,6 @@ pub use workspace::{Workspace, WorkspaceError};
 
 /// The key of `--links` among a lab's own options, with which a trace builds its system again. No lab's option has dashes in front.
 pub const LINKS_OPTION: &str = "--links";
+
+/// The key of `--drift`, like [`LINKS_OPTION`].
+pub const DRIFT_OPTION: &str = "--drift";

@@ -8,6 +8,7 @@ use crate::model::any_node::AnyNode;
 use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::payload::Payload;
 use crate::testing::workload::NextCommand;
+use crate::timer::TimerLength;
 
 impl Local {
     /// The bytes that are the identity of this node, its timers and its durable state.
@@ -106,8 +107,15 @@ pub(super) fn timer(out: &mut Vec<u8>, pending: &PendingTimer) {
         let nanos = u64::try_from(length.as_nanos()).unwrap_or(u64::MAX);
         out.extend_from_slice(&nanos.to_le_bytes());
     }
+    let mark = out.len();
     part(out, &pending.timer);
+    out[mark] |=
+        (IS_LEASE * u8::from(pending.length.is_lease())) | (IS_WAIT * u8::from(pending.length.is_wait()));
 }
+
+/// The flags in the mark of a timer's payload that tell leases and waits from other timers.
+const IS_LEASE: u8 = 16;
+const IS_WAIT: u8 = 32;
 
 /// The flag in the mark of a payload whose bytes are followed by [a text](Payload::beyond_bytes).
 const HAS_TEXT: u8 = 8;
@@ -149,7 +157,12 @@ impl<'a> Reader<'a> {
         let (min, max) = self.duration().zip(self.duration()).filter(|(min, max)| min <= max)?;
         let (mark, timer) = self.part()?;
         let timer = if mark == 2 { Payload::decoded::<NextCommand>(timer) } else { node.timer(timer) };
-        Some(timer.map(|timer| PendingTimer { timer, length: (min..=max).into() }))
+        let length = match mark & (IS_LEASE | IS_WAIT) {
+            IS_LEASE => TimerLength::lease(max),
+            IS_WAIT => TimerLength::wait(min),
+            _ => (min..=max).into(),
+        };
+        Some(timer.map(|timer| PendingTimer { timer, length }))
     }
 
     /// A list of payloads of unknown types.

@@ -43,8 +43,10 @@ impl<'a> Job<'a> {
             query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
         }
         let links = Some(scenario.system.links()).filter(|links| links.consume());
-        let notes =
-            alone.into_iter().chain(links.map(|links| format!("assumed that links are {links}"))).collect();
+        let links = links.map(|links| format!("assumed that links are {links}"));
+        let drift =
+            scenario.system.drift().map(|drift| format!("assumed that clocks drift by at most {drift}"));
+        let notes = alone.into_iter().chain(links).chain(drift).collect();
         let rules = lab.rules(&request.lab, &scenario.system);
         Ok(Self { lab: lab.name(), request, scenario, query, rules, notes })
     }
