@@ -6,6 +6,7 @@
 pub(crate) mod allocation;
 pub(crate) mod auto;
 pub(crate) mod keep_going;
+mod liveness;
 pub(crate) mod omission;
 pub(crate) mod refusal;
 pub(crate) mod report;
