@@ -12,8 +12,6 @@ use framework::testing::{Outcome, Predicate, System};
 use framework::{Address, Context, Node};
 use serde::{Deserialize, Serialize};
 
-use crate::add;
-
 /// `proposer1` to `proposerN`, of which proposer `i` wants `values[i - 1]`, and `acceptor1` to `acceptorM`.
 ///
 /// | proposers | acceptors | depth limit | distinct states |
@@ -63,11 +61,12 @@ fn build(values: &[&str], acceptors: u16, mistake: Option<Mistake>) -> System {
             accept_acks: BTreeSet::new(),
             decision: None,
         };
-        add(&mut system, Address::numbered("proposer", i), proposer);
+        system.add(Address::numbered("proposer", i), proposer).expect("the addresses differ");
     }
     let checks_promise = mistake != Some(Mistake::ForgetsPromise);
     for address in acceptors {
-        add(&mut system, address, Acceptor { checks_promise, prepared: None, accepted: None });
+        let acceptor = Acceptor { checks_promise, prepared: None, accepted: None };
+        system.add(address, acceptor).expect("the addresses differ");
     }
     system
 }

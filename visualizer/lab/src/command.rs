@@ -166,7 +166,7 @@ fn definition() -> Command {
         .subcommands(["submit", "update", "choose"].map(of_viewer))
 }
 
-/// Runs the driver of the demo, which is an example of the package `models`.
+/// Runs the driver of the demo, which is an example of the package `child`.
 fn demo(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     let path = matches.get_one::<PathBuf>("trace").map(|path| path.clone().into_os_string());
     let workspace = match Workspace::of_this_program() {
