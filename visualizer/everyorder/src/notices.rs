@@ -14,7 +14,10 @@ pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
 pub(crate) fn profile(is_package: bool) -> String {
     let prefix = if is_package { PACKAGE_PREFIX } else { "" };
     format!(
-        "[profile.dev.package]\neveryorder.opt-level = 1\n{prefix}framework.opt-level = 3\n{prefix}search.opt-level = 3\n"
+        "[profile.dev.package]\n\
+         everyorder.opt-level = 1\n\
+         {prefix}framework = {{ opt-level = 3, codegen-units = 1, incremental = false, debug-assertions = false }}\n\
+         {prefix}search = {{ opt-level = 3, codegen-units = 4, incremental = false, debug-assertions = false }}\n"
     )
 }
 
