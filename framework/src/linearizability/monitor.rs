@@ -153,6 +153,8 @@ impl Monitor {
         }
     }
 
+    // Inline, so that only programs with a history variable compile a checker for `NoClients`.
+    #[inline]
     pub(crate) fn of_history(name: String, history: Arc<dyn AnyHistory>) -> Self {
         Self { name: name.into(), history: Some(history), ..Self::linearizable(NoClients) }
     }

@@ -3,7 +3,6 @@
 use std::sync::{Mutex, PoisonError};
 
 use framework::testing::Event;
-use rayon::prelude::*;
 
 use crate::model::state::State;
 use crate::results::Trace;
@@ -109,12 +108,10 @@ impl Bfs<'_> {
     ) -> Fallible<Vec<T>> {
         let idle: Mutex<Vec<T>> = Mutex::new(Vec::new());
         let lock = || idle.lock().unwrap_or_else(PoisonError::into_inner);
-        self.engine.pool.run(|| {
-            (0..SHARDS).into_par_iter().try_for_each(|shard| {
-                let lent = lock().pop();
-                let mut own = lent.unwrap_or_else(&make);
-                work(&mut own, shard).map(|()| lock().push(own))
-            })
+        self.engine.pool.try_each(false, 0..SHARDS, |shard| {
+            let lent = lock().pop();
+            let mut own = lent.unwrap_or_else(&make);
+            work(&mut own, shard).map(|()| lock().push(own))
         })?;
         Ok(idle.into_inner().unwrap_or_else(PoisonError::into_inner))
     }

@@ -19,6 +19,7 @@ use crate::assumption;
 use crate::counterexample::stand_in::{added, stand_in};
 use crate::model::deadlock;
 use crate::model::observe::Follower;
+use crate::model::order;
 use crate::model::state::{State, StepError};
 use crate::results::{HandlerFault, Trace, Verdict};
 use crate::settings::Settings;
@@ -399,7 +400,7 @@ fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay:
 /// the heartbeats of a server. There are hundreds of them in a long run, and few kinds.
 fn leave_out_kinds<'a>(start: &State, way: &mut Way<'a>, target: &Target<'a>, replay: Replay<'_>) {
     let kind = |event: &Event| (event.node(), event.handler());
-    let kinds: BTreeSet<(Address, String)> = way.events.iter().map(kind).collect();
+    let kinds: BTreeSet<(Address, String)> = order::inserted(way.events.iter().map(kind));
     for unwanted in kinds {
         let rest = way.events.iter().filter(|event| kind(event) != unwanted);
         if let Some(fewer) = target.way(start, rest, replay)

@@ -5,5 +5,6 @@ pub(crate) mod digest;
 pub(crate) mod faults;
 pub(crate) mod handler;
 pub(crate) mod observe;
+pub(crate) mod order;
 pub(crate) mod state;
 pub(crate) mod unserialized;

@@ -1,4 +1,4 @@
-//! What a search without a failure has left out.
+//! The omissions of a search that found no failure.
 
 use std::fmt;
 
@@ -7,6 +7,7 @@ use trace::numbers::counted;
 
 use super::Query;
 use crate::assumption;
+use crate::model::order;
 use crate::model::state::State;
 use crate::model::unserialized::UNDECODABLE;
 use crate::results::{Budget, Results, Verdict};
@@ -118,7 +119,7 @@ pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> V
         if entry.contains(UNDECODABLE) { Omission::Undecodable(entry) } else { Omission::SkippedField(entry) }
     }));
     omissions.extend(coverage.vacuous_invariants.iter().chain(inapplicable).cloned().map(Omission::Vacuous));
-    omissions.sort();
+    order::sort_by(&mut omissions, Ord::cmp);
     omissions.dedup();
     omissions
 }

@@ -62,15 +62,15 @@ pub struct Report {
     pub earlier: Vec<Results>,
     /// The names of the goals that no visited state satisfies.
     pub missed_goals: Vec<String>,
-    /// Why the first of them was missed, or why a search that ran out of budget found no goal.
+    /// The reason why the first of them was missed, or why a search that ran out of budget found no goal.
     pub missed: Option<Missed>,
     /// The answer to each [`Liveness::CanFinish`](crate::Liveness::CanFinish), with the name of its goal.
     pub can_finish: Vec<(String, CanFinish)>,
-    /// What the search left out; empty if it found a failure.
+    /// The omissions of the search; empty if it found a failure.
     pub omissions: Vec<Omission>,
     /// Defaults that took effect, and properties that were confirmed.
     pub notes: Vec<String>,
-    /// What the strategy has to say about the main search.
+    /// The strategy's details about the main search.
     pub details: Details,
 }
 

@@ -13,7 +13,7 @@ use crate::results::{Stats, Verdict};
 /// The most events that are listed on the way into a trap.
 const EVENTS_MAX: usize = 15;
 
-/// What walks do not check at every step.
+/// The checks that walks sample.
 const SAMPLED: &str =
     "sampled: executions, state invariants and the determinism of handlers; other properties saw every step";
 

@@ -1,4 +1,4 @@
-//! How states are stored: interned in a [`space`], collected in the [`visited`] set, spilled to disk or shared with peers.
+//! State storage: states are interned in a [`space`], collected in the [`visited`] set, spilled to disk or shared with peers.
 
 pub(crate) mod checkpoint;
 pub(crate) mod disk;

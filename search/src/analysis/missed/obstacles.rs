@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use framework::testing::{Delivery, Event, NextCommand};
 
 use crate::analysis::missed::report::{Held, Obstacles};
+use crate::model::order;
 use crate::model::state::State;
 use crate::results::Coverage;
 use crate::strategy::engine::tally::Tally;
@@ -43,8 +44,9 @@ impl Obstacles {
                     continue;
                 }
                 let all = (from, to, String::new())..(from, to + 1, String::new());
-                let kinds: BTreeMap<String, u64> =
-                    tally.messages.range(all).map(|((.., kind), count)| (kind.clone(), *count)).collect();
+                let kinds: BTreeMap<String, u64> = order::inserted(
+                    tally.messages.range(all).map(|((.., kind), count)| (kind.clone(), *count)),
+                );
                 held.extend(kinds.keys().map(|kind| format!("{kind} from {sender} to {receiver}")));
                 if !kinds.is_empty() {
                     self.held_messages.push(Held::new(format!("{sender} → {receiver}"), kinds));
@@ -66,7 +68,7 @@ impl Obstacles {
                 let silent = kinds.filter(|(kind, _)| !fired(kind));
                 self.never_fired.extend(silent.map(|(kind, _)| format!("{kind} of {address}")));
             } else {
-                let kinds: BTreeMap<String, u64> = kinds.collect();
+                let kinds: BTreeMap<String, u64> = order::inserted(kinds);
                 if !kinds.is_empty() {
                     self.held_timers.push(Held::new(address.to_string(), kinds));
                 }
@@ -102,8 +104,9 @@ impl Earlier {
 fn never<'a>(declared: &[&str], occurred: impl Iterator<Item = &'a str>) -> Vec<String> {
     // Client workers have a timer of their own.
     let workers = std::any::type_name::<NextCommand>();
-    let occurred: BTreeSet<&str> =
-        occurred.filter(|kind| declared.contains(kind) || !workers.ends_with(&format!("::{kind}"))).collect();
+    let occurred: BTreeSet<&str> = order::inserted(
+        occurred.filter(|kind| declared.contains(kind) || !workers.ends_with(&format!("::{kind}"))),
+    );
     if occurred.iter().any(|kind| !declared.contains(kind)) {
         return Vec::new();
     }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::model::state::State;
 use crate::results::Trace;
 
-/// Why a search found no goal: the nearest state, the parts of the goal that fail there, and the obstacles.
+/// The reasons why a search found no goal: the nearest state, the parts of the goal that fail there, and the obstacles.
 ///
 /// See "Missed goals" in `docs/predicates.md`.
 #[derive(Clone, Debug)]

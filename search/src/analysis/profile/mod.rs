@@ -10,8 +10,8 @@ use std::fmt;
 
 use count::States;
 use parts::{Candidate, Catalog};
-use rayon::prelude::*;
 
+use crate::model::order;
 use crate::model::state::State;
 use crate::results::Results;
 use crate::settings::Settings;
@@ -164,12 +164,8 @@ fn rows(bfs: &Bfs<'_>, start: &State, states: &States) -> Vec<ProfileRow> {
         }
     };
     let guarded = |candidate: &Candidate| guard::catch(|| row(candidate)).ok();
-    let threads = bfs.engine.pool.is_complete();
-    let mut rows: Vec<ProfileRow> = if threads {
-        bfs.engine.pool.run(|| catalog.candidates.par_iter().filter_map(guarded).collect())
-    } else {
-        catalog.candidates.iter().filter_map(guarded).collect()
-    };
-    rows.sort_by(|a, b| (a.without, &a.item).cmp(&(b.without, &b.item)));
+    let mut rows: Vec<ProfileRow> =
+        bfs.engine.pool.map(false, &catalog.candidates, guarded).into_iter().flatten().collect();
+    order::sort_by(&mut rows, |a, b| (a.without, &a.item).cmp(&(b.without, &b.item)));
     rows
 }

@@ -9,6 +9,7 @@ use framework::testing::{Local, PendingTimer, Value};
 use super::ProfileItem;
 use super::count::{Classes, States};
 use super::fields::{for_each_field, measure, remove, text};
+use crate::model::order;
 use crate::model::state::State;
 use crate::storage::space::Space;
 
@@ -259,7 +260,7 @@ impl<'a> Catalog<'a> {
         }
         let all: Vec<u64> = all.into_iter().collect();
         let chosen: BTreeSet<u64> =
-            (1..4).filter_map(|quarter| all.get(all.len() * quarter / 4)).copied().collect();
+            order::inserted((1..4).filter_map(|quarter| all.get(all.len() * quarter / 4)).copied());
         let chosen: Vec<u64> = chosen.into_iter().filter(|bound| Some(bound) != all.last()).collect();
         if chosen.is_empty() {
             return Vec::new();

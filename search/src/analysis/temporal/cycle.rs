@@ -11,6 +11,7 @@ use ahash::AHashMap;
 use super::graph::{Edge, FAULT, Graph, Status};
 use crate::analysis::livelock::components::{self, ALONE};
 use crate::analysis::predecessors::Predecessors;
+use crate::model::order;
 
 impl Graph<'_> {
     /// Returns the steps that fairness can demand in a state.
@@ -33,7 +34,7 @@ impl Graph<'_> {
         self.states().zip(&mut component).filter(|(_, of)| **of == ALONE).for_each(|(state, of)| *of = state);
 
         let mut members: Vec<u32> = self.states().filter(|state| !left[*state as usize]).collect();
-        members.sort_unstable_by_key(|state| component[*state as usize]);
+        order::sort_by_key(&mut members, |state| component[*state as usize]);
         let mut is_fair = vec![false; left.len()];
         for states in members.chunk_by(|a, b| component[*a as usize] == component[*b as usize]) {
             let own = component[states[0] as usize];

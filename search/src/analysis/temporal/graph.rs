@@ -30,7 +30,7 @@ pub(super) struct Edge {
     pub(super) to: u32,
 }
 
-/// What is known about the successors of a state.
+/// The status of a state's successors.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Expanded,

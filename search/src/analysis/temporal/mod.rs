@@ -297,7 +297,7 @@ impl Checker<'_> {
         )
     }
 
-    /// Returns the reason why a state is no goal, followed by remarks.
+    /// Returns the reason why a state is not a goal, followed by remarks.
     fn explain(&self, state: u32, why: &dyn Fn(&View<'_>) -> Outcome, remarks: Vec<String>) -> Outcome {
         let state = self.graph.stepper.engine.space.state_ref(self.graph.words(state));
         let outcome = guard::catch(|| why(&View::new(&state))).unwrap_or_default();

@@ -7,6 +7,7 @@ use framework::testing::Predicate;
 
 use super::SAMPLES;
 use crate::analysis::predecessors::{Numbers, Predecessors, Step, for_each_where};
+use crate::model::order;
 use crate::storage::space::Miss;
 use crate::storage::visited::{StateIndex, mix};
 use crate::strategy::bfs::Bfs;
@@ -75,7 +76,7 @@ impl Graph {
                     graph.open_unfinished += u64::from(!finishes);
                     open.push((finishes, mix(hash), visit.state));
                     if open.len() == 16 * SAMPLES {
-                        open.sort_unstable();
+                        order::sort_by(&mut open, Ord::cmp);
                         open.truncate(SAMPLES);
                     }
                 }
@@ -91,7 +92,7 @@ impl Graph {
                 }
             });
         }
-        open.sort_unstable();
+        order::sort_by(&mut open, Ord::cmp);
         open.truncate(SAMPLES);
         graph.samples = open.into_iter().map(|(.., state)| state).collect();
         graph.least_trap = least.map(|(.., state)| state);

@@ -6,6 +6,7 @@ use framework::Address;
 use framework::testing::{Envelope, Event, Links, Payload};
 
 use super::{Sent, State};
+use crate::model::order;
 
 impl State {
     /// Returns the guarantees of the system's links.
@@ -19,7 +20,7 @@ impl State {
             self.in_flight(i).map(move |(to, message)| Envelope { from, to: *to, message: message.clone() })
         };
         let mut network: Vec<Envelope> = self.addresses.iter().enumerate().flat_map(of_sender).collect();
-        network.sort_by_key(|envelope| envelope.from);
+        order::sort_by_key(&mut network, |envelope| envelope.from);
         network
     }
 
@@ -79,7 +80,7 @@ impl State {
         let dropped = Arc::make_mut(&mut self.dropped);
         dropped.extend(pending);
         if !self.links.consume() {
-            dropped.sort();
+            order::sort_by(dropped, Ord::cmp);
             dropped.dedup();
         }
         self.clear_network();

@@ -9,6 +9,7 @@ use super::components::{FaultyEvents, Source};
 use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Space, Transition};
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
+use crate::model::order;
 use crate::results::{HandlerFault, Verdict};
 use crate::strategy::engine::pool::{Pool, Trial, not_returned};
 
@@ -187,7 +188,7 @@ impl Space {
         })?;
         worked_out.extend(tried);
         // The handlers that were passed over come before the others.
-        worked_out.sort_by_key(|(node, local, event, _)| (*node, *local, *event));
+        order::sort_by_key(&mut worked_out, |(node, local, event, _)| (*node, *local, *event));
         Ok(worked_out)
     }
 

@@ -18,6 +18,7 @@ use framework::testing::{Local, Payload, PendingTimer, Renamings};
 use super::components::for_each_bit;
 use super::resolve::WorkedOut;
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space, Transition};
+use crate::model::order;
 use crate::model::state::{Sent, State};
 use crate::settings::Settings;
 use crate::strategy::engine::pool::Pool;
@@ -78,7 +79,7 @@ pub(crate) struct Representative {
 impl Group {
     /// Returns `None` if the permutations do not form a group.
     fn new(places: Vec<Vec<usize>>) -> Option<Self> {
-        let numbers: BTreeMap<&[usize], u8> = places.iter().map(Vec::as_slice).zip(0..).collect();
+        let numbers: BTreeMap<&[usize], u8> = order::inserted(places.iter().map(Vec::as_slice).zip(0..));
         let after_one = |first: &Vec<usize>| -> Option<Vec<u8>> {
             let both = |second: &Vec<usize>| first.iter().map(|place| second[*place]).collect::<Vec<usize>>();
             places.iter().map(|second| numbers.get(&both(second)[..]).copied()).collect()
@@ -274,7 +275,7 @@ fn candidates(start: &State) -> Vec<Vec<usize>> {
 /// Returns the new address of every node that a permutation moves.
 fn renaming(addresses: &[Address], places: &[usize]) -> BTreeMap<Address, Address> {
     let moved = places.iter().enumerate().filter(|(from, to)| from != *to);
-    moved.map(|(from, to)| (addresses[from], addresses[*to])).collect()
+    order::inserted(moved.map(|(from, to)| (addresses[from], addresses[*to])))
 }
 
 /// Runs code that prints and decodes parts of nodes, which may be student code. A panic becomes an error.
@@ -750,7 +751,7 @@ impl Space {
         let mut groups: Vec<String> = Vec::new();
         for i in 0..self.len() {
             let mut members: Vec<usize> = places.iter().map(|places| places[i]).collect();
-            members.sort_unstable();
+            order::sort_by(&mut members, Ord::cmp);
             members.dedup();
             if members.len() > 1 && members[0] == i {
                 let names: Vec<String> =

@@ -1,12 +1,12 @@
 //! Checks new states against the predicates, and expanded ones for deadlock.
 
 use framework::testing::View;
-use rayon::prelude::*;
 
 use super::Bfs;
 use super::expand::Output;
 use super::findings::{LevelFindings, keep_least};
 use crate::model::deadlock;
+use crate::model::order;
 use crate::storage::failure::Fallible;
 use crate::storage::space::ComponentId;
 use crate::storage::visited::{Moved, Shard, StateIndex, state_index};
@@ -62,12 +62,8 @@ impl Bfs<'_> {
             });
             (digest, found, difference)
         };
-        let checked: Vec<(u64, Vec<NewFinding>, Option<String>)> = if small {
-            self.storage.shards.iter_mut().map(check).collect()
-        } else {
-            let shards = &mut self.storage.shards;
-            self.engine.pool.run(|| shards.par_iter_mut().map(check).collect())
-        };
+        let checked: Vec<(u64, Vec<NewFinding>, Option<String>)> =
+            self.engine.pool.map(small, &mut self.storage.shards, check);
         self.engine.properties.settle();
         let (checked, reads): (Vec<_>, Vec<_>) =
             self.storage.peers.all((checked, self.engine.properties.reads.clone()))?.into_iter().unzip();
@@ -97,7 +93,7 @@ impl Bfs<'_> {
         // The next stage starts from at most this many goal states.
         let keep = self.engine.settings.max_goal_states.max(1);
         if findings.goals.len() > keep {
-            findings.goals.sort_unstable();
+            order::sort_by(&mut findings.goals, Ord::cmp);
             findings.goals.truncate(keep);
         }
         let Some((_, predicate, panic, state)) = panic else { return Ok(None) };

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 
-use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::storage::Storage;
@@ -165,11 +164,7 @@ impl Expander<'_> {
             }
             Ok(())
         };
-        if small {
-            outputs.iter_mut().zip(blocks).try_for_each(expand)
-        } else {
-            self.engine.pool.run(|| outputs.par_iter_mut().zip(blocks).try_for_each(expand))
-        }
+        self.engine.pool.try_each(small, outputs.iter_mut().zip(blocks), expand)
     }
 
     /// Expands some states of a shard. `N` is the number of their words if they consist of components only, and then the compiler

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::expand::ViolatedStep;
 use super::storage::Storage;
+use crate::model::order;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{EventId, FaultKind};
 use crate::storage::visited::StateIndex;
@@ -63,7 +64,7 @@ impl LevelFindings {
         if self.goals.is_empty() {
             return Ok(None);
         }
-        self.goals.sort_unstable();
+        order::sort_by(&mut self.goals, Ord::cmp);
         self.goals.truncate(engine.settings.max_goal_states.max(1));
         let goal = self.goals[0].0;
         let at =

@@ -23,6 +23,7 @@ use supervisor::Progress;
 use self::expand::{Expander, Output};
 use self::findings::{LevelFindings, keep_least};
 use self::storage::Storage;
+use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::storage::checkpoint::Files;
@@ -73,7 +74,7 @@ impl Position {
     /// The beginning of a search.
     pub(crate) fn new(starts: &[State]) -> Self {
         let mut pending: Vec<usize> = (0..starts.len()).collect();
-        pending.sort_by_key(|number| std::cmp::Reverse((starts[*number].depth(), *number)));
+        order::sort_by_key(&mut pending, |number| std::cmp::Reverse((starts[*number].depth(), *number)));
         Self {
             pending,
             depth: starts.iter().map(State::depth).min().unwrap_or(0),

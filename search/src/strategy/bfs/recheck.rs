@@ -13,13 +13,13 @@ use crate::storage::space::{ComponentId, EventId, LocalId, Miss};
 use crate::storage::visited::record_of;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
 
-/// What contradicts a checkpoint.
+/// A change that invalidates a checkpoint.
 pub(super) enum Change {
     Handlers,
     Predicates,
 }
 
-/// What one thread has found.
+/// The findings of one thread.
 #[derive(Default)]
 struct Tally {
     other_handlers: bool,

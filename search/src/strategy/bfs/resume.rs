@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use framework::testing::ReadSet;
-use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
 use super::recheck::Change;
@@ -40,7 +39,7 @@ impl Bfs<'_> {
             engine.settings.supervision.still_works();
             shard.file(&files.store, part)
         };
-        engine.pool.run(|| storage.shards.par_iter_mut().zip(&position.frontier).try_for_each(file))?;
+        engine.pool.try_each(false, storage.shards.iter_mut().zip(&position.frontier), file)?;
         let saved = Saved {
             shards: storage.shards.iter().map(Shard::parts).collect(),
             spilled: storage.spilled,
@@ -83,7 +82,7 @@ impl Bfs<'_> {
                 shard.wake(&|ids: &[ComponentId]| engine.space.hash_of(ids))
             };
             // By the threads that free this memory later, for which the allocator keeps it.
-            engine.pool.run(|| storage.shards.par_iter_mut().try_for_each(wake))?;
+            engine.pool.try_each(false, &mut storage.shards, wake)?;
         }
         let (other_handlers, other_predicates) = (files.other_handlers(), files.other_predicates());
         match self.recheck(&saved.position)? {

@@ -1,7 +1,5 @@
 //! State storage: the shards of the visited set, in memory, spilled to disk, or owned by other processes.
 
-use rayon::prelude::*;
-
 use crate::results::Verdict;
 use crate::storage::checkpoint::Files;
 use crate::storage::failure::Fallible;
@@ -141,18 +139,12 @@ impl<'s> Storage<'s> {
         self.peers.deliver(&mut reached)?;
         let hash_of = engine.space.hasher();
         // One long list for each shard: while one candidate is looked up, the memory for later ones is fetched.
-        let insert = |all: &mut Vec<u32>, (number, shard): (usize, &mut Shard)| {
-            all.clear();
+        let insert = |(number, shard): (usize, &mut Shard)| {
+            let mut all = Vec::with_capacity(reached.iter().map(|block| block[number].len()).sum());
             reached.iter().for_each(|block| all.extend_from_slice(&block[number]));
-            shard.insert(all, &hash_of);
+            shard.insert(&all, &hash_of);
         };
-        if small {
-            let mut all = Vec::new();
-            self.shards.iter_mut().enumerate().for_each(|shard| insert(&mut all, shard));
-        } else {
-            let shards = &mut self.shards;
-            engine.pool.run(|| shards.par_iter_mut().enumerate().for_each_init(Vec::new, insert));
-        }
+        engine.pool.map(small, self.shards.iter_mut().enumerate(), insert);
         Ok(())
     }
 
@@ -163,7 +155,7 @@ impl<'s> Storage<'s> {
                 engine.settings.supervision.still_works();
                 shard.forget_known(&|ids: &[ComponentId]| engine.space.hash_of(ids))
             };
-            engine.pool.run(|| self.shards.par_iter_mut().try_for_each(forget))?;
+            engine.pool.try_each(false, &mut self.shards, forget)?;
         }
         Ok(())
     }
@@ -178,7 +170,7 @@ impl<'s> Storage<'s> {
                 engine.settings.supervision.still_works();
                 shard.rest(&files.store, part)
             };
-            engine.pool.run(|| self.shards.par_iter_mut().zip(frontier).try_for_each(rest))?;
+            engine.pool.try_each(false, self.shards.iter_mut().zip(frontier), rest)?;
         }
         Ok(())
     }

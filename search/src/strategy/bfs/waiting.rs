@@ -1,10 +1,9 @@
 //! Takes the steps of a round that had to wait for a handler or a monitor to run.
 
-use rayon::prelude::*;
-
 use super::Bfs;
 use super::expand::{Output, Waiting};
 use super::findings::LevelFindings;
+use crate::model::order;
 use crate::results::Verdict;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, Fault, FaultKind, FaultyEvents, Miss, Successor};
@@ -30,7 +29,7 @@ impl Bfs<'_> {
             let new = outputs.iter().zip(&worked_out).flat_map(|(output, from)| &output.waiting[*from..]);
             let misses = new.map(|waiting| waiting.miss).collect();
             let layers = self.engine.space.layers;
-            if let Some(verdict) = self.work_out(misses, small, &mut faults)? {
+            if let Some(verdict) = self.work_out(misses, &mut faults)? {
                 return Ok(Some(Ending::Verdict(verdict, Some(depth))));
             }
             if layers == self.engine.space.layers || faults.iter().any(|fault| fault.kind.ends_at_once()) {
@@ -43,8 +42,7 @@ impl Bfs<'_> {
             }
         }
         // Only the most serious fault is reported, and of several the first.
-        faults.sort_by_key(|fault| fault.kind);
-        if let Some(fault) = faults.into_iter().next() {
+        if let Some(fault) = faults.into_iter().min_by_key(|fault| fault.kind) {
             let witness = outputs.iter().enumerate().find_map(|(block, output)| {
                 let waiting = output.waiting.iter().find(|waiting| waiting.miss == fault.miss)?;
                 Some((block, waiting.state))
@@ -82,11 +80,7 @@ impl Bfs<'_> {
                 self.expander().reach(ids, (waiting.state, others), (node, event), successor, output);
             }
         };
-        if small {
-            outputs.iter_mut().for_each(settle);
-        } else {
-            self.engine.pool.run(|| outputs.par_iter_mut().for_each(settle));
-        }
+        self.engine.pool.map(small, outputs, settle);
         Ok(None)
     }
 
@@ -114,7 +108,7 @@ impl Bfs<'_> {
             }
         }
         let mut steps = self.storage.peers.concat(steps)?;
-        steps.sort_by_key(|(block, ..)| *block);
+        order::sort_by_key(&mut steps, |(block, ..)| *block);
         for (_, state, ids, miss, successor) in steps {
             let node = miss.node as usize;
             let shown = self.engine.learn_step(&ids, node, miss.event, successor);
@@ -128,27 +122,17 @@ impl Bfs<'_> {
     }
 
     /// Works out steps. Returns the verdict if a budget is spent on the way.
-    fn work_out(
-        &mut self,
-        misses: Vec<Miss>,
-        small: bool,
-        faults: &mut Vec<Fault>,
-    ) -> Fallible<Option<Verdict>> {
+    fn work_out(&mut self, misses: Vec<Miss>, faults: &mut Vec<Fault>) -> Fallible<Option<Verdict>> {
         // A state has its steps at one component in order, so the components are sorted first.
         let component = |miss: &Miss| (miss.node, miss.component);
         let is_same = |a: &Miss, b: &Miss| component(a) == component(b);
         let mut groups: Vec<&[Miss]> = misses.chunk_by(is_same).collect();
-        if small {
-            groups.sort_unstable_by_key(|group| component(&group[0]));
-        } else {
-            self.engine.pool.run(|| groups.par_sort_unstable_by_key(|group| component(&group[0])));
-        }
+        groups.sort_unstable_by_key(|group| component(&group[0]));
         let mut misses = groups.concat();
-        misses.chunk_by_mut(is_same).for_each(|group| group.sort_unstable_by_key(|miss| miss.event));
+        misses.chunk_by_mut(is_same).for_each(<[Miss]>::sort_unstable);
         misses.dedup();
-        // Those of each process are in order already.
         let mut misses = self.storage.peers.concat(misses)?;
-        misses.sort();
+        misses.sort_unstable();
         misses.dedup();
         let mut rest = &misses[..];
         while let Some(some) = self.engine.next_batch(&mut rest) {

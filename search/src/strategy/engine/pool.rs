@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam::channel;
 use framework::testing::Event;
+use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use supervisor::{Stopwatch, Supervision};
 
@@ -92,14 +93,39 @@ impl Pool {
         self.threads.as_ref().expect("a search ends when a thread is lost")
     }
 
-    /// Returns whether no thread is lost.
-    pub(crate) fn is_complete(&self) -> bool {
-        self.threads.is_some()
+    /// Maps items in order: on all threads, or on the caller's if the work is `small` or a thread is lost.
+    pub(crate) fn map<T: Send, R: Send>(
+        &self,
+        small: bool,
+        items: impl IntoIterator<Item = T>,
+        work: impl Fn(T) -> R + Sync,
+    ) -> Vec<R> {
+        let slots: Vec<Mutex<(Option<T>, Option<R>)>> =
+            items.into_iter().map(|item| Mutex::new((Some(item), None))).collect();
+        self.for_each_index(small, slots.len(), &|index| {
+            let (item, result) = &mut *slots[index].lock().unwrap_or_else(PoisonError::into_inner);
+            *result = item.take().map(&work);
+        });
+        slots.into_iter().filter_map(|slot| slot.into_inner().ok()?.1).collect()
     }
 
-    /// Runs `work` on the pool, where rayon's parallel iterators use all its threads.
-    pub(crate) fn run<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
-        self.threads().install(work)
+    /// The same for work that may fail. Returns the error of the first item that has one.
+    pub(crate) fn try_each<T: Send, E: Send>(
+        &self,
+        small: bool,
+        items: impl IntoIterator<Item = T>,
+        work: impl Fn(T) -> Result<(), E> + Sync,
+    ) -> Result<(), E> {
+        self.map(small, items, work).into_iter().collect()
+    }
+
+    /// Not generic, so that rayon's iterators are compiled once.
+    #[inline(never)]
+    fn for_each_index(&self, small: bool, count: usize, work: &(dyn Fn(usize) + Sync)) {
+        match &self.threads {
+            Some(threads) if !small => threads.install(|| (0..count).into_par_iter().for_each(work)),
+            _ => (0..count).for_each(work),
+        }
     }
 
     /// Tries all events on all nodes. If a handler does not return within `handler_time`, the pool is lost.

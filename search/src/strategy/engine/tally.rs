@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use framework::testing::PendingTimer;
 
+use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Coverage, HandlerCoverage};
 use crate::storage::space::Space;
@@ -98,7 +99,7 @@ impl Tally {
             silent.map(|(from, to, kind)| format!("{kind} from {} to {}", addresses[*from], addresses[*to]));
         Coverage {
             handlers: handlers.collect(),
-            never_delivered: silent.collect::<BTreeSet<String>>().into_iter().collect(),
+            never_delivered: order::inserted::<_, BTreeSet<String>>(silent).into_iter().collect(),
             unknown_receivers: self.unknown_receivers.iter().cloned().collect(),
             ..Coverage::default()
         }

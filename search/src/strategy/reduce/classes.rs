@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ahash::{AHashMap, AHashSet};
 
 use super::effects::{Class, DEAD, Effects, Input, Place, Row, UNKNOWN};
+use crate::model::order;
 use crate::storage::space::Space;
 
 /// Returns the inputs that must be known before a refinement: a message that was seen at a local state is still in the network
@@ -36,17 +37,12 @@ pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
 pub(super) fn refine(effects: &mut Effects, space: &Space) -> Vec<Place> {
     let mut open: BTreeSet<Place> = std::mem::take(&mut effects.dirty);
     // New messages were classified by a guess, so their rows begin again. The other rows can only split.
-    let mut refined: BTreeMap<Place, Vec<Class>> = open
-        .iter()
-        .map(|place| {
-            (
-                *place,
-                by_effect(effects.row(*place), |slot| {
-                    effects.is_single(space, effects.inboxes[place.0][slot])
-                }),
-            )
-        })
-        .collect();
+    let mut refined: BTreeMap<Place, Vec<Class>> = order::inserted(open.iter().map(|place| {
+        (
+            *place,
+            by_effect(effects.row(*place), |slot| effects.is_single(space, effects.inboxes[place.0][slot])),
+        )
+    }));
     // Later local states first: distinctions travel backwards.
     while let Some(place @ (node, _)) = open.pop_last() {
         let row = effects.row(place);

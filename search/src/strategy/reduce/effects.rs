@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::stop::Stop;
+use crate::model::order;
 use crate::storage::peers::Peers;
 use crate::storage::space::{ComponentId, EventId, Fault, Miss, Space};
 use crate::strategy::engine::Engine;
@@ -218,7 +219,7 @@ impl Effects {
         peers: &Peers,
         mut inputs: Vec<Input>,
     ) -> Result<Option<Fault>, Stop> {
-        inputs.sort_unstable();
+        order::sort_by(&mut inputs, Ord::cmp);
         inputs.dedup();
         let mut images = Vec::new();
         for permutation in 1..engine.space.permutations() {
@@ -229,7 +230,7 @@ impl Effects {
                 )
             }));
         }
-        images.sort_unstable();
+        order::sort_by(&mut images, Ord::cmp);
         images.dedup();
         images.retain(|image| inputs.binary_search(image).is_err());
         // Images come second: by then, the proof of symmetry has run their handlers.

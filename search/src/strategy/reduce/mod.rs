@@ -22,7 +22,6 @@ mod stop;
 use std::convert::Infallible;
 use std::sync::{Mutex, PoisonError};
 
-use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
@@ -30,8 +29,8 @@ use self::antichain::{Origin, Rank, Shard, shard_for};
 use self::effects::{Effects, Input};
 use self::round::{Admitted, Candidate, Hit, Worker};
 pub(crate) use self::stop::Stop;
-use crate::model::observe;
 use crate::model::state::State;
+use crate::model::{observe, order};
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
 use crate::storage::checkpoint::Files;
@@ -148,8 +147,8 @@ impl<'s> Reduced<'s> {
         let small = blocks.iter().map(Vec::len).sum::<usize>() < SMALL;
         let expanded = loop {
             let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
-            let blocks = blocks.iter().enumerate().filter(|(_, block)| !block.is_empty()).collect();
-            let mut expanded = on_all(engine, small, blocks, |(shard, block)| {
+            let blocks = blocks.iter().enumerate().filter(|(_, block)| !block.is_empty());
+            let mut expanded = engine.pool.map(small, blocks, |(shard, block)| {
                 engine.properties.with_evaluator(|evaluator| {
                     Worker { engine, effects, evaluator }.expand(shards, shard, block)
                 })
@@ -159,7 +158,7 @@ impl<'s> Reduced<'s> {
             if unseen.is_empty() {
                 break expanded;
             }
-            unseen.sort_unstable_by_key(|(origin, ..)| *origin);
+            order::sort_by_key(&mut unseen, |(origin, ..)| *origin);
             for (origin, ids, node, event, to) in unseen {
                 if let Err((monitor, reason)) = self.engine.learn_step(&ids, node, event, to) {
                     return self.judge(vec![(Hit::Panic(monitor, reason), origin)]);
@@ -198,13 +197,13 @@ impl<'s> Reduced<'s> {
                 .zip(&mut waiting)
                 .enumerate()
                 .filter(|(_, (_, candidates))| !candidates.is_empty());
-            let admitted = on_all(engine, small, work.collect(), |(number, (shard, candidates))| {
+            let admitted = engine.pool.map(small, work, |(number, (shard, candidates))| {
                 engine.properties.with_evaluator(|evaluator| {
                     (number, Worker { engine, effects, evaluator }.admit(shard, candidates, room[number]))
                 })
             });
             let mut admitted = self.peers.concat(admitted)?;
-            admitted.sort_unstable_by_key(|(shard, _)| *shard);
+            order::sort_by_key(&mut admitted, |(shard, _)| *shard);
             let (mut hits, mut unknown) = (Vec::new(), Vec::new());
             for (shard, admitted) in admitted {
                 self.note(&admitted);
@@ -270,7 +269,7 @@ impl<'s> Reduced<'s> {
                 affected[node][*local as usize] = true;
             }
         }
-        on_all(&self.engine, *states < SMALL as u64, shards.iter_mut().collect(), |shard| {
+        self.engine.pool.map(*states < SMALL as u64, shards, |shard| {
             self.engine.settings.supervision.still_works();
             shard.revise(effects, &changed, &affected);
         });
@@ -285,7 +284,7 @@ impl<'s> Reduced<'s> {
         if let Some(name) = self.peers.all(reader)?.into_iter().flatten().min() {
             return Err(Stop::Unsound(format!("the predicate `{name}` reads the network")));
         }
-        hits.sort_unstable();
+        order::sort_by(&mut hits, Ord::cmp);
         let Some((hit, origin)) = hits.first().cloned() else { return Ok(()) };
         let found = match hit {
             Hit::Asymmetry(difference) => {
@@ -360,18 +359,4 @@ fn fault_at(kind: FaultKind, problem: String, at: Path) -> Found {
 
 fn fatal_on_speculation() -> Stop {
     Stop::Unsound("a handler hangs or kills the process on an input that may be unreachable".to_owned())
-}
-
-/// Maps items in order, on all threads unless the work is small.
-fn on_all<T: Send, R: Send>(
-    engine: &Engine<'_>,
-    small: bool,
-    items: Vec<T>,
-    work: impl Fn(T) -> R + Send + Sync,
-) -> Vec<R> {
-    if small {
-        items.into_iter().map(work).collect()
-    } else {
-        engine.pool.run(|| items.into_par_iter().map(work).collect())
-    }
 }

@@ -6,7 +6,7 @@ use super::antichain::Origin;
 use super::effects::{Effects, successor, with_crashes};
 use super::round::{Hit, Worker};
 use super::stop::Stop;
-use super::{Reduced, Visited, on_all};
+use super::{Reduced, Visited};
 use crate::storage::checkpoint::is_crash_point;
 use crate::storage::space::{Miss, Space};
 use crate::strategy::properties::{Changed, Finding, Role};
@@ -29,7 +29,7 @@ impl Reduced<'_> {
         }
         // Checking all tuples again also restores what the predicates read, and how much each prune has cut.
         let (engine, properties) = (&self.engine, &self.engine.properties);
-        let pruned = on_all(engine, false, self.visited.shards.iter_mut().collect(), |shard| {
+        let pruned = engine.pool.map(false, &mut self.visited.shards, |shard| {
             engine.settings.supervision.still_works();
             shard.index(&engine.space);
             properties.with_evaluator(|evaluator| {
@@ -69,7 +69,7 @@ impl Reduced<'_> {
         if engine.settings.step_invariants.is_empty() {
             return Vec::new();
         }
-        let hits = on_all(engine, false, shards.iter().enumerate().collect(), |(number, shard)| {
+        let hits = engine.pool.map(false, shards.iter().enumerate(), |(number, shard)| {
             let is_expanded = |number: &u32| {
                 let record = &shard.records[*number as usize];
                 !record.is_queued && !shard.tuples[record.tuple as usize].is_closed
