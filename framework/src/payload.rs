@@ -41,7 +41,7 @@ trait AnyPayload: Send + Sync {
     fn debug(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result;
 }
 
-/// What identifies a value beyond its bytes, if they do not decode to it.
+/// The identity of a value beyond its bytes, if they do not decode to it.
 #[derive(Debug)]
 struct Residue {
     debug: String,

@@ -105,7 +105,7 @@ pub struct Scenario {
     pub goals: Vec<Predicate>,
 }
 
-/// What a [`Scenario`] has no fields for: assumptions and liveness properties.
+/// The assumptions and liveness properties of a [`Scenario`], which has no fields for them.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Requirements {

@@ -19,7 +19,7 @@ pub struct Choice {
 }
 
 impl Choice {
-    /// The alternative that is no lab, but a stand-in that comes with the lab which offers it.
+    /// The alternative that is not a lab, but a stand-in that comes with the lab which offers it.
     pub const IDEAL: &str = "ideal";
 
     /// Returns the choice that a file of the course offers, if any.

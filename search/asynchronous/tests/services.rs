@@ -20,7 +20,7 @@ const FIRST: Address = Address::server(1);
 const SECOND: Address = Address::server(2);
 const SECONDS: Duration = Duration::from_secs(90);
 
-/// What a call does. Each notes numbers, which are the node's view.
+/// The kinds of calls. Each records numbers, which are the node's view.
 #[derive(Clone, Copy, Debug)]
 enum Probe {
     Select,

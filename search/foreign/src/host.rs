@@ -27,7 +27,7 @@ pub struct Host {
     auditors: RefCell<Vec<Auditor>>,
     /// The memory for the live objects of one thread, within a `check`.
     cache_bytes: Option<u64>,
-    /// How much of that its nodes can use.
+    /// The part of that which its nodes can use.
     cache_used: Cell<u64>,
 }
 

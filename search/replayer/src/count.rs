@@ -39,7 +39,7 @@ pub(super) fn count(ground: &Ground, job: &Job, counting: &Counting) -> Result<(
     Ok(())
 }
 
-/// What an event did, by names: the node's fields, its timers, its messages, and whether it persisted something new.
+/// The effects of an event, by name: the node's fields, its timers, its messages, and whether it persisted something new.
 fn effects_of(before: &State, event: &Event, after: &State) -> serde_json::Value {
     let (node, old, new) = (event.node(), before.view(), after.view());
     let mut effects = serde_json::Map::new();

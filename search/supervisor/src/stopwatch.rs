@@ -82,7 +82,7 @@ fn cores() -> u32 {
     u32::try_from(*cores).unwrap_or(u32::MAX)
 }
 
-/// What the kernel reports about a process.
+/// The kernel's statistics of a process.
 #[derive(Clone, Copy)]
 struct Sample {
     cpu: Duration,

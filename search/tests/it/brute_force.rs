@@ -623,7 +623,7 @@ impl World {
             world.send(table, (me, *to, *value));
         }
         world.crash(table, me);
-        // A crash in `recover` may change nothing but the budgets, which is no step.
+        // A crash in `recover` may change nothing but the budgets, which is not a step.
         Some(if world.shown() == self.shown() { self.clone() } else { world })
     }
 

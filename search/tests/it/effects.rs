@@ -369,7 +369,7 @@ impl Case {
             return next;
         }
         let Some((value, fuel)) = one.shown.fields else {
-            // A crash in `recover` may change nothing but the budgets, which is no step.
+            // A crash in `recover` may change nothing but the budgets, which is not a step.
             let mut next = handle(Input::Restart, &[]);
             next.retain(|next| (&next.nodes, &next.sent) != (&world.nodes, &world.sent));
             return next;

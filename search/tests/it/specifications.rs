@@ -106,7 +106,7 @@ fn a_history_sees_events_that_change_nothing() {
     assert_eq!(query.run(&system(Links::Duplicating)).unwrap().results.trace.unwrap().events.len(), 4);
     assert_eq!(query.run(&system(Links::AtMostOnce)).unwrap().conclusion, Conclusion::Passed);
 
-    // Such events hide no deadlock, and are no steps for a step invariant.
+    // Such events hide no deadlock, and are not steps for a step invariant.
     let changes = StepPredicate::new("changes", |step| {
         (format!("{:?}", step.before) != format!("{:?}", step.after)
             || !step.event.to_string().contains("Vote"))

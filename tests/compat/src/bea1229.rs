@@ -1,4 +1,4 @@
-//! What commit bea1229 added to [`api`](crate::api), and every method without type parameters at that commit.
+//! The items that commit bea1229 added to [`api`](crate::api), and every method without type parameters at that commit.
 //!
 //! If this file stops compiling, so do users' programs: change the library, not this file.
 #![expect(unused, reason = "compiling is the test")]

@@ -1,4 +1,4 @@
-//! What the stages of a passing test have left out, taken together.
+//! The combined omissions of the stages of a passing test.
 
 use std::collections::BTreeSet;
 

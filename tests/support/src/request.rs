@@ -45,7 +45,7 @@ pub(crate) struct Answer {
     pub(crate) stages: Vec<StageRecord>,
     /// The last stage that began.
     pub(crate) stage: Option<String>,
-    /// What the stages did not cover.
+    /// The omissions of the stages.
     pub(crate) left_out: Option<String>,
 }
 

@@ -56,7 +56,7 @@ pub(crate) struct Report<'a> {
     pub(crate) can_finish: Vec<finish::Report<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) notes: &'a [String],
-    /// What a search without a failure left out.
+    /// The omissions of a search that found no failure.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) left_out: Vec<String>,
     /// With `--keep-going`, the report of each failure. The fields above are those of the first.

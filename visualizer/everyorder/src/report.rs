@@ -69,7 +69,7 @@ impl Report {
         self.answer.conclusion
     }
 
-    /// What a check without a failure did not cover.
+    /// The omissions of a check that found no failure.
     #[must_use]
     pub fn left_out(&self) -> &[Omission] {
         &self.answer.omissions

@@ -81,7 +81,7 @@ impl fmt::Debug for Execution<'_> {
 pub struct Breach {
     /// The wrong event. It may precede the one at which the rule noticed it.
     pub event: usize,
-    /// What was broken, in the protocol's terms. It never gives the fix.
+    /// The violation, in the protocol's terms. It never gives the fix.
     pub reason: String,
     /// The event that sent the wrong event's message, if the bug may be in either handler.
     pub sender: Option<usize>,

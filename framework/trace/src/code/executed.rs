@@ -21,7 +21,7 @@ const RANKED_MAX: usize = 5;
 const NEAR: usize = 2;
 /// The number of letters in which a word must agree with a keyword: `voted` is about `votes`.
 const STEM: usize = 4;
-/// What makes a line a decision, in formatted code.
+/// The tokens that make a line a branch, in formatted code.
 const DECISIONS: [&str; 16] = [
     " == ",
     " != ",
@@ -134,7 +134,7 @@ fn keywords(model: &Model) -> BTreeSet<String> {
     }
 }
 
-/// What is known about one event.
+/// The facts about one event.
 struct Evidence<'a> {
     number: usize,
     executed: &'a BTreeMap<usize, Executed>,

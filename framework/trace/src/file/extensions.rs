@@ -52,7 +52,7 @@ pub struct WrongStep {
     pub event: usize,
     /// The name of the rule.
     pub rule: String,
-    /// What was broken.
+    /// The violation.
     pub reason: String,
     /// The event that sent its message, if the bug may be in either handler.
     pub sender: Option<usize>,

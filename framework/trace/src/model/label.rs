@@ -111,7 +111,7 @@ impl Writer<'_> {
     fn value(&mut self, id: ValueId, outermost: bool) -> fmt::Result {
         let Style::Levels(levels) = self.style else { return self.whole(id, outermost) };
         let elided = match self.pool.entry(id) {
-            // A variant that wraps a record is no level, and of `Vote(Vote { .. })` one name is enough.
+            // A variant that wraps a record adds no level, and of `Vote(Vote { .. })` one name is enough.
             Some(Entry::Record(name, fields)) => match &fields[..] {
                 [(field, inner)] if field == "0" => {
                     let repeats =

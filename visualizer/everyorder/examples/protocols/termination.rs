@@ -31,7 +31,7 @@ type Ctx = Context<Message, Work>;
 struct Machine {
     has_colors: bool,
     idle: bool,
-    /// What it adds to the token.
+    /// Its contribution to the token.
     own: Token,
     held: Option<Token>,
     announced: bool,

@@ -110,7 +110,7 @@ fn a_pass_says_what_it_left_out() {
     );
 }
 
-/// Remembers a message in a field that is no part of its state.
+/// Remembers a message in a field that is not part of its state.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Forgetful {
     #[serde(skip)]

@@ -72,7 +72,7 @@ struct Unsupported<'a> {
     index: u64,
     /// The servers that had the entry when they sent the leader something in its term, and the leader.
     holders: BTreeSet<Address>,
-    /// The server whose configuration they are no majority of.
+    /// The server in whose configuration they lack a majority.
     judged: &'a dyn Inspect,
     /// The messages of all other servers that changed the leader, each with its event.
     others: Vec<(usize, Sender<'a>)>,
