@@ -44,9 +44,10 @@ async fn a_few_large_values_do_not_fill_the_disk() {
         "--servers 1 --record-limit 8M --auto-compaction-mode revision --auto-compaction-retention 1",
     );
     let client = group.client(1);
-    for _ in 0..12 {
+    // The bound on the disk is a multiple of the store, which grows by one round before it is compacted.
+    for _ in 0..32 {
         let mut last = 0;
-        for _ in 0..8 {
+        for _ in 0..3 {
             last = put(&client, "k", vec![7; 1 << 20]).await.unwrap();
         }
         until("it has compacted", async || get(&client, "none", last - 2).await.is_err()).await;
