@@ -2,6 +2,9 @@
 //! the grade. Every step is a command that a page of the handout names.
 #![cfg(test)]
 
+#[path = "common/source.rs"]
+mod source;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -78,17 +81,12 @@ fn a_newcomer_implements_lab_0() {
     let dir = tempfile::tempdir().unwrap();
     fs::create_dir(dir.path().join("copy")).unwrap();
     let copy = Desk(dir.path().join("copy"));
+    let source = source::unoptimized(repository());
     for out in ["COPY", "COPY/../clean"] {
         let (code, text) = copy
-            .handout(&format!("generate --labs pingpong --source {} --out {out}", repository().display()));
+            .handout(&format!("generate --labs pingpong --source {} --out {out}", source.path().display()));
         assert_eq!(code, Some(0), "{text}");
     }
-
-    // Cargo also reads the folder above the copy. Lab 0 is too small to repay optimizing the engine.
-    fs::create_dir(dir.path().join(".cargo")).unwrap();
-    let unoptimized =
-        "[profile.dev]\nopt-level = 0\npackage.search.opt-level = 0\npackage.framework.opt-level = 0\n";
-    fs::write(dir.path().join(".cargo/config.toml"), unoptimized).unwrap();
 
     // The first run: it compiles without warnings, fails, and says where to begin.
     let (code, text) = copy.cargo("test --locked --test pingpong");

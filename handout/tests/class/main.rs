@@ -11,11 +11,14 @@ mod hidden;
 mod hostile;
 mod real;
 mod shards;
+#[path = "../common/source.rs"]
+mod source;
 mod submissions;
 mod term;
 
 use std::fs;
 use std::net::TcpListener;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use hostile::hostile;
@@ -375,7 +378,13 @@ fn the_hostile_class_in_user_namespaces() {
 }
 
 /// Grades submissions of a real lab and compares with what is due. What was compiled of the lab stays in the target folder.
-fn grade_real(name: &str, choose: impl FnOnce(&mut Vec<real::Member>), tests: Option<&str>, jobs: &str) {
+fn grade_real(
+    source: &Path,
+    name: &str,
+    choose: impl FnOnce(&mut Vec<real::Member>),
+    tests: Option<&str>,
+    jobs: &str,
+) {
     let root = real::repository();
     let class = Class::of(root.clone(), "clientserver");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -388,12 +397,12 @@ fn grade_real(name: &str, choose: impl FnOnce(&mut Vec<real::Member>), tests: Op
             let _removed = fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path));
         }
     }
-    let before = fs::read_to_string(root.join("labs/clientserver/src/server.rs")).unwrap();
+    let before = fs::read_to_string(source.join("labs/clientserver/src/server.rs")).unwrap();
 
     let out = root.join("target/handout-class").join(name);
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--jobs", jobs]);
-    command.arg(class.path("class")).arg("--source").arg(&root).arg("--out").arg(&out);
+    command.arg(class.path("class")).arg("--source").arg(source).arg("--out").arg(&out);
     command.env("GRADER_SECRET", "1").args(tests.map(|tests| format!("--tests={tests}")));
     let output = command.output().unwrap();
     let printed = text(&output);
@@ -405,7 +414,7 @@ fn grade_real(name: &str, choose: impl FnOnce(&mut Vec<real::Member>), tests: Op
         members.iter().filter_map(|member| real::problem(member, &outcomes[&member.name].1)).collect();
     assert!(wrong.is_empty(), "{}\n\n{printed}", wrong.join("\n"));
     assert!(!class.path("marker").exists(), "somebody wrote outside its folder");
-    assert_eq!(before, fs::read_to_string(root.join("labs/clientserver/src/server.rs")).unwrap());
+    assert_eq!(before, fs::read_to_string(source.join("labs/clientserver/src/server.rs")).unwrap());
     assert_eq!(left_behind(&out.display().to_string()), Vec::<String>::new());
 }
 
@@ -433,7 +442,7 @@ fn real_lab_sample() {
             }
         }
     };
-    grade_real("sample", choose, Some(FEW), "1");
+    grade_real(source::unoptimized(&real::repository()).path(), "sample", choose, Some(FEW), "1");
 }
 
 #[test]
@@ -463,8 +472,14 @@ fn real_lab_hidden() {
 #[test]
 #[ignore = "grades forty submissions: cargo test -p handout --test class -- --ignored real_lab_whole"]
 fn real_lab_whole() {
-    grade_real("whole", |members| members.retain(|member| !member.hostile), None, "2");
-    grade_real("whole", |members| members.retain(|member| member.hostile), Some(FEW), "2");
+    grade_real(&real::repository(), "whole", |members| members.retain(|member| !member.hostile), None, "2");
+    grade_real(
+        &real::repository(),
+        "whole",
+        |members| members.retain(|member| member.hostile),
+        Some(FEW),
+        "2",
+    );
 }
 
 /// Numbers that look random and are the same each time.
