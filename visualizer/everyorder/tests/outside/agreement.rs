@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use everyorder::search::{Conclusion, Strategy};
 use everyorder::{Address, Check, Options};
-use models::register::Register;
 use serde_json::Value;
 
 use crate::commands::output;
+use crate::register::Register;
 
 type Variant = (&'static str, fn(Check) -> Check);
 
@@ -22,7 +22,7 @@ const FAULTS: [Variant; 4] = [
     }),
 ];
 
-const QUESTIONS: [Variant; 14] = [
+const QUESTIONS: [Variant; 16] = [
     ("", |check| check),
     ("--reduce", Check::reduce),
     ("--keep-going", Check::keep_going),
@@ -37,6 +37,8 @@ const QUESTIONS: [Variant; 14] = [
     ("--can-finish --lose 1", |check| check.can_finish().lose(1)),
     ("--livelock --lose 0", |check| check.livelock().lose(0)),
     ("--eventually-always --lose 2", |check| check.eventually_always().lose(2)),
+    ("--leads-to true", |check| check),
+    ("--leads-to true --lose 1", |check| check.lose(1)),
 ];
 
 /// Asks both, and returns their common conclusion and verdict.
@@ -44,7 +46,8 @@ fn ask(options: &str, (clients, mood): (u16, &str), configure: impl Fn(Check) ->
     let line = format!("register search --json --threads 1 --clients {clients} --mood {mood} {options}");
     let (code, text) = output(&tempfile::tempdir().unwrap(), &line);
     let json: Value = serde_json::from_str(text.lines().next().unwrap()).expect(&text);
-    let own = [("mood".to_owned(), mood.to_owned())].into();
+    let leads_to = options.contains("--leads-to").to_string();
+    let own = [("mood".to_owned(), mood.to_owned()), ("leads-to".to_owned(), leads_to)].into();
     let report =
         configure(Check::of(&Register, Options { clients: Some(clients), own, ..Options::default() })).run();
     let results = report.failures.first().unwrap_or(&report.results);

@@ -6,3 +6,4 @@ mod checks;
 mod commands;
 #[path = "../../template/protocol.rs"]
 mod protocol;
+mod register;

@@ -1,0 +1,34 @@
+//! The register of the crate `models`, with an option that adds a leads-to property.
+
+use everyorder::testing::{Requirements, Scenario};
+use everyorder::{Lab, LabOption, Options, Predicate};
+use models::register;
+
+pub(crate) struct Register;
+
+impl Lab for Register {
+    fn name(&self) -> &'static str {
+        register::Register.name()
+    }
+
+    fn about(&self) -> &'static str {
+        register::Register.about()
+    }
+
+    fn options(&self) -> Vec<LabOption> {
+        let leads_to = LabOption { name: "leads-to", help: "Whether clients must finish", default: "false" };
+        register::Register.options().into_iter().chain([leads_to]).collect()
+    }
+
+    fn scenario(&self, options: &Options) -> Result<Scenario, String> {
+        register::Register.scenario(options)
+    }
+
+    fn requirements(&self, options: &Options) -> Requirements {
+        let mut requirements = Requirements::default();
+        if options.own["leads-to"] == "true" {
+            requirements.leads_to.push((Predicate::always(), register::all_done()));
+        }
+        requirements
+    }
+}
