@@ -22,6 +22,7 @@ pub(crate) enum Purpose {
     Nemesis,
     Option,
     ActionDelay,
+    ClockRate,
 }
 
 /// The source of all choices of one run.

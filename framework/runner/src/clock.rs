@@ -2,7 +2,10 @@
 
 use std::fmt;
 
+use framework::Drift;
 use serde::{Deserialize, Deserializer, Serialize, de};
+
+use crate::chance::Draw;
 
 const MILLION: u64 = 1_000_000;
 
@@ -18,6 +21,17 @@ pub struct ClockRate {
 impl ClockRate {
     /// As fast as the time of the run.
     pub const EXACT: Self = Self { millionths: MILLION };
+
+    /// Draws a rate within a bound. Four in five are the slowest or the fastest, since only those test a margin.
+    pub(crate) fn drawn(drift: Drift, draw: Draw) -> Self {
+        let most = u64::from(drift.as_ppm());
+        let above_slowest = draw.between(0, 10 * most).saturating_sub(4 * most).min(2 * most);
+        Self { millionths: MILLION - most + above_slowest }
+    }
+
+    pub(crate) fn is_within(self, drift: Drift) -> bool {
+        self.millionths.abs_diff(MILLION) <= u64::from(drift.as_ppm())
+    }
 }
 
 fn checked(rate: f64) -> Result<ClockRate, String> {
@@ -90,9 +104,10 @@ impl Clock {
         Self { rate: ClockRate::EXACT, since: now, showed: now }
     }
 
-    /// The reading at a time of the run that is not before the last change of the rate.
+    /// The reading at a time of the run, or at the last change of the rate if that is later.
     pub(crate) fn reading(&self, now: u64) -> u64 {
-        let passed = u128::from(now - self.since) * u128::from(self.rate.millionths) / u128::from(MILLION);
+        let passed = u128::from(now.saturating_sub(self.since)) * u128::from(self.rate.millionths)
+            / u128::from(MILLION);
         u64::try_from(passed).map_or(u64::MAX, |passed| self.showed.saturating_add(passed))
     }
 

@@ -33,6 +33,11 @@ impl Deadlines {
         self.by_time.first().map(|(reading, number)| (*reading, self.place(*number)))
     }
 
+    /// The reading at which the timer at a place is due.
+    pub(crate) fn reading(&self, place: usize) -> u64 {
+        self.pending[place].reading
+    }
+
     fn place(&self, number: u64) -> usize {
         self.pending
             .binary_search_by_key(&number, |deadline| deadline.number)

@@ -5,9 +5,10 @@ use std::fmt;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use framework::Address;
 use framework::testing::{HandlerFault, Outcome, SystemError};
+use framework::{Address, Drift};
 
+use crate::clock::ClockRate;
 use crate::operations::Wait;
 use crate::trace::Trace;
 
@@ -56,6 +57,16 @@ pub enum RunError {
     /// A client lost its response before the test read it.
     #[error("{0} has no response any more; was it removed or crashed?")]
     NoResponse(Address),
+    /// A clock shall run faster or slower than the system allows.
+    #[error("the clock of {node} cannot run at {rate} times real time: the system bounds drift by {drift}")]
+    BeyondDrift {
+        /// The node.
+        node: Address,
+        /// The requested rate.
+        rate: ClockRate,
+        /// The system's bound.
+        drift: Drift,
+    },
 }
 
 fn list(addresses: &[Address]) -> String {

@@ -18,6 +18,8 @@ pub(crate) struct Cell {
     /// The messages that it has sent.
     pub(crate) sent: BTreeSet<(Address, Payload)>,
     pub(crate) timers: Timers,
+    /// The time at which its latest handler began.
+    pub(crate) began: u64,
     /// The messages that arrived since it was paused; `None` unless it is.
     pub(crate) paused: Option<Vec<Parcel>>,
     /// The call of persist before which it crashes, in the next handler in which that matters.
@@ -52,6 +54,7 @@ impl Cell {
             local: Some(local),
             sent: BTreeSet::new(),
             timers: Timers::new(address, now),
+            began: now,
             paused: None,
             crash_in_handler: None,
             fate,

@@ -49,7 +49,8 @@ struct State {
     phase: Phase,
     /// The number of handlers that run.
     busy: usize,
-    /// Whether handlers run one at a time, because something is checked after each.
+    /// Whether handlers run one at a time, because something is checked after each, or because leases and waits must see the events
+    /// in the order of the trace.
     one_at_a_time: bool,
     inboxes: Vec<Sender<Mail>>,
 }
@@ -106,7 +107,7 @@ impl State {
 
 impl RealTime {
     pub(crate) fn new(world: World, handler_time_max: Duration) -> Self {
-        let one_at_a_time = world.checks_every_event();
+        let one_at_a_time = world.checks_every_event() || world.drift().is_some();
         let state = State { world, phase: Phase::Paused, busy: 0, one_at_a_time, inboxes: Vec::new() };
         let shared =
             Arc::new(Shared { state: Mutex::new(state), changed: Condvar::new(), returned: Condvar::new() });
@@ -269,7 +270,9 @@ fn live(node: usize, shared: &Shared, mail: &Receiver<Mail>) {
             }
             continue;
         }
-        let job = if is_message {
+        let job = if let Some(expiry) = state.world.expire(node) {
+            Some(expiry)
+        } else if is_message {
             arriving.pop_front().and_then(|parcel| state.world.receive(parcel))
         } else {
             state.world.fire(node)

@@ -405,7 +405,7 @@ impl Run {
     ///
     /// # Errors
     ///
-    /// When the run has no such node.
+    /// When the run has no such node, or the rate is beyond the [drift](System::set_drift) that the system states.
     pub fn clock_rate(&mut self, address: Address, rate: impl Into<ClockRate>) -> Result<(), Failure> {
         self.act(&Action::ClockRate { node: address, rate: rate.into() })
     }

@@ -150,7 +150,15 @@ impl Simulation {
     /// Performs the next planned event.
     fn step(&mut self) {
         let Some(Reverse(entry)) = self.queue.pop() else { return };
+        let expiry = self.world.expire(match &entry.task {
+            Task::Arrive(parcel) => parcel.to,
+            Task::Wake(node) => *node,
+        });
         let job = match entry.task {
+            _ if expiry.is_some() => {
+                self.queue.push(Reverse(entry));
+                expiry
+            }
             Task::Arrive(parcel) => self.world.receive(parcel),
             Task::Wake(node) => {
                 self.wakes[node] = None;

@@ -24,6 +24,8 @@ pub struct Timers {
     retired: Vec<Payload>,
     /// The number of options and delays of actions that were drawn.
     draws: u64,
+    /// Whether the node has ever set a lease. If not, its queue is not scanned for one.
+    uses_leases: bool,
 }
 
 /// An enabled action, with the reading at which it is due and its place in the queue.
@@ -44,17 +46,24 @@ impl Timers {
             actions: Vec::new(),
             retired: Vec::new(),
             draws: 0,
+            uses_leases: false,
         }
     }
 
     /// Follows an event of the node, once: forgets cancelled timers and disabled actions, and draws the times of new ones.
     pub fn update(&mut self, seed: u64, local: &Local, now: u64) {
+        self.update_since(seed, local, now, now);
+    }
+
+    /// As [`update`](Self::update), for a handler that took time. Its leases count from `began`, which must not be after its first
+    /// send; its other timers count from `now`.
+    pub fn update_since(&mut self, seed: u64, local: &Local, began: u64, now: u64) {
         if local.is_choosing() {
             // The handler has had no effect yet.
             return;
         }
         local.cancelled().iter().for_each(|place| self.deadlines.cancel(*place));
-        self.set(seed, &local.timers, now);
+        self.set_since(seed, &local.timers, began, now);
         let before = std::mem::take(&mut self.actions);
         for (place, offer) in (local.timers.timers().len()..).zip(local.timers.offers()) {
             let Some(action) = local.action(&offer.timer).filter(|_| !self.retired.contains(&offer.timer))
@@ -94,10 +103,24 @@ impl Timers {
     /// Draws the lengths of the timers that were set since the last call, which are the last ones of the queue. A node that
     /// cancels timers or has actions needs [`update`](Self::update) instead.
     pub fn set(&mut self, seed: u64, queue: &TimerQueue, now: u64) {
+        self.set_since(seed, queue, now, now);
+    }
+
+    fn set_since(&mut self, seed: u64, queue: &TimerQueue, began: u64, now: u64) {
         let (id, chance, reading) = (self.id, Chance::new(seed), self.clock.reading(now));
         self.deadlines.set(queue, |timer, number| {
             if interactive::is_held(timer) {
                 return NEVER;
+            }
+            match timer.length.timed().map(nanos) {
+                Some(length) if timer.length.is_lease() => {
+                    self.uses_leases = true;
+                    // An expiry that renews a lease of length zero would otherwise stop time.
+                    return self.clock.reading(began).saturating_add(length.max(1));
+                }
+                // The reading is rounded down, which must not shorten a wait.
+                Some(length) => return reading.saturating_add(length).saturating_add(1),
+                None => {}
             }
             let (least, most) = (nanos(timer.length.at_least()), nanos(timer.length.at_most()));
             let length = chance.draw(Purpose::TimerLength, [id, number, 0]).between(least, most);
@@ -110,6 +133,12 @@ impl Timers {
         let actions = self.actions.iter().map(|planned| (planned.reading, planned.place));
         let (reading, place) = actions.chain(self.deadlines.next()).min()?;
         Some((self.clock.time_of(reading), place)).filter(|(at, _)| *at != NEVER)
+    }
+
+    /// The place of a lease that is overdue. It has to [fire](Self::fire) before the node handles anything else.
+    pub fn overdue_lease(&self, queue: &TimerQueue, now: u64) -> Option<usize> {
+        let overdue = || queue.overdue_lease(&self.clock.reading(now), |place| self.deadlines.reading(place));
+        self.uses_leases.then(overdue)?
     }
 
     /// Removes the entry at a place of the queue, which fires now.

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use framework::Address;
 use framework::model::Input;
 use framework::testing::guard;
 use framework::testing::{
     AnyNode, Envelope, Event, HandlerFault, Links, Local, Locals, Outcome, Payload, PendingTimer, Step,
     StepPredicate, System, View,
 };
+use framework::{Address, Drift};
 
-use crate::chance::{Chance, nanos};
+use crate::chance::{Chance, Purpose, nanos};
+use crate::clock::ClockRate;
 use crate::failure::{Failure, FailureKind, Now, RunError};
 use crate::job::{Done, Job};
 use crate::links::{Queues, Undelivered};
@@ -123,7 +124,7 @@ impl World {
             when: settings.check,
             next: 0,
         };
-        Self {
+        let mut world = Self {
             chance: Chance::new(settings.seed),
             network: settings.network.clone(),
             nodes: system.nodes().map(cell).collect(),
@@ -147,6 +148,22 @@ impl World {
             version: 0,
             failure: None,
             running: Running::observed(settings.observer.clone()),
+        };
+        (0..world.nodes.len()).for_each(|node| world.draw_clock_rate(node));
+        world
+    }
+
+    /// The bound on the drift of clocks, if the system states one.
+    pub(crate) fn drift(&self) -> Option<Drift> {
+        self.record.system.drift()
+    }
+
+    /// Lets the clock of a new node drift, as far as the system allows.
+    fn draw_clock_rate(&mut self, node: usize) {
+        if let Some(drift) = self.drift() {
+            let cell = &mut self.nodes[node];
+            let draw = self.chance.draw(Purpose::ClockRate, [cell.id, 0, 0]);
+            cell.timers.set_rate(self.now, ClockRate::drawn(drift, draw));
         }
     }
 
@@ -286,8 +303,21 @@ impl World {
         let wants_before = !self.checks.of_steps.is_empty() && event.is_some();
         let cell = &mut self.nodes[node];
         let local = cell.local.take().expect("a node handles one event at a time");
+        if !local.is_choosing() {
+            cell.began = self.now;
+        }
         let before = wants_before.then(|| local.clone());
         Job { node, address: cell.address, event, local, before, crash_in_handler: cell.crash_in_handler }
+    }
+
+    /// Fires an overdue lease of a node that is not paused. This comes before any other event of the node, even while its timers are
+    /// stopped.
+    pub(crate) fn expire(&mut self, node: usize) -> Option<Job> {
+        let cell = &mut self.nodes[node];
+        let local = cell.local.as_ref().filter(|_| cell.paused.is_none())?;
+        let place = cell.timers.overdue_lease(&local.timers, self.now)?;
+        let event = Event::Fire { node: cell.address, timer: cell.timers.fire(&local.timers, place) };
+        Some(self.begin(node, Some(event)))
     }
 
     /// Handles the arrival of a message; `None` if it is lost or has to wait.
@@ -366,12 +396,23 @@ impl World {
 
     /// Fires a timer that waits for the test.
     pub(crate) fn release(&mut self, node: usize, timer: &PendingTimer) -> Vec<Parcel> {
+        let mut parcels = Vec::new();
+        // The test's command does not wait for the end of a pause, so neither does an expiry.
+        let paused = self.nodes[node].paused.take();
+        while self.failure.is_none()
+            && let Some(job) = self.expire(node)
+        {
+            parcels.extend(self.complete(job));
+        }
         let cell = &mut self.nodes[node];
+        cell.paused = paused;
         let queue = &cell.local.as_ref().expect("no handler of this node is running").timers;
-        let Some(place) = queue.as_slice().iter().position(|other| other == timer) else { return Vec::new() };
-        let timer = cell.timers.fire(queue, place);
-        let event = Event::Fire { node: cell.address, timer };
-        self.happen(node, Some(event))
+        let place = queue.as_slice().iter().position(|other| other == timer);
+        if let Some(place) = place.filter(|_| self.failure.is_none()) {
+            let event = Event::Fire { node: cell.address, timer: cell.timers.fire(queue, place) };
+            parcels.extend(self.happen(node, Some(event)));
+        }
+        parcels
     }
 
     /// Puts a node's local back, and records the effects of its handler.
@@ -446,7 +487,7 @@ impl World {
     fn set_timers(&mut self, node: usize) {
         let cell = &mut self.nodes[node];
         match cell.local.as_ref().filter(|local| local.up) {
-            Some(local) => cell.timers.update(self.record.seed, local, self.now),
+            Some(local) => cell.timers.update_since(self.record.seed, local, cell.began, self.now),
             None => {
                 cell.timers.clear();
                 cell.crash_in_handler = None;
@@ -539,6 +580,7 @@ impl World {
     ) -> Result<usize, RunError> {
         self.record.system.add_down(address, node.boxed()).map_err(RunError::System)?;
         self.nodes.push(Cell::new(address, Local::new_down(node), self.now, fate));
+        self.draw_clock_rate(self.nodes.len() - 1);
         self.version += 1;
         self.shape_version = self.version;
         Ok(self.nodes.len() - 1)
@@ -621,6 +663,10 @@ impl World {
             }
             Action::ClockRate { node, rate } => {
                 let i = self.find(*node)?;
+                // The run would not be a path of the model.
+                if let Some(drift) = self.drift().filter(|drift| !rate.is_within(*drift)) {
+                    return Err(RunError::BeyondDrift { node: *node, rate: *rate, drift });
+                }
                 self.note(action.to_string());
                 let now = self.now;
                 self.nodes[i].timers.set_rate(now, *rate);

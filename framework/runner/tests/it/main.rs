@@ -13,6 +13,7 @@ mod faults;
 mod gossip;
 mod histories;
 mod labs;
+mod leases;
 mod model;
 mod modes;
 mod repeats;
