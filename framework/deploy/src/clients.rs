@@ -6,13 +6,14 @@ use std::io::{self, Read, Seek, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver as Inbox};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use framework::linearizability::{History, HistoryError};
 use framework::testing::{AnyNode, AnyWorker, HandlerFault, Local, Stimulus, guard};
 use framework::{Address, Data};
 use runner::{Operations, Seen, Timers, Traffic};
 
+use crate::clock::Clock;
 use crate::plan::{Plan, random};
 use crate::transport::{Caller, Faults, Letter, Mail, Order, Receiver, Router};
 
@@ -46,7 +47,7 @@ pub enum ClientError {
 pub struct Clients {
     clients: BTreeMap<Address, Client>,
     seed: u64,
-    begun: Instant,
+    clock: Clock,
     mail: Inbox<Mail>,
     router: Arc<Router>,
     order: Order,
@@ -93,7 +94,7 @@ impl Clients {
         let mut clients = Self {
             clients: names.iter().copied().zip(workers).map(client).collect(),
             seed: random(),
-            begun: Instant::now(),
+            clock: Clock::new(),
             mail,
             router: Arc::new(router),
             order: Order::new(plan.links),
@@ -101,7 +102,7 @@ impl Clients {
             traffic: Traffic::default(),
         };
         for name in names {
-            clients.handle(name, Stimulus::Init)?;
+            clients.handle(name, Stimulus::Init, clients.clock.now())?;
         }
         Ok(clients)
     }
@@ -114,7 +115,8 @@ impl Clients {
     pub fn run_until(&mut self, mut done: impl FnMut(&Self) -> bool) -> Result<(), ClientError> {
         while !done(self) {
             let next = self.clients.values().filter_map(|client| client.timers.next()).min();
-            let left = next.map_or(ROUND, |(at, _)| Duration::from_nanos(at.saturating_sub(self.now())));
+            let left =
+                next.map_or(ROUND, |(at, _)| Duration::from_nanos(at.saturating_sub(self.clock.now())));
             let first = self.mail.recv_timeout(left.min(ROUND)).ok();
             let waiting: Vec<Mail> = first.into_iter().chain(self.mail.try_iter()).collect();
             for mail in waiting {
@@ -122,7 +124,9 @@ impl Clients {
                     && self.clients.contains_key(&to)
                     && self.order.admits(from, to, start, number)
                 {
-                    self.handle(to, Stimulus::Message { from, message: &message })?;
+                    let now = self.clock.now();
+                    self.expire(to, now)?;
+                    self.handle(to, Stimulus::Message { from, message: &message }, now)?;
                 }
             }
             self.fire()?;
@@ -130,27 +134,36 @@ impl Clients {
         Ok(())
     }
 
-    fn now(&self) -> u64 {
-        u64::try_from(self.begun.elapsed().as_nanos()).unwrap_or(u64::MAX)
+    /// Fires the overdue leases of a client, which comes before its other events.
+    fn expire(&mut self, name: Address, now: u64) -> Result<(), ClientError> {
+        while let Some(client) = self.clients.get_mut(&name)
+            && let Some(place) = client.timers.overdue_lease(&client.local.timers, now)
+        {
+            let timer = client.timers.fire(&client.local.timers, place);
+            self.handle(name, Stimulus::Timer(&timer), now)?;
+        }
+        Ok(())
     }
 
     fn fire(&mut self) -> Result<(), ClientError> {
-        let now = self.now();
+        let now = self.clock.now();
         let names: Vec<Address> = self.clients.keys().copied().collect();
         for name in names {
+            self.expire(name, now)?;
             while let Some(client) = self.clients.get_mut(&name)
                 && let Some((at, place)) = client.timers.next()
                 && at <= now
             {
                 let timer = client.timers.fire(&client.local.timers, place);
-                self.handle(name, Stimulus::Timer(&timer))?;
+                self.handle(name, Stimulus::Timer(&timer), now)?;
             }
         }
         Ok(())
     }
 
-    fn handle(&mut self, name: Address, stimulus: Stimulus<'_>) -> Result<(), ClientError> {
-        let now = self.now();
+    /// Runs a handler. `began` is the time at which the client was checked for overdue leases.
+    fn handle(&mut self, name: Address, stimulus: Stimulus<'_>, began: u64) -> Result<(), ClientError> {
+        let now = self.clock.now();
         let Some(client) = self.clients.get_mut(&name) else { return Ok(()) };
         let fault = |problem: String, node: &dyn AnyNode| {
             ClientError::Fault(HandlerFault::new(name, node.type_name(), "a handler", problem))
@@ -160,9 +173,9 @@ impl Clients {
         let sent = handled.map_err(|error| fault(error.to_string(), client.local.node.as_ref()))?;
         if let Some(place) = client.timers.choose(self.seed, &client.local) {
             let option = client.timers.fire(&client.local.timers, place);
-            return self.handle(name, Stimulus::Timer(&option));
+            return self.handle(name, Stimulus::Timer(&option), began);
         }
-        client.timers.update(self.seed, &client.local, now);
+        client.timers.update_since(self.seed, &client.local, began, now);
         if let Some(worker) = client.local.node.as_worker() {
             self.operations.observe(name, worker, &mut client.seen, &self.traffic, Duration::from_nanos(now));
         }

@@ -94,6 +94,7 @@
 mod change;
 mod checkpoint;
 mod clients;
+mod clock;
 mod cluster;
 mod credentials;
 mod desk;

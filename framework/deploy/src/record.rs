@@ -30,7 +30,7 @@ pub struct Header {
 /// Events that a node handled one after the other, and their effect on its durable state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Batch {
-    /// The time at which it was written, in nanoseconds since 1970. Only the order in which a [replay](crate::replay) tries the
+    /// The time at which the node began to handle them, in nanoseconds since 1970. Only the order in which a [replay](crate::replay) tries the
     /// events of different nodes depends on it.
     pub time: u64,
     /// The events, in order. If a handler panicked, its event is the last one of this start.

@@ -1,4 +1,8 @@
 //! The process of one node: it handles what arrives, saves, and only then sends.
+//!
+//! For leases and waits, a batch of events happens at one moment, which is read after its inputs have arrived and before anything is
+//! sent. Leases that are overdue at that moment expire first, new leases count from it, and a wait fires only if it was due by then.
+//! The process may be paused anywhere in the batch: that only delays its messages, as the network may.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,12 +12,13 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Sender, SyncSender};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use framework::Address;
 use framework::testing::{EncodeError, HandlerFault, Lab, Local, Payload, Stimulus, Summary, guard};
 use runner::{Action, Timers};
 
+use crate::clock::{Clock, Moment};
 use crate::desk::Desk;
 use crate::disk::{self, Before, Disk, DiskError};
 use crate::gateway::{Entrance, Gateway, Observer};
@@ -169,7 +174,8 @@ fn run_node(
         local: Local::new(made),
         timers: Timers::new(node, 0),
         seed: random(),
-        begun: Instant::now(),
+        clock: Clock::new(),
+        batch: Moment::default(),
         disk,
         router: Arc::new(router),
         faults,
@@ -221,7 +227,9 @@ pub(crate) struct Server {
     local: Local,
     timers: Timers,
     seed: u64,
-    begun: Instant,
+    clock: Clock,
+    /// The moment of this batch.
+    batch: Moment,
     disk: Disk,
     router: Arc<Router>,
     faults: Arc<Faults>,
@@ -262,6 +270,7 @@ impl Server {
 
     /// Lets the node start, for the first time or again.
     fn begin(&mut self, before: Before) -> Result<(), ServerError> {
+        self.batch = self.clock.moment();
         match before {
             Before::Never => self.handle(Event::Init, Stimulus::Init)?,
             Before::Persisted(durable) => {
@@ -276,6 +285,10 @@ impl Server {
 
     /// Handles events and the timers that are due, saves what changed, and sends what was sent.
     pub(crate) fn work(&mut self, mail: Vec<Mail>) -> Result<Next, ServerError> {
+        self.batch = self.clock.moment();
+        while let Some(place) = self.timers.overdue_lease(&self.local.timers, self.batch.at) {
+            self.fire_at(place)?;
+        }
         for mail in mail {
             if let Next::Ends = self.take(mail)? {
                 self.commit()?;
@@ -298,10 +311,6 @@ impl Server {
         self.disk.checkpoint(epoch, self.local.clone(), self.sent_count).map_err(ServerError::NotSaved)
     }
 
-    fn now(&self) -> u64 {
-        u64::try_from(self.begun.elapsed().as_nanos()).unwrap_or(u64::MAX)
-    }
-
     /// The time at which the next timer is due, since the start; now if a question waits for its [answer](Self::answer).
     pub(crate) fn due(&self) -> Duration {
         if !self.asked.is_empty() {
@@ -313,7 +322,7 @@ impl Server {
 
     /// The time until something is [due](Self::due).
     pub(crate) fn patience(&self) -> Duration {
-        self.due().saturating_sub(self.begun.elapsed())
+        self.due().saturating_sub(Duration::from_nanos(self.clock.now()))
     }
 
     /// Answers questions for the state of the node.
@@ -358,8 +367,7 @@ impl Server {
                     if let Action::ClockRate { node, rate } = action
                         && *node == self.own
                     {
-                        let now = self.now();
-                        self.timers.set_rate(now, *rate);
+                        self.timers.set_rate(self.clock.now(), *rate);
                     }
                 }
                 self.faults.act(&actions);
@@ -375,9 +383,10 @@ impl Server {
 
     /// Fires the timers that are due.
     fn fire(&mut self) -> Result<(), ServerError> {
-        let now = self.now();
+        let now = self.clock.now();
         while let Some((at, place)) = self.timers.next()
-            && at <= now
+            && let is_timed = self.local.timers.as_slice()[place].length.timed().is_some()
+            && at <= if is_timed { self.batch.at } else { now }
             && self.faults.may_fire(self.own)
         {
             self.fire_at(place)?;
@@ -414,8 +423,7 @@ impl Server {
             Ok(Ok(handled)) => {
                 self.is_changed |= handled.persisted.is_some();
                 self.sent.extend(handled.sent);
-                let now = self.now();
-                self.timers.update(self.seed, &self.local, now);
+                self.timers.update_since(self.seed, &self.local, self.batch.at, self.clock.now());
                 return self
                     .timers
                     .choose(self.seed, &self.local)
@@ -438,7 +446,7 @@ impl Server {
             ServerError::Fault(HandlerFault::new(self.own, node_type, "persist", error.to_string()))
         })?;
         let events = std::mem::take(&mut self.events);
-        self.disk.save(events, change.flatten()).map_err(ServerError::NotSaved)
+        self.disk.save(self.batch.wall, events, change.flatten()).map_err(ServerError::NotSaved)
     }
 
     /// Saves what happened since the last time, and then sends what was sent.

@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::thread;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use framework::testing::{DurableEncoder, DurablePiece, EncodeError, Local, Payload};
 use framework::{Address, Durable};
@@ -278,14 +278,17 @@ impl Disk {
         self.log.len() + self.needed.values().sum::<usize>() as u64
     }
 
-    /// Saves events and a change of the durable state. When this returns, that state survives whatever happens.
-    pub(crate) fn save(&mut self, events: Vec<Event>, change: Option<Change>) -> Result<(), LogError> {
+    /// Saves the events of a [time](Batch::time) and a change of the durable state. When this returns, that state survives whatever happens.
+    pub(crate) fn save(
+        &mut self,
+        time: u64,
+        events: Vec<Event>,
+        change: Option<Change>,
+    ) -> Result<(), LogError> {
         let events = if self.record { events } else { Vec::new() };
         if events.is_empty() && change.is_none() {
             return Ok(());
         }
-        let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let time = u64::try_from(since.as_nanos()).unwrap_or(u64::MAX);
         let (is_changed, before) = (change.is_some(), self.log_len());
         self.needed.extend(change.iter().flat_map(Change::files));
         self.log.append(&Batch { time, events, change })?;

@@ -34,7 +34,7 @@ impl Killed {
         for value in [vec![1; shift], log.clone(), vec![0; 1100], vec![7], [log, vec![0; 1100]].concat()] {
             let before = state.clone();
             state.extend(value);
-            disk.save(vec![Event::Fire { place: 0 }], Some(Change::between(&before, &state))).unwrap();
+            disk.save(0, vec![Event::Fire { place: 0 }], Some(Change::between(&before, &state))).unwrap();
             records.push(disk.log.len());
         }
         Self { run, plan, state, records }
@@ -156,7 +156,7 @@ fn a_damaged_part_is_refused() {
     let (mut disk, _) = Disk::open(killed.run.path(), &killed.plan, NODE).unwrap();
     let part = [&[0; 40][..], &xxhash_rust::xxh3::xxh3_64(&[0; 40]).to_le_bytes()].concat();
     fs::write(killed.path("server1/000001.part"), part).unwrap();
-    disk.save(Vec::new(), Some(Change::of(vec![DurablePiece::Saved { file: 1, len: 40 }]))).unwrap();
+    disk.save(0, Vec::new(), Some(Change::of(vec![DurablePiece::Saved { file: 1, len: 40 }]))).unwrap();
     assert_eq!(killed.durable().unwrap(), [0; 40]);
     killed.each_fault("server1/000001.part", ALL, true, |_| {
         assert!(killed.durable().unwrap_err().to_string().contains("000001.part` is damaged at byte 0"));

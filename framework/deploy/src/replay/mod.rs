@@ -6,6 +6,7 @@
 //!
 //! A node continues as soon as the message that it got has been sent. Whatever order this gives is a path, because in the model a
 //! message may wait for any time. So the clocks of the nodes need not agree; the times in the logs only decide which order is tried.
+//! Leases and waits are the exception: they rule out some orders, so their replay relies on those times.
 //!
 //! | File | Responsibility |
 //! |---|---|

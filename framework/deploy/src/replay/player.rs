@@ -29,7 +29,7 @@ pub(super) struct Player {
     tape: Tape,
     /// The events of the present batch that did not happen yet.
     batch: VecDeque<record::Event>,
-    /// The time at which this batch was written.
+    /// The time of this batch.
     pub(super) time: u64,
     /// The number of the next event of its log, from 1.
     number: u64,
