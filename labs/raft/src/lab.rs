@@ -1,21 +1,23 @@
 //! Builds systems of this lab for the `lab` command.
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
-use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario,
     StepPredicate, Summary, System,
 };
+use framework::{Address, Node};
 
 use crate::admin::AdminParser;
-use crate::design::{Design, Handout, Reconfigurable, add_servers};
+use crate::design::{Handout, Reconfigurable, add_servers};
 use crate::inspect::{Inspect, Role};
+use crate::lease_server::{LeaseMessage, LeaseServer};
+use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{
-    Group, durable_state_is_current, durable_state_survives, matching_entries_stay,
-    new_voters_have_caught_up, pre_votes_keep_the_term, some_leader, term_above,
+    Group, durable_state_is_current, durable_state_survives, lease_guidance, lease_reads_are_current,
+    matching_entries_stay, new_voters_have_caught_up, pre_votes_keep_the_term, some_leader, term_above,
 };
 use crate::server::RaftServer;
 
@@ -23,7 +25,7 @@ use crate::server::RaftServer;
 /// commands of `--workload`. The goal is that all clients finish; without clients, that there is a leader.
 ///
 /// `--spare 2` adds two more servers, which wait to join the group, and `--admin 'LEARN:4;CHANGE:1,2,4'` an administrator
-/// that adds them; then the goal is that it finishes, too. The other options turn on the features of parts 5 to 7.
+/// that adds them; then the goal is that it finishes, too. The other options turn on the features of parts 5 to 7 and 9.
 ///
 /// All properties of states are checked, and those of the clients' results that lab 1 has. Properties of steps make a
 /// search slower, so they are checked only with `--steps true`.
@@ -84,6 +86,11 @@ impl Lab for Raft {
                 default: "false",
             },
             LabOption {
+                name: "lease",
+                help: "Answer reads from a leader's lease, while clocks drift by up to 10% (part 9); implies --read-index",
+                default: "false",
+            },
+            LabOption {
                 name: "pipelining",
                 help: "Send entries before earlier ones are acknowledged, and save snapshots in the background",
                 default: "false",
@@ -93,12 +100,7 @@ impl Lab for Raft {
 
     fn bounds(&self) -> Vec<Bound> {
         vec![
-            Bound::new(
-                "max-term",
-                "term",
-                "Prune states in which a server's term exceeds N",
-                term_above::<RaftServer>,
-            ),
+            Bound::new("max-term", "term", "Prune states in which a server's term exceeds N", any_term_above),
             Bound::new(
                 "max-log",
                 "log index",
@@ -117,12 +119,18 @@ impl Lab for Raft {
     }
 
     fn summary(&self, _: Address, node: &dyn AnyNode) -> Summary {
-        node.as_any().downcast_ref::<RaftServer>().map_or_else(|| Summary::of_fields(node), summary)
+        let leased = || node.as_any().downcast_ref::<LeaseServer>().map(|server| &server.raft);
+        let server = node.as_any().downcast_ref::<RaftServer>().or_else(leased);
+        server.map_or_else(|| Summary::of_fields(node), summary)
     }
 
     fn judge_clients(&self, exchanges: &[Exchange]) -> Option<Outcome> {
         let said = exchanges.iter().filter_map(|exchange| {
-            let said = match exchange.message.get()? {
+            let message = match exchange.message.get() {
+                Some(LeaseMessage::Raft(message)) => message,
+                _ => exchange.message.get()?,
+            };
+            let said = match message {
                 Message::Request(command) => Said::Command(command),
                 Message::Reply(response) => Said::Response(response),
                 _ => return None,
@@ -134,6 +142,9 @@ impl Lab for Raft {
 
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        if has_leases(options) == Ok(true) {
+            return lease_guidance::<Leased>(&Group::of(system).with_members(members));
+        }
         let group: Group<RaftServer> = Group::of(system).with_members(members);
         let has_clients = group.addresses().count() < system.len();
         let admin = options.own.get("admin").map_or("", String::as_str);
@@ -156,83 +167,107 @@ impl Lab for Raft {
 
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
+        if has_leases(options) == Ok(true) {
+            return Group::<LeaseServer>::of(system).with_members(members).rules();
+        }
         Group::<RaftServer>::of(system).with_members(members).rules()
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
-        let members = options.servers.unwrap_or(3);
-        if members == 0 {
-            return Err("a group needs a server; give `--servers 1` or more".to_owned());
+        if !has_leases(options)? {
+            return scenario(&Handout, options);
         }
-        let spare = options.own::<u16>("spare")?;
-        let Some(count) = members.checked_add(spare) else {
-            return Err(format!("{members} servers and {spare} spare ones are too many"));
-        };
-        let administrator = AdminParser::workload(&options.own::<String>("admin")?, count)?;
-        if spare > 0 && administrator.is_none() {
-            return Err(
-                "the spare servers are never added; give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like"
-                    .to_owned(),
-            );
-        }
-        // Elections need no clients.
-        let (LabClients { workloads, invariants, monitors }, goal) = if options.clients == Some(0) {
-            let none = LabClients { workloads: Vec::new(), invariants: Vec::new(), monitors: Vec::new() };
-            (none, if administrator.is_some() { clients_done() } else { some_leader::<RaftServer>() })
-        } else {
-            (LabClients::of(options)?, clients_done())
-        };
-        let handout = Handout;
-        let mut system = System::new();
-        let build = |system: &mut System| {
-            let asked = asked(options, administrator.is_some())?;
-            let servers =
-                add_servers(system, &handout, members, count, &asked).map_err(|error| error.to_string())?;
-            for (address, workload) in workloads {
-                system
-                    .add_client(address, handout.client(&servers), workload)
-                    .map_err(|error| error.to_string())?;
-            }
-            let changes = administrator.is_some();
-            if let Some(workload) = administrator {
-                system
-                    .add_client(Address::named("admin"), handout.admin(&servers), workload)
-                    .map_err(|error| error.to_string())?;
-            }
-            Ok::<bool, String>(changes)
-        };
-        let changes = build(&mut system)?;
-        let group: Group<RaftServer> = Group::of(&system).with_members((1..=members).map(Address::server));
-        let mut invariants = [group.invariants(), invariants].concat();
-        if changes {
-            invariants.extend(group.membership_invariants());
-        }
-        let mut step_invariants =
-            if options.own::<bool>("steps")? { step_invariants(&group, changes) } else { Vec::new() };
-        match (options.own::<bool>("durable")?, options.own::<bool>("pipelining")?) {
-            (true, false) => invariants.push(durable_state_is_current(&group)),
-            // A leader saves entries late. What a crash may not take is the same.
-            (true, true) if step_invariants.is_empty() => {
-                step_invariants.push(durable_state_survives(&group))
-            }
-            _ => {}
-        }
-        Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
+        let mut scenario = scenario(&Leased, options)?;
+        scenario.system.set_drift(CLOCK_DRIFT);
+        scenario.step_invariants.push(lease_reads_are_current::<Leased>());
+        Ok(scenario)
     }
 }
 
+/// Returns whether the servers are those of part 9. Traces and clusters that were stored before that part lack its option.
+fn has_leases(options: &LabOptions) -> Result<bool, String> {
+    Ok(options.own.contains_key("lease") && options.own("lease")?)
+}
+
+/// Builds the system that the options describe from the nodes of a design.
+fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scenario, String> {
+    let members = options.servers.unwrap_or(3);
+    if members == 0 {
+        return Err("a group needs a server; give `--servers 1` or more".to_owned());
+    }
+    let spare = options.own::<u16>("spare")?;
+    let Some(count) = members.checked_add(spare) else {
+        return Err(format!("{members} servers and {spare} spare ones are too many"));
+    };
+    let administrator = AdminParser::workload(&options.own::<String>("admin")?, count)?;
+    if spare > 0 && administrator.is_none() {
+        return Err(
+            "the spare servers are never added; give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like".to_owned()
+        );
+    }
+    // Elections need no clients.
+    let (LabClients { workloads, invariants, monitors }, goal) = if options.clients == Some(0) {
+        let none = LabClients { workloads: Vec::new(), invariants: Vec::new(), monitors: Vec::new() };
+        (none, if administrator.is_some() { clients_done() } else { some_leader::<D::Server>() })
+    } else {
+        (LabClients::of(options)?, clients_done())
+    };
+    let mut system = System::new();
+    let build = |system: &mut System| {
+        let asked = asked(options, administrator.is_some())?;
+        let servers =
+            add_servers(system, design, members, count, &asked).map_err(|error| error.to_string())?;
+        for (address, workload) in workloads {
+            system
+                .add_client(address, design.client(&servers), workload)
+                .map_err(|error| error.to_string())?;
+        }
+        let changes = administrator.is_some();
+        if let Some(workload) = administrator {
+            system
+                .add_client(Address::named("admin"), design.admin(&servers), workload)
+                .map_err(|error| error.to_string())?;
+        }
+        Ok::<bool, String>(changes)
+    };
+    let changes = build(&mut system)?;
+    let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));
+    let mut invariants = [group.invariants(), invariants].concat();
+    if changes {
+        invariants.extend(group.membership_invariants());
+    }
+    let mut step_invariants =
+        if options.own::<bool>("steps")? { step_invariants(&group, changes) } else { Vec::new() };
+    match (options.own::<bool>("durable")?, options.own::<bool>("pipelining")?) {
+        (true, false) => invariants.push(durable_state_is_current(&group)),
+        // A leader saves entries late. What a crash may not take is the same.
+        (true, true) if step_invariants.is_empty() => step_invariants.push(durable_state_survives(&group)),
+        _ => {}
+    }
+    Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
+}
+
 /// Returns all properties of steps, for a system with or without an `administrator`.
-fn step_invariants(group: &Group<RaftServer>, administrator: bool) -> Vec<StepPredicate> {
+fn step_invariants<N: Node + Inspect>(group: &Group<N>, administrator: bool) -> Vec<StepPredicate> {
     let mut invariants = group.step_invariants();
-    invariants.extend([matching_entries_stay::<RaftServer>(), pre_votes_keep_the_term::<RaftServer>()]);
+    invariants.extend([matching_entries_stay::<N>(), pre_votes_keep_the_term::<N>()]);
     invariants.extend(group.cause_invariants(administrator));
     invariants.extend(administrator.then(|| new_voters_have_caught_up(group)));
     invariants
 }
 
+/// A bound is made without the options, so it covers the servers of part 9 too.
+fn any_term_above(term: u64) -> Predicate {
+    let (plain, leased) = (term_above::<RaftServer>(term), term_above::<LeaseServer>(term));
+    Predicate::holds(plain.name().to_owned(), move |view| {
+        plain.check(view).is_ok() || leased.check(view).is_ok()
+    })
+}
+
 fn index_above(index: u64) -> Predicate {
     Predicate::holds(format!("a log ends after index {index}"), move |view| {
         view.nodes::<RaftServer>().any(|(_, server)| Inspect::last_index(server) > index)
+            || view.nodes::<LeaseServer>().any(|(_, server)| Inspect::last_index(server) > index)
     })
 }
 
@@ -252,10 +287,14 @@ pub fn summary(server: &impl Inspect) -> Summary {
 
 /// Returns the features of the servers.
 fn asked(options: &LabOptions, changes: bool) -> Result<Options, String> {
-    let read_index = options.own::<bool>("read-index")?;
+    let lease = has_leases(options)?;
+    let read_index = options.own::<bool>("read-index")? || lease;
     let noop = match options.own::<String>("noop")?.as_str() {
         "auto" => read_index || changes,
         "true" => true,
+        "false" if lease => {
+            return Err("`--lease true` needs the no-op entry; leave out `--noop false`".to_owned());
+        }
         "false" => false,
         other => return Err(format!("`--noop {other}` is neither `true`, `false` nor `auto`")),
     };

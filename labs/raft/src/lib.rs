@@ -10,6 +10,8 @@ mod design;
 mod drawn;
 mod inspect;
 mod lab;
+mod lease_server;
+mod leased;
 mod message;
 mod options;
 pub mod predicates;
@@ -25,6 +27,8 @@ pub use design::{Design, Handout, Reconfigurable, add_servers, server_addresses,
 pub use drawn::drawn_changes;
 pub use inspect::{EntryKind, EntryView, Inspect, Role, SnapshotView};
 pub use lab::{Raft, summary};
+pub use lease_server::{LeaseMessage, LeaseServer, LeaseTimer};
+pub use leased::{CLOCK_DRIFT, LeaseClient, LeaseContext, Leased, with_raft_context};
 pub use message::*;
 pub use options::Options;
 pub use server::RaftServer;

@@ -1,0 +1,92 @@
+//! Leases, recognized by their effect, since tests know no field of a solution: a copy of the leader is given a read. (Part 9)
+
+use clientserver::KvCommand;
+use framework::testing::predicate::with_first_options;
+use framework::testing::{Effect, Event, Guidance, Outcome, Predicate, StepPredicate};
+use framework::{Address, Client, Context, Node};
+
+use crate::design::Design;
+use crate::inspect::{Inspect, Role};
+use crate::predicates::{Group, describe_shape};
+
+/// A client that no server has heard from.
+const READER: Address = Address::named("reader");
+
+/// Returns whether a server leads, and would answer a new read in the handler that receives it.
+pub fn reads_alone<D: Design + Default>(server: Address, node: &D::Server) -> bool {
+    node.role() == Role::Leader
+        && with_first_options(|| {
+            let (mut node, mut client) = (node.clone(), D::default().client(&[server]));
+            let (mut asked, mut answered) = (Context::new(READER), Context::new(server));
+            client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut asked);
+            for request in sent_to(server, asked) {
+                node.on_message(READER, request, &mut answered);
+            }
+            for reply in sent_to(READER, answered) {
+                client.on_message(server, reply, &mut Context::new(READER));
+            }
+            client.response().is_some()
+        })
+}
+
+fn sent_to<M, T>(receiver: Address, ctx: Context<M, T>) -> impl Iterator<Item = M> {
+    ctx.into_effects().into_iter().filter_map(move |effect| match effect {
+        Effect::Send { to, message } if to == receiver => Some(message),
+        _ => None,
+    })
+}
+
+/// Some leader would answer a read without a round trip.
+pub fn some_leader_reads_alone<D: Design + Default>() -> Predicate {
+    Predicate::new("a leader answers reads without a round trip", |view| {
+        if view.nodes::<D::Server>().any(|(server, node)| reads_alone::<D>(server, node)) {
+            return Outcome::holds();
+        }
+        Outcome::fails("no leader would answer a read in the handler that receives it")
+    })
+}
+
+/// A leader that would answer a read without a round trip knows of every commit. This is a rule of the lab: it
+/// fails even if the missing entries write nothing.
+///
+/// It is a property of steps, because a paused leader may still believe in a lease that is overdue. A server that has just
+/// handled anything but an expiry has no overdue lease, so a read could arrive at the same instant.
+pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
+    StepPredicate::new("a leader that reads alone knows of every commit", |step| {
+        if matches!(step.event, Event::Fire { timer, .. } if timer.length.is_lease() || timer.is_choice()) {
+            return Outcome::holds();
+        }
+        let leader = step.event.node();
+        let Some(node) = step.after.node::<D::Server>(leader).filter(|node| node.role() == Role::Leader)
+        else {
+            return Outcome::holds();
+        };
+        let mut others = step.after.nodes::<D::Server>().filter(|(server, _)| *server != leader);
+        let ahead = others.find(|(_, other)| other.commit_index() > node.commit_index());
+        let Some((server, other)) = ahead.filter(|_| reads_alone::<D>(leader, node)) else {
+            return Outcome::holds();
+        };
+        Outcome::fails(format!(
+            "{leader}, leader of term {}, would answer a read now with commit_index {}, but {server} in term {} knows index {} to be \
+             committed",
+            node.current_term(),
+            node.commit_index(),
+            other.current_term(),
+            other.commit_index()
+        ))
+        .blaming(leader, "")
+        .blaming(server, "commit_index")
+    })
+}
+
+/// Returns the [guidance](Group::guidance) of a group, in which a leader with a lease differs from one without.
+pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance {
+    let healing = group.guidance().healing().cloned();
+    healing.into_iter().fold(Guidance::default(), Guidance::with_healing).abstracting(
+        |node: &D::Server, shape| {
+            // A leader has voted for itself.
+            let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));
+            describe_shape(node, shape.fact(has_lease));
+        },
+    )
+}
