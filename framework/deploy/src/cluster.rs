@@ -194,13 +194,20 @@ impl Cluster {
     pub fn join(
         run: &Path,
         lab: &dyn Lab,
-        options: LabOptions,
+        mut options: LabOptions,
         program: &Path,
         hosts: BTreeMap<Address, String>,
         node: Address,
     ) -> Result<(), ClusterError> {
+        let before = Plan::load(run);
+        if let Ok(before) = &before {
+            // An option that the lab has gained since does not make another cluster, as long as it has its default.
+            for new in lab.options().iter().filter(|option| !before.options.own.contains_key(option.name)) {
+                options.own.retain(|name, value| (name.as_str(), value.as_str()) != (new.name, new.default));
+            }
+        }
         let mut plan = Plan::with_hosts(lab, options, hash(program)?, hosts)?;
-        match Plan::load(run) {
+        match before {
             Err(PlanError::Missing { .. }) => {
                 private::folder(run).map_err(failed("create", run))?;
                 let folder = disk::folder(run, node);

@@ -81,9 +81,14 @@ impl Arena {
 
     /// Makes a cluster whose nodes are started later.
     pub(crate) fn create(lab: &dyn Lab, servers: Option<u16>, program: &Path) -> Self {
-        let folder = tempfile::tempdir().unwrap();
         let own = lab.options().into_iter().map(|own| (own.name.to_owned(), own.default.to_owned()));
         let options = LabOptions { servers, own: own.collect(), ..LabOptions::default() };
+        Self::with_options(lab, options, program)
+    }
+
+    /// The same with other options than the lab's defaults.
+    pub(crate) fn with_options(lab: &dyn Lab, options: LabOptions, program: &Path) -> Self {
+        let folder = tempfile::tempdir().unwrap();
         let cluster = Cluster::create(folder.path(), lab, options, program, None).unwrap();
         Self { cluster, folder: Some(folder) }
     }

@@ -88,6 +88,16 @@ pub(crate) fn several_machines_run_one_cluster() {
     }
     leader(&mut machines[0].1);
     assert_eq!(ask(&machines[1].1, &Raft, "PUT:k:v"), "PutOk");
+    // A cluster from before an option existed continues with its default, and with no other value.
+    let (older, node) = (folders.path().join("older"), Address::server(1));
+    let join =
+        |options: &LabOptions| Cluster::join(&older, &Raft, options.clone(), &program, hosts.clone(), node);
+    let mut changed = options.clone();
+    changed.own.remove("lease");
+    join(&changed).unwrap();
+    join(&options).unwrap();
+    changed.own.insert("lease".to_owned(), "true".to_owned());
+    assert!(matches!(join(&changed), Err(deploy::ClusterError::OtherCluster { .. })));
     // A machine is gone. The others still answer, and know only that it does not.
     let (gone, machine) = &mut machines[0];
     machine.kill(*gone);

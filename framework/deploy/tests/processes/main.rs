@@ -25,6 +25,7 @@ mod kills;
 mod labs;
 #[path = "../leaders/mod.rs"]
 mod leaders;
+mod leases;
 
 use std::process::ExitCode;
 
@@ -63,6 +64,9 @@ fn main() -> ExitCode {
         Trial::test("labs_a_cluster_goes_on_where_it_was", || run(labs::a_cluster_goes_on_where_it_was)),
         Trial::test("labs_several_machines_run_one_cluster", || run(labs::several_machines_run_one_cluster)),
         Trial::test("labs_problems_are_sentences", || run(labs::problems_are_sentences)),
+        Trial::test("leases_a_stopped_leader_serves_no_stale_read", || {
+            run(leases::a_stopped_leader_serves_no_stale_read)
+        }),
         Trial::test("effects_and_links_replay", || run(effects::runs_replay_under_their_links)),
         Trial::test("disks_a_torn_end_is_the_state_before", || run(disks::a_torn_end_is_the_state_before)),
         Trial::test("disks_damage_is_refused", || run(disks::damage_is_refused)),
