@@ -371,10 +371,17 @@ fn samples() -> [TraceFile; 6] {
     ]
 }
 
+/// Returns the cases of a long test: all of them, or the quarter that `LAB_SAMPLE` selects.
+fn sampled<T>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
+    let (first, step) = std::env::var("LAB_SAMPLE")
+        .map_or((0, 1), |name| (name.bytes().map(usize::from).sum::<usize>() % 4, 4));
+    cases.into_iter().skip(first).step_by(step)
+}
+
 #[test]
 fn every_size_can_be_drawn() {
     for file in [sample::demo(), sample::crashed()] {
-        for keys in ["", "2", "3", "4", "5", "6", "?", "Z", "Z Z", ": a b c", "z"] {
+        for keys in sampled(["", "2", "3", "4", "5", "6", "?", "Z", "Z Z", ": a b c", "z"]) {
             let mut app = app(file.clone(), PLAIN);
             press(&mut app, keys);
             for width in (1..=220).step_by(7) {
@@ -404,7 +411,7 @@ fn ten_thousand_random_keys_break_nothing() {
     let keys: Vec<&str> = TABLE.iter().flat_map(|entry| entry.keys).copied().collect();
     let texts =
         ["", "type:Accept", "max(a*.prepared)", "9", "acceptor2", "zzz", "/(/", "server1.text", "go 3", "-1"];
-    for (seed, file) in samples().into_iter().enumerate() {
+    for (seed, file) in sampled(samples().into_iter().enumerate()) {
         let mut random = Random(u64::try_from(seed).unwrap());
         let mut app = app(file.clone(), PLAIN);
         let (mut width, mut height) = (80, 24);
