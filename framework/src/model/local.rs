@@ -434,8 +434,10 @@ impl Local {
     /// Loses everything but the durable state and the spent budgets.
     fn crash(&mut self) -> Result<(), EncodeError> {
         self.node = self.made.boxed();
+        if self.timers.timed().next().is_some() {
+            self.ended = u64::MAX;
+        }
         self.timers.clear();
-        self.ended = u64::MAX;
         self.choosing = None;
         self.up = false;
         self.read_back()

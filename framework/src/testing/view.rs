@@ -40,6 +40,10 @@ pub trait Source {
     }
     /// Calls `visit` with every message in the network until it breaks, in no particular order.
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>);
+    /// Whether some pending lease is certain to be overdue; always false where time is not modelled.
+    fn has_overdue_lease(&self) -> bool {
+        false
+    }
     /// The index of an address, in one virtual call instead of one for each node.
     #[doc(hidden)]
     fn index_of_address(&self, address: Address) -> Option<usize> {
@@ -65,6 +69,10 @@ pub trait Locals {
     fn consumes_messages(&self) -> bool {
         false
     }
+    /// See [`Source::has_overdue_lease`].
+    fn has_overdue_lease(&self) -> bool {
+        false
+    }
 }
 
 impl<L: Locals> Source for L {
@@ -87,6 +95,9 @@ impl<L: Locals> Source for L {
         // A node whose `init` or `recover` waits for a choice still has the fields of one that is down.
         let local = self.local(i);
         local.up && !matches!(local.suspended(), Some(Stimulus::Init | Stimulus::Restart))
+    }
+    fn has_overdue_lease(&self) -> bool {
+        Locals::has_overdue_lease(self)
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
         // A handler that waits for a choice has had no effect yet, so its message must not be missing either.
@@ -165,6 +176,12 @@ impl<'a> View<'a> {
             None => read.network = true,
         }
         self.read.set(read);
+    }
+
+    /// Like the network, time belongs to no node, so an answer that depends on it is not cached.
+    pub(crate) fn has_overdue_lease(&self) -> bool {
+        self.reading_network();
+        self.source.has_overdue_lease()
     }
 
     fn reading_network(&self) {

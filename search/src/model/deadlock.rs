@@ -67,8 +67,10 @@ pub(crate) fn is_stuck(state: &State, events: &[Event], settings: &Settings) -> 
 /// The number of choices in one handler after which it counts as progress: it may choose forever.
 const CHOICES_MAX: usize = 32;
 
-/// Returns whether no message, timer or action changes a state. A handler that chooses counts as a whole.
+/// Returns whether no message, timer or action changes a state. A handler that chooses counts as a whole, and an
+/// event that waits for an overdue lease to expire counts too.
 pub(crate) fn is_idle(state: &State, delivery: &Delivery) -> bool {
+    let state = &state.untimed();
     state.events(delivery).iter().all(|event| leads_back(state, (state, event), delivery, CHOICES_MAX))
 }
 

@@ -19,7 +19,7 @@ pub(crate) enum Effect {
     None,
     /// A change.
     Change {
-        /// The node afterwards with its bytes, unless they are unchanged.
+        /// The node afterwards with its bytes, unless they are unchanged and it has [ended](Local::ended) no lease or wait.
         local: Option<(Arc<Local>, Arc<[u8]>)>,
         /// The messages that were sent, in order.
         sent: Vec<(Address, Payload)>,
@@ -190,7 +190,7 @@ impl Subject {
                 let Run { local, bytes, sent, interruptions } = first;
                 // A reset may leave the bytes as they are, but it moves a deadline.
                 let cancels = !local.cancelled().is_empty();
-                let effect = if changed {
+                let effect = if changed || local.ended() != 0 {
                     let local = Some((Arc::new(local), bytes[..].into()));
                     Effect::Change { local, sent, interruptions }
                 } else {

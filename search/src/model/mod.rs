@@ -8,3 +8,4 @@ pub(crate) mod observe;
 pub(crate) mod order;
 pub(crate) mod state;
 pub(crate) mod unserialized;
+pub(crate) mod zone;

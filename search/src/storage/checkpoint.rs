@@ -406,8 +406,12 @@ fn replay(engine: &mut Engine<'_>, learned: &Learned) -> Option<usize> {
         }
         Learned::Shown(ref ids, node, event, successor) => {
             let has = |component| space.has_step(Miss { node: node as u32, component, event });
-            (has(ids[node]) && has(successor) && space.has_residuals(ids) && space.has_outboxes(ids))
-                .then_some(())?;
+            (has(ids[node])
+                && has(successor)
+                && space.has_residuals(ids)
+                && space.has_outboxes(ids)
+                && space.has_zone(ids))
+            .then_some(())?;
             space.learn_step(ids, node, event, successor).ok().map(|()| 0)
         }
         Learned::Bare(node, component) => {

@@ -317,6 +317,19 @@ impl Predicate {
         (self.0.check)(view)
     }
 
+    /// The same invariant, except that it holds while some node has an overdue [lease](crate::Context::set_lease).
+    ///
+    /// A paused node keeps its fields, such as `is_holder`, until it handles the expiry, although it cannot act on them. So an invariant
+    /// of what nodes believe, such as "at most one holder", needs this. A violation that outlasts the expiry is still found.
+    #[must_use]
+    pub fn while_leases_hold(&self) -> Self {
+        let inner = self.clone();
+        Self::new(self.name(), move |view| match inner.check(view) {
+            outcome if outcome.holds || !view.has_overdue_lease() => outcome,
+            _ => Outcome::holds(),
+        })
+    }
+
     /// Holds where this predicate fails.
     #[must_use]
     pub fn not(&self) -> Self {

@@ -97,6 +97,7 @@ impl<'a> Region<'a> {
             }
             true
         });
+        steps.extend(self.bfs.engine.space.postponed(ids).into_iter().map(|event| (event, None)));
         steps
     }
 

@@ -19,9 +19,18 @@ impl Graph<'_> {
         self.edges(state).iter().take_while(|edge| edge.label != FAULT)
     }
 
+    /// Returns the events that fairness counts as enabled in a state.
+    fn enabled(&self, state: u32) -> impl Iterator<Item = u32> {
+        self.fair(state)
+            .map(|edge| edge.label)
+            .chain(self.postponed.get(&state).into_iter().flatten().copied())
+    }
+
     /// Returns whether only a crash or a loss can change a state.
     pub(super) fn is_deadlock(&self, state: u32) -> bool {
-        self.status[state as usize] == Status::Expanded && self.fair(state).all(|edge| edge.to == state)
+        self.status[state as usize] == Status::Expanded
+            && !self.postponed.contains_key(&state)
+            && self.fair(state).all(|edge| edge.to == state)
     }
 
     /// Returns the first of `candidates` that a fair run among the states `within` can visit again and again, with one round of it.
@@ -39,11 +48,11 @@ impl Graph<'_> {
         for states in members.chunk_by(|a, b| component[*a as usize] == component[*b as usize]) {
             let own = component[states[0] as usize];
             let has_turn = |label: u32, state: u32| {
-                let mut steps = self.fair(state).filter(|edge| edge.label == label).peekable();
-                steps.peek().is_none() || steps.any(|edge| component[edge.to as usize] == own)
+                self.enabled(state).all(|other| other != label)
+                    || self.fair(state).any(|edge| edge.label == label && component[edge.to as usize] == own)
             };
             is_fair[own as usize] =
-                self.fair(states[0]).all(|edge| states.iter().any(|state| has_turn(edge.label, *state)));
+                self.enabled(states[0]).all(|label| states.iter().any(|state| has_turn(label, *state)));
         }
         let begin = *candidates.iter().find(|state| is_fair[component[**state as usize] as usize])?;
         Some((begin, self.round(begin, &component)))
@@ -54,10 +63,9 @@ impl Graph<'_> {
         if self.is_deadlock(begin) {
             return Vec::new();
         }
-        let is_turn = |label: u32, edge: Edge| {
-            edge.label == label || self.fair(edge.to).all(|next| next.label != label)
-        };
-        let mut waiting: Vec<u32> = self.fair(begin).map(|edge| edge.label).collect();
+        let is_turn =
+            |label: u32, edge: Edge| edge.label == label || self.enabled(edge.to).all(|next| next != label);
+        let mut waiting: Vec<u32> = self.enabled(begin).collect();
         let (mut round, mut here) = (Vec::new(), begin);
         while !waiting.is_empty() || here != begin {
             let wanted = |edge: Edge| match waiting.is_empty() {

@@ -52,6 +52,8 @@ pub(super) struct Graph<'s> {
     ends: Vec<usize>,
     edges: Vec<Edge>,
     labels: AHashMap<Place, u32>,
+    /// The labels of the [postponed](crate::storage::space::Space::postponed) events of the states that have any.
+    pub(super) postponed: AHashMap<u32, Vec<u32>>,
     /// For each root the number of its start, and the moves from there.
     pub(super) roots: Vec<(usize, Vec<Move>)>,
     /// `Exhausted`, or the limit that was reached.
@@ -70,6 +72,7 @@ impl<'s> Graph<'s> {
             ends: Vec::new(),
             edges: Vec::new(),
             labels: AHashMap::new(),
+            postponed: AHashMap::new(),
             roots: Vec::new(),
             verdict: Verdict::Exhausted,
         }
@@ -186,6 +189,11 @@ impl<'s> Graph<'s> {
             let next = self.labels.len() as u32;
             let label = fair.map_or(FAULT, |place| *self.labels.entry(place).or_insert(next));
             edges.push(Edge { label, to: self.add(&to, state) });
+        }
+        for place in self.stepper.engine.space.postponed(&words) {
+            let next = self.labels.len() as u32;
+            self.postponed.entry(state).or_default().push(*self.labels.entry(place).or_insert(next));
+            self.stepper.bytes += 24;
         }
         self.stepper.engine.stats.generated += edges.len() as u64;
         edges.sort_unstable();

@@ -382,6 +382,7 @@ pub fn new_messages(before: &State, after: &State, from: Address) -> Vec<(Addres
 pub fn system_of(state: &State) -> System {
     let mut system = System::new();
     system.set_links(state.links());
+    state.drift().into_iter().for_each(|drift| system.set_drift(drift));
     for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
         let mut local = Local::clone(initial);
         local.handle(*address, Stimulus::Crash(None)).expect("a crash encodes nothing");

@@ -5,6 +5,7 @@
 
 pub(crate) mod init_crashes;
 mod network;
+mod time;
 
 use std::fmt;
 use std::ops::ControlFlow;
@@ -25,6 +26,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::model::digest::{self, HandlerName};
 use crate::model::faults::Faults;
 use crate::model::handler::{CAUSES, REPEATS, try_debug};
+use crate::model::zone::{TIMED, Zone};
 use framework::testing::guard::{self, Panic};
 
 /// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
@@ -45,6 +47,8 @@ pub struct State {
     links: Links,
     /// The same with their order and repetitions, if links consume messages; else empty.
     outboxes: Vec<Arc<Outbox<Address, Payload>>>,
+    /// What the way here implies about leases and waits, if the system states a drift.
+    pub(crate) zone: Option<Arc<Zone>>,
     dropped: Arc<Vec<Envelope>>,
     history: Option<Arc<Link>>,
     depth: u32,
@@ -140,6 +144,14 @@ pub enum StepError {
         timer: String,
         /// The one before it.
         first: String,
+    },
+    /// No timing allows the event while a lease is pending.
+    #[error("the lease `{lease}` of {node} is overdue by then, so it has to expire first")]
+    Untimely {
+        /// The node that has the lease.
+        node: Address,
+        /// The lease.
+        lease: String,
     },
     /// A node that is down handles nothing.
     #[error("{0} is down; it has to restart first")]
@@ -323,6 +335,7 @@ impl State {
             sent: vec![Sent::default(); addresses.len()],
             links,
             outboxes: addresses.iter().filter(|_| links.consume()).map(|_| Arc::default()).collect(),
+            zone: None,
             dropped: Arc::default(),
             history: None,
             depth: 0,
@@ -352,6 +365,7 @@ impl State {
             }
         }
         state.initial = Arc::new(state.locals.clone());
+        state.zone = system.drift().and_then(|drift| Zone::initial(drift, &state.locals)).map(Arc::new);
         Ok(state)
     }
 
@@ -434,6 +448,8 @@ impl State {
     pub(crate) fn coupling(&self) -> Option<&'static str> {
         if self.links.consume() {
             Some("a delivery takes its message out of the network")
+        } else if self.zone.is_some() {
+            Some(TIMED)
         } else {
             self.locals
                 .iter()
@@ -467,6 +483,9 @@ impl State {
             if delivery.may_fire(*node) || self.locals[i].is_choosing() {
                 let fireable = self.locals[i].timers.fireable().into_iter().filter(|t| self.can_afford(t));
                 events.extend(fireable.map(|t| Event::Fire { node: *node, timer: t.clone() }));
+            }
+            if self.zone.is_some() {
+                events.retain(|event| event.node() != *node || self.overdue(i, event).is_none());
             }
         }
         events
@@ -530,6 +549,7 @@ impl State {
     /// When the event cannot happen here under these settings, or its handler panics.
     pub fn step(&self, event: &Event, delivery: &Delivery) -> Result<Self, StepError> {
         let i = self.can_happen(event, delivery)?;
+        self.is_timely(i, event)?;
         let mut next = Self { origin: None, ..self.clone() };
         next.consume(event);
         if self.locals[i].up
@@ -646,6 +666,7 @@ impl State {
             Err(Panic { text }) => return Err(StepError::Panicked(fault(&self.locals[i], text))),
         };
         self.send(i, applied.sent);
+        self.pass_time(i, transition.input(), &local);
         self.locals[i] = Arc::new(local);
         Ok(applied.is_interrupted)
     }
@@ -669,11 +690,12 @@ impl State {
                 message.beyond_bytes().into_iter().for_each(|text| framed(&mut out, text.as_bytes()));
             }
         }
+        self.zone.iter().for_each(|zone| framed(&mut out, &zone.encode()));
         Ok(out)
     }
 
-    /// Returns whether both are the same state: whether their [canonical bytes](Self::encode) are equal. Nodes that
-    /// both states share are not compared, so this is cheap for a step, which changes one node.
+    /// Returns whether both are the same state: whether their [canonical bytes](Self::encode) are equal, apart from the ages
+    /// of leases and waits. Nodes that both states share are not compared, so this is cheap for a step, which changes one node.
     pub fn is_same_state(&self, other: &Self) -> bool {
         let same_local = |(a, b): (&Arc<Local>, &Arc<Local>)| Arc::ptr_eq(a, b) || a.encode() == b.encode();
         let same_sent = |(a, b): (&Sent, &Sent)| a.ptr_eq(b) || (a.len() == b.len() && a.iter().eq(b.iter()));
@@ -711,6 +733,7 @@ fn note_init(supervision: &Supervision, address: Address) -> Option<Noted<'_>> {
 fn copied(system: &System, supervision: &Supervision) -> System {
     let mut copy = System::new();
     copy.set_links(system.links());
+    system.drift().into_iter().for_each(|drift| copy.set_drift(drift));
     for (address, node) in system.nodes() {
         let _noted = note_init(supervision, address);
         let copy_of_node = node.boxed();
@@ -736,6 +759,9 @@ fn framed(out: &mut Vec<u8>, bytes: &[u8]) {
 }
 
 impl Locals for State {
+    fn has_overdue_lease(&self) -> bool {
+        self.zone.as_deref().is_some_and(Zone::has_overdue_lease)
+    }
     fn consumes_messages(&self) -> bool {
         self.links.consume()
     }

@@ -16,6 +16,7 @@ mod outboxes;
 mod resolve;
 mod steps;
 mod symmetry;
+mod zones;
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -46,6 +47,8 @@ use monitors::{MonitorFault, MonitorTable};
 use outboxes::Outboxes;
 pub(crate) use resolve::{Fault, FaultKind, Miss};
 pub(crate) use symmetry::Symmetry;
+pub(crate) use zones::Covers;
+use zones::Zones;
 
 /// The most nodes a system may have: an event's number has 12 bits for the sender and what a crash interrupts.
 pub const NODES_MAX: usize = 250;
@@ -176,6 +179,8 @@ pub(crate) struct Space {
     pub(crate) links: Links,
     /// For each node, if links consume messages; else empty.
     outboxes: Vec<Outboxes>,
+    /// `None` unless the system states a drift.
+    zones: Option<Box<Zones>>,
     /// See [`State::coupling`].
     pub(crate) coupling: Option<&'static str>,
     /// A state of the system, if some node may [choose](framework::Context::choose).
@@ -262,6 +267,7 @@ impl Space {
                 .filter(|_| start.links().consume())
                 .map(|_| Outboxes::default())
                 .collect(),
+            zones: start.zone.as_ref().map(|_| Box::new(Zones::new())),
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),
             sees_all,
             choosing: start.locals.iter().any(|local| local.node.may_choose()).then(|| start.clone()),
@@ -297,7 +303,7 @@ impl Space {
     }
 
     /// Returns the number of words of a state: a component for each node, then the faults used if there may be any,
-    /// then the outboxes if there are any, then what each monitor knows.
+    /// then the outboxes and the zone if there are any, then what each monitor knows.
     pub(crate) fn width(&self) -> usize {
         self.monitors_start() + self.monitors.len()
     }
@@ -370,6 +376,7 @@ impl Space {
     ) -> bool {
         let known = self.monitors.is_empty() || self.advance_monitors(ids, node, event, successor);
         let known = known && (self.outboxes.is_empty() || self.advance_outboxes(ids, node, event));
+        let known = known && (self.zones.is_none() || self.advance_zone(ids, node, event));
         ids[node] = successor;
         if self.faults.is_some() {
             ids[self.len()] += self.faults_of(event);
@@ -377,7 +384,7 @@ impl Space {
         known
     }
 
-    /// Computes what a step does to the outboxes and the monitors of a state.
+    /// Computes what a step does to the outboxes, the zone and the monitors of a state.
     pub(crate) fn learn_step(
         &mut self,
         ids: &[ComponentId],
@@ -386,6 +393,7 @@ impl Space {
         successor: ComponentId,
     ) -> Result<(), MonitorFault> {
         self.learn_outboxes(ids, node, event);
+        self.learn_zone(ids, node, event);
         self.show_monitors(ids, node, event, successor)
     }
 
@@ -419,6 +427,7 @@ impl Space {
         let faults = if self.faults.is_some() { Used::from_word(ids[self.len()]).hash() } else { 0 };
         let rest =
             if self.outboxes.is_empty() { faults } else { faults.wrapping_add(self.outboxes_hash(ids)) };
+        let rest = rest.wrapping_add(self.zone_hash(ids));
         if self.monitors.is_empty() { rest } else { rest.wrapping_add(self.monitors_hash(ids)) }
     }
 
@@ -464,6 +473,7 @@ impl Space {
 
     /// Interns a state.
     pub(crate) fn intern(&mut self, state: &State) -> Result<Vec<ComponentId>, SpaceError> {
+        state.time_refusal().map_or(Ok(()), |reason| Err(SpaceError::Limit(reason)))?;
         let mut parts = Vec::new();
         for i in 0..self.len() {
             let local = &state.locals[i];
@@ -477,6 +487,10 @@ impl Space {
         let mut ids = vec![0; self.width()];
         if self.faults.is_some() {
             ids[self.len()] = u32::from(state.crashes_in_init()) * Used::CRASH;
+        }
+        if let Some((zones, zone)) = self.zones.as_mut().zip(state.zone.clone()) {
+            let zone = zones.intern(zone);
+            ids[self.zone_word()] = zone;
         }
         for (i, (local, mut sent)) in parts.into_iter().enumerate() {
             if self.links.consume() {
@@ -646,7 +660,9 @@ impl Space {
             });
             sent
         });
-        start.assemble(locals.collect(), sent.collect(), events)
+        let mut state = start.assemble(locals.collect(), sent.collect(), events);
+        state.zone = self.zone(ids).cloned();
+        state
     }
 
     fn for_each_sent(
@@ -726,7 +742,8 @@ impl Space {
             })
             .sum();
         let images = self.symmetry.as_ref().map_or(0, |symmetry| symmetry.bytes());
-        (nodes + self.monitor_bytes() + self.outbox_bytes() + images) as u64 + self.messages.bytes()
+        let zones = self.zones.as_ref().map_or(0, |zones| zones.bytes());
+        (nodes + self.monitor_bytes() + self.outbox_bytes() + zones + images) as u64 + self.messages.bytes()
     }
 }
 
@@ -786,6 +803,9 @@ pub(crate) struct StateRef<'a> {
 }
 
 impl Locals for StateRef<'_> {
+    fn has_overdue_lease(&self) -> bool {
+        self.space.zone(self.ids).is_some_and(|zone| zone.has_overdue_lease())
+    }
     fn consumes_messages(&self) -> bool {
         self.space.links.consume()
     }

@@ -81,7 +81,7 @@ impl MonitorTable {
 impl Space {
     /// Returns the place at which the words of the monitors begin in a state.
     pub(super) fn monitors_start(&self) -> usize {
-        self.outbox_word(self.outboxes.len())
+        self.zone_word() + usize::from(self.is_timed())
     }
 
     /// Notes the knowledge of the monitors at a state from which a search starts.

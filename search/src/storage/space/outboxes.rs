@@ -190,9 +190,9 @@ impl Space {
         words.all(|(table, id)| (*id as usize) < table.entries.len())
     }
 
-    /// Returns for each node a hash of what its known steps send.
+    /// Returns for each node a hash of what its known steps send, then one of what they do to zones.
     pub(crate) fn sends_hashes(&self) -> impl Iterator<Item = u64> {
-        self.outboxes.iter().map(|table| table.digest)
+        self.outboxes.iter().map(|table| table.digest).chain(self.zones.as_ref().map(|zones| zones.digest()))
     }
 
     pub(super) fn outbox_bytes(&self) -> usize {

@@ -10,6 +10,7 @@ use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Spac
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
 use crate::model::order;
+use crate::model::zone;
 use crate::results::{HandlerFault, Verdict};
 use crate::strategy::engine::pool::{Pool, Trial, not_returned};
 
@@ -35,7 +36,7 @@ pub(crate) enum FaultKind {
     Unsound,
     /// It panicked.
     Panicked,
-    /// It has more crash points than there are event numbers.
+    /// It has more crash points than there are event numbers, or sets a timer that the search [cannot take](zone::refusal).
     Refused,
 }
 
@@ -103,17 +104,19 @@ impl Space {
                     Ok(found) => of_local[found].3.clone(),
                     Err(_) => self.nodes[i].transitions.get(&(local, miss.event)).cloned(),
                 };
+                let stays =
+                    (self.sees_all || self.moves_deadline(i, component, miss.event)).then_some(component);
                 let successor = match transition.expect("every missing transition was worked out") {
                     Transition::Change { local, sent } if self.links.consume() => {
                         let sends = self.note_sends(i, (component, miss.event), &sent);
-                        let is_step = sends || self.consumed(i, miss.event).is_some() || self.sees_all;
-                        self.intern_component(i, local, Some(component), &[]).or(is_step.then_some(component))
+                        let is_step = sends || self.consumed(i, miss.event).is_some();
+                        self.intern_component(i, local, Some(component), &[])
+                            .or(is_step.then_some(component))
+                            .or(stays)
                     }
                     Transition::Change { local, sent } => {
                         let successor = self.intern_component(i, local, Some(component), &sent);
-                        successor
-                            .inspect(|successor| self.include_successor(i, *successor))
-                            .or(self.sees_all.then_some(component))
+                        successor.inspect(|successor| self.include_successor(i, *successor)).or(stays)
                     }
                     Transition::Fault => {
                         let (kind, problem) = self.problems[&(i, local, miss.event)].clone();
@@ -224,6 +227,17 @@ impl Space {
                 if self.layer_of(*event).0 == 0 {
                     self.nodes[i].note_run(*event, !matches!(effect, Effect::None));
                 }
+                let (refusal, ended) = match &effect {
+                    Effect::Change { local: Some((after, _)), .. } => {
+                        (zone::refusal(self.is_timed(), after), after.ended())
+                    }
+                    _ => (None, 0),
+                };
+                if let Some(problem) = refusal {
+                    self.problems.insert((i, local, *event), (FaultKind::Refused, problem));
+                    worked_out.push((node, local, *event, Some(Transition::Fault)));
+                    continue;
+                }
                 let transition = match effect {
                     // A message that its handler ignores still leaves the network.
                     Effect::None
@@ -268,6 +282,9 @@ impl Space {
                         Some(Transition::Fault)
                     }
                 };
+                if let Some(Transition::Change { local: after, .. }) = transition {
+                    self.note_timing(i, (local, *event, after), ended);
+                }
                 worked_out.push((node, local, *event, transition));
             }
         }

@@ -16,6 +16,17 @@ impl Space {
         ids: &[ComponentId],
         mut visit: impl FnMut(usize, EventId, Option<ComponentId>) -> bool,
     ) -> bool {
+        self.for_each_untimed_step(ids, |node, event, next| {
+            !self.is_timely(ids, node, event) || visit(node, event, next)
+        })
+    }
+
+    /// As [`for_each_step`](Self::for_each_step), with the events that an overdue lease rules out.
+    pub(super) fn for_each_untimed_step(
+        &self,
+        ids: &[ComponentId],
+        mut visit: impl FnMut(usize, EventId, Option<ComponentId>) -> bool,
+    ) -> bool {
         let record = |i: usize| self.nodes[i].components.record(&self.layouts[i], ids[i]);
         for (i, sources) in self.sources.iter().enumerate() {
             let own = record(i);
@@ -30,8 +41,10 @@ impl Space {
                     let event = source.first.plus(enabled.trailing_zeros() as usize);
                     enabled &= enabled - 1;
                     let successor = self.nodes[i].components.successor(&self.layouts[i], ids[i], event);
-                    let is_idle =
-                        !self.sees_all && successor == Some(ids[i]) && self.restores_outbox(ids, i, event);
+                    let is_idle = !self.sees_all
+                        && successor == Some(ids[i])
+                        && self.restores_outbox(ids, i, event)
+                        && !self.moves_deadline(i, ids[i], event);
                     if is_idle || self.coupling.is_some() && self.is_blocked(ids, i, event) {
                         continue;
                     }
@@ -68,14 +81,15 @@ impl Space {
         found.expect("the step to a visited state is known")
     }
 
-    /// Returns whether a state can change: some event other than a crash may happen and is not known to change nothing.
+    /// Returns whether a state can change: some event other than a crash may happen, perhaps after a lease has expired, and is
+    /// not known to change nothing.
     pub(crate) fn can_change(&self, ids: &[ComponentId]) -> bool {
-        !self.for_each_step(ids, |node, event, next| {
+        !self.for_each_untimed_step(ids, |node, event, next| {
             self.crashes(event) || self.stutters(ids, node, event, next)
         })
     }
 
-    /// Returns whether a step changes at most a history variable.
+    /// Returns whether a step changes at most a history variable and the zone.
     pub(crate) fn stutters(
         &self,
         ids: &[ComponentId],
@@ -83,7 +97,7 @@ impl Space {
         event: EventId,
         successor: Option<ComponentId>,
     ) -> bool {
-        self.sees_all && successor == Some(ids[node]) && self.faults_of(event) == 0 && {
+        (self.sees_all || self.is_timed()) && successor == Some(ids[node]) && self.faults_of(event) == 0 && {
             let mut after = ids.to_vec();
             self.advance_outboxes(&mut after, node, event) && after == ids
         }
@@ -104,7 +118,7 @@ impl Space {
         };
         !self.can_change(ids)
             || self.choosing.as_ref().is_some_and(|system| {
-                self.for_each_step(ids, |node, event, next| {
+                self.for_each_untimed_step(ids, |node, event, next| {
                     self.crashes(event)
                         || self.stutters(ids, node, event, next)
                         || opens_choice(node, event, next)

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::records::Filed;
 use super::{LevelPart, Moved, SLOTS_MIN, Shard, StateIndex, Steps, Store, mix};
 use crate::storage::disk::DiskError;
-use crate::storage::space::ComponentId;
+use crate::storage::space::{ComponentId, Covers};
 
 /// The parts of a shard that a checkpoint keeps. All others are in the file, or follow from them.
 #[derive(Serialize, Deserialize)]
@@ -25,10 +25,11 @@ pub(crate) struct ShardParts {
 }
 
 impl Shard {
-    /// Removes the latest states that are also among those at rest.
+    /// Removes the latest states that are also among those at rest, or that one of those `covers`.
     pub(crate) fn forget_known(
         &mut self,
         hash_of_state: &impl Fn(&[ComponentId]) -> u64,
+        covers: Option<&Covers<'_>>,
     ) -> Result<(), DiskError> {
         let (base, len) = (self.base, self.len());
         if base == len {
@@ -37,7 +38,11 @@ impl Shard {
         let mut is_known = vec![false; (len - base) as usize];
         self.records.for_each(base, |_, words| {
             let key = self.records.key_of(words);
-            if let Some(record) = self.find(hash_of_state(key), key) {
+            if let Some(covers) = covers {
+                let covered =
+                    self.alike(hash_of_state(key)).filter(|record| covers(key, self.components(*record)));
+                covered.for_each(|record| is_known[(record - base) as usize] = true);
+            } else if let Some(record) = self.find(hash_of_state(key), key) {
                 is_known[(record - base) as usize] = true;
             }
         })?;

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::storage::disk::DiskError;
 use crate::storage::prefetch::prefetch;
-use crate::storage::space::ComponentId;
+use crate::storage::space::{ComponentId, Covers};
 pub(crate) use at_rest::ShardParts;
 pub(crate) use moved::Moved;
 pub(crate) use store::{Section, Store};
@@ -223,6 +223,32 @@ impl Shard {
             6 if !self.records.has_keys() => self.insert_all::<6>(candidates, hash_of_state),
             _ => self.insert_all::<0>(candidates, hash_of_state),
         }
+    }
+
+    /// As [`insert`](Self::insert), but also leaves out each candidate that a state with the same hash `covers`, if there is such a test.
+    pub(crate) fn insert_uncovered(
+        &mut self,
+        candidates: &[u32],
+        hash_of_state: &impl Fn(&[ComponentId]) -> u64,
+        covers: Option<&Covers<'_>>,
+    ) {
+        let Some(covers) = covers else { return self.insert(candidates, hash_of_state) };
+        for candidate in candidates.chunks_exact(candidate::HEAD + self.records.words()) {
+            let is_covered = |record| covers(self.components(record), &candidate[candidate::HEAD..]);
+            if !self.alike(hash_of(candidate)).any(is_covered) {
+                self.insert(candidate, hash_of_state);
+            }
+        }
+    }
+
+    /// Returns the records that may have a hash.
+    fn alike(&self, hash: u64) -> impl Iterator<Item = u32> {
+        let places = Places::of(self.slots.len());
+        let probes = std::iter::successors(Some((places.home(hash), places.tag(hash))), move |(at, tag)| {
+            Some(places.next(*at, *tag))
+        });
+        let filled = probes.map(|(at, tag)| (self.slots[at], tag)).take_while(|(slot, _)| *slot != 0);
+        filled.filter_map(move |(slot, tag)| Some(self.base + places.record(slot, tag)?))
     }
 
     /// Adds the candidates. `W` is the number of words of a state, which is recognized by all of them, or 0 if the compiler does

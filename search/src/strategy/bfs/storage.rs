@@ -83,14 +83,14 @@ impl<'s> Storage<'s> {
             // Only servers that are alike at every start exchange their places, so it stands for itself.
             words.extend_from_slice(ids);
         }
-        let hash_of = space.hasher();
+        let (hash_of, covers) = (space.hasher(), space.covering());
         let mut own = None;
         if self.peers.has(shard) {
             let states = &mut self.shards[shard];
-            states.insert(&words, &hash_of);
+            states.insert_uncovered(&words, &hash_of, covers.as_deref());
             states.end_round();
             if self.spilled {
-                states.forget_known(&hash_of)?;
+                states.forget_known(&hash_of, covers.as_deref())?;
             }
             states.select_round(0);
             states.end_rounds();
@@ -137,12 +137,12 @@ impl<'s> Storage<'s> {
         small: bool,
     ) -> Fallible<()> {
         self.peers.deliver(&mut reached)?;
-        let hash_of = engine.space.hasher();
+        let (hash_of, covers) = (engine.space.hasher(), engine.space.covering());
         // One long list for each shard: while one candidate is looked up, the memory for later ones is fetched.
         let insert = |(number, shard): (usize, &mut Shard)| {
             let mut all = Vec::with_capacity(reached.iter().map(|block| block[number].len()).sum());
             reached.iter().for_each(|block| all.extend_from_slice(&block[number]));
-            shard.insert(&all, &hash_of);
+            shard.insert_uncovered(&all, &hash_of, covers.as_deref());
         };
         engine.pool.map(small, self.shards.iter_mut().enumerate(), insert);
         Ok(())
@@ -153,7 +153,10 @@ impl<'s> Storage<'s> {
         if self.spilled {
             let forget = |shard: &mut Shard| {
                 engine.settings.supervision.still_works();
-                shard.forget_known(&|ids: &[ComponentId]| engine.space.hash_of(ids))
+                shard.forget_known(
+                    &|ids: &[ComponentId]| engine.space.hash_of(ids),
+                    engine.space.covering().as_deref(),
+                )
             };
             engine.pool.try_each(false, &mut self.shards, forget)?;
         }

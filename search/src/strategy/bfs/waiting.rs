@@ -84,13 +84,13 @@ impl Bfs<'_> {
         Ok(None)
     }
 
-    /// Computes the outboxes and monitors after the steps that wait for it. Returns the monitor that cannot judge one, with the
+    /// Computes the outboxes, zones and monitors after the steps that wait for it. Returns the monitor that cannot judge one, with the
     /// reason and the way to that step.
     fn observe(&mut self, outputs: &[Output]) -> Fallible<Option<(String, String, Path)>> {
-        if self.engine.settings.monitors.is_empty() && !self.engine.space.links.consume() {
+        let space = &self.engine.space;
+        if self.engine.settings.monitors.is_empty() && !space.links.consume() && !space.is_timed() {
             return Ok(None);
         }
-        let space = &self.engine.space;
         let mut after = Vec::new();
         let mut steps: Vec<(usize, StateIndex, Vec<ComponentId>, Miss, ComponentId)> = Vec::new();
         for (block, output) in outputs.iter().enumerate() {

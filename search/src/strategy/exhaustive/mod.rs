@@ -210,6 +210,7 @@ impl<'s> BreadthFirst<'s> {
         known: &mut Option<Results>,
     ) -> Fallible<Option<Searched>> {
         bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
+        bfs.engine.space.subsume_zones();
         let position = bfs.resume(starts)?;
         let ending = bfs.run_from(position, starts)?;
         if plan.drops_symmetry(&bfs.engine.space) {

@@ -72,9 +72,18 @@ fn minimized(
         prefix => format!("from event {} on", prefix + 1),
     };
     let mut reason = format!("{} {healed}", outcome.reason());
+    // A detour may have renewed a lease, without which later events are too late.
+    let is_timely = |steps: &[usize]| {
+        let mut all = events.iter().cloned().chain(steps.iter().copied().map(event));
+        let step = |state: State, event| state.step(&event, &settings.delivery);
+        trace.start.drift().is_none() || all.try_fold(trace.start.clone(), step).is_ok()
+    };
     let lasso = if deadlocked { None } else { lasso(&taken) };
+    let lasso = lasso.filter(|(stem, round)| is_timely(&[&stem[..], round, round].concat()));
     let (stem, round) = lasso.unwrap_or_else(|| {
-        let mut stem = without_detours(&taken, (0..taken.len()).collect());
+        let all: Vec<usize> = (0..taken.len()).collect();
+        let mut stem =
+            Some(without_detours(&taken, all.clone())).filter(|stem| is_timely(stem)).unwrap_or(all);
         if deadlocked {
             reason += "; then no message is in flight and no timer is set";
         } else {

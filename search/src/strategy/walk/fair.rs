@@ -1,4 +1,6 @@
 //! The schedule of a fair run: among the connected nodes, every message arrives and every timer fires, in virtual time.
+//!
+//! Leases and waits take exactly their lengths. But the leases that are pending at first may be of any age, so they expire at once.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -22,10 +24,12 @@ pub(crate) struct FairRun {
     pub(crate) connected: Vec<bool>,
     /// For each node, whether no message of another reaches it.
     deaf: Vec<bool>,
+    /// For each node, whether the timers that it had when it joined the run are still to be scheduled.
+    joining: Vec<bool>,
     /// The restarts and open choices, which happen before time passes.
     urgent: VecDeque<Move>,
-    /// The other future events, by time and then by age.
-    agenda: BTreeMap<(Duration, u64), Move>,
+    /// The other future events, by time and then by age; leases first, since they may be overdue.
+    agenda: BTreeMap<(Duration, bool, u64), Move>,
     added: u64,
     now: Duration,
     /// For each node, its timers on the agenda: the first of its queue.
@@ -41,6 +45,7 @@ impl FairRun {
     pub(crate) fn new(world: &mut World<'_>, connected: Vec<bool>, in_flight: &[Move], seed: u64) -> Self {
         let mut run = Self {
             scheduled: vec![Vec::new(); connected.len()],
+            joining: vec![false; connected.len()],
             deaf: vec![false; connected.len()],
             connected,
             urgent: VecDeque::new(),
@@ -68,6 +73,7 @@ impl FairRun {
 
     fn wake(&mut self, world: &mut World<'_>, node: usize) {
         if world.is_up(node) {
+            self.joining[node] = true;
             self.settle(world, node);
         } else {
             self.urgent.push_back(world.table.restart(node, world.rules));
@@ -87,7 +93,7 @@ impl FairRun {
     pub(crate) fn pop(&mut self) -> Option<Move> {
         self.pop_urgent().or_else(|| {
             let connected = &self.connected;
-            let ((time, _), step) =
+            let ((time, ..), step) =
                 std::iter::from_fn(|| self.agenda.pop_first()).find(|(_, step)| connected[step.node()])?;
             self.now = time;
             Some(step)
@@ -103,7 +109,9 @@ impl FairRun {
             self.connected[node] = false;
             return true;
         }
-        if !effects.happened && (self.links.consume() || world.local(node).is_choosing()) {
+        if !effects.happened
+            && (self.links.consume() || world.local(node).is_choosing() || !world.is_timely(step))
+        {
             return false;
         }
         let scheduled = &mut self.scheduled[node];
@@ -131,11 +139,17 @@ impl FairRun {
             let option = options[self.random.below(options.len())].clone();
             return self.urgent.push_front(world.table.timer(node, option, world.rules));
         }
+        let is_joining = std::mem::take(&mut self.joining[node]);
         while let Some(timer) = world.local(node).timers.timers().get(self.scheduled[node].len()).cloned() {
-            let length = self.random.between(timer.length.at_least(), timer.length.at_most());
+            let is_lease = timer.length.is_lease();
+            let length = match timer.length.timed() {
+                Some(_) if is_lease && is_joining => Duration::ZERO,
+                Some(length) => length,
+                None => self.random.between(timer.length.at_least(), timer.length.at_most()),
+            };
             let timer = world.table.timer(node, timer, world.rules);
             self.scheduled[node].push(timer);
-            self.add(length, timer);
+            self.add(length, is_lease, timer);
         }
     }
 
@@ -149,12 +163,12 @@ impl FairRun {
         if self.connected.get(to) == Some(&true) && (!self.deaf[to] || from == to) && !is_storm() {
             let latency =
                 if self.links.keep_order() { LATENCY.0 } else { self.random.between(LATENCY.0, LATENCY.1) };
-            self.add(latency, message);
+            self.add(latency, false, message);
         }
     }
 
-    fn add(&mut self, after: Duration, step: Move) {
-        self.agenda.insert((self.now.saturating_add(after), self.added), step);
+    fn add(&mut self, after: Duration, is_lease: bool, step: Move) {
+        self.agenda.insert((self.now.saturating_add(after), !is_lease, self.added), step);
         self.added += 1;
     }
 }

@@ -14,6 +14,7 @@ pub(crate) mod rules;
 pub(crate) mod sampler;
 pub(crate) mod survey;
 pub(crate) mod table;
+pub(crate) mod time;
 pub(crate) mod uniform;
 pub(crate) mod walked;
 pub(crate) mod walker;
@@ -90,6 +91,7 @@ pub(crate) fn prepare(
     seed: u64,
 ) -> Result<(Arc<Plan>, Walked), Box<Results>> {
     plan::sizes(start).map_err(|error| failed(start, &error))?;
+    start.time_refusal().map_or(Ok(()), |reason| Err(Box::new(Verdict::Refused { reason }.into())))?;
     let followers = settings.monitors.iter().map(|monitor| {
         Follower::at(monitor, start).map_err(|panic| {
             let predicate = monitor.name().to_owned();

@@ -18,6 +18,7 @@ use super::rules::Rules;
 use super::table::{self, Move, Sort, Table};
 use crate::model::faults::Used;
 use crate::model::state::State;
+use crate::model::zone::Zone;
 
 /// Bytes that count toward [`World::snapshot_bytes`] until they are dropped.
 struct Charge(Rc<Cell<usize>>, usize);
@@ -93,6 +94,7 @@ pub(crate) struct Snapshot {
     nodes: Vec<Frozen>,
     rest: Rest,
     residuals: Rc<Vec<Vec<u8>>>,
+    zone: Option<Arc<Zone>>,
     path: Vec<Move>,
     _charge: Charge,
 }
@@ -104,6 +106,8 @@ pub(crate) struct World<'r> {
     rest: Rest,
     /// For each monitor what it knows.
     pub(crate) residuals: Rc<Vec<Vec<u8>>>,
+    /// `None` unless the system states a drift.
+    pub(crate) zone: Option<Arc<Zone>>,
     /// The events since the start.
     pub(crate) path: Vec<Move>,
     meter: Rc<Cell<usize>>,
@@ -115,7 +119,7 @@ impl<'r> World<'r> {
     /// Returns a world without nodes.
     pub(crate) fn new(rules: &'r Rules) -> Self {
         let (nodes, rest, residuals, path, meter, encoded) = Default::default();
-        Self { rules, table: Table::new(), nodes, rest, residuals, path, meter, encoded }
+        Self { rules, table: Table::new(), nodes, rest, residuals, zone: None, path, meter, encoded }
     }
 
     /// Replaces the state, and invalidates all moves and snapshots. `sizes` are the lengths of the nodes' bytes.
@@ -128,6 +132,7 @@ impl<'r> World<'r> {
         self.nodes = state.locals.iter().zip(sizes).map(slot).collect();
         let outboxes = vec![Outbox::default(); if self.rules.links.consume() { sizes.len() } else { 0 }];
         (self.rest, self.residuals) = (Rest { outboxes, ..Rest::default() }, Rc::new(residuals.to_vec()));
+        self.zone.clone_from(&state.zone);
         self.table.clear();
         self.path.clear();
         for from in 0..sizes.len() {
@@ -206,11 +211,13 @@ impl<'r> World<'r> {
     pub(crate) fn snapshot(&mut self, extra: usize) -> Snapshot {
         let moves =
             self.path.len() + self.rest.messages.len() * if self.rules.links.consume() { 3 } else { 1 };
+        let extra = extra + self.zone.as_ref().map_or(0, |zone| zone.bytes());
         let bytes = 400 + extra + moves * size_of::<Move>() + self.len() * size_of::<Frozen>();
         Snapshot {
             nodes: (0..self.len()).map(|node| self.freeze(node)).collect(),
             rest: self.rest.clone(),
             residuals: Rc::clone(&self.residuals),
+            zone: self.zone.clone(),
             path: self.path.clone(),
             _charge: Charge::new(&self.meter, bytes + self.residuals.iter().map(Vec::len).sum::<usize>()),
         }
@@ -223,6 +230,7 @@ impl<'r> World<'r> {
         self.rest.outboxes.clone_from(outboxes);
         (self.rest.message_bytes, self.rest.used) = (*message_bytes, *used);
         self.residuals = Rc::clone(&snapshot.residuals);
+        self.zone.clone_from(&snapshot.zone);
         self.path.clone_from(&snapshot.path);
         for (place, message) in messages.iter().enumerate() {
             self.table.entries[message.id()].place = place;
@@ -286,6 +294,7 @@ impl<'r> World<'r> {
     pub(crate) fn allows(&self, step: Move) -> bool {
         let (from, node) = step.link();
         match (step.sort, &self.table[step].event) {
+            _ if !self.is_timely(step) => false,
             (Sort::Message, _) => {
                 let arrives = || {
                     if self.rules.links.consume() {
@@ -371,7 +380,9 @@ impl<'r> World<'r> {
             sent[message.from()].push((*to, payload.clone()));
         }
         let locals = (0..self.len()).map(|node| Arc::new(self.local(node).clone())).collect();
-        start.assemble(locals, sent, &self.events())
+        let mut state = start.assemble(locals, sent, &self.events());
+        state.zone.clone_from(&self.zone);
+        state
     }
 }
 
@@ -398,6 +409,9 @@ impl<'a> Scene<'a> {
 }
 
 impl Locals for Scene<'_> {
+    fn has_overdue_lease(&self) -> bool {
+        self.world.zone.as_deref().is_some_and(Zone::has_overdue_lease)
+    }
     fn consumes_messages(&self) -> bool {
         self.world.rules.links.consume()
     }

@@ -124,6 +124,11 @@ impl Walker<'_> {
     /// Checks a state in which nothing but a crash can change anything.
     pub(crate) fn check_rest(&self) -> Result<(), End> {
         let Some(ends) = &self.plan.settings.stuck else { return Ok(()) };
+        // An event that time has ruled out is not drawn again until its node changes.
+        let state = self.world.zone.as_ref().map(|_| self.world.to_state(&self.plan.start));
+        if state.is_some_and(|state| !deadlock::is_idle(&state, &self.plan.settings.delivery)) {
+            return Ok(());
+        }
         for end in ends {
             if self.ask(end.name(), |view| end.check(view).is_ok())? {
                 return Ok(());

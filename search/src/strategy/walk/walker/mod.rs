@@ -19,6 +19,8 @@ use super::table::{self, Move, Sort};
 use super::walked::{End, Walked};
 use super::world::{Snapshot, World};
 use crate::model::state::State;
+use crate::model::zone;
+use crate::storage::space::FaultKind;
 use crate::strategy::engine::pool::Running;
 
 /// The share of the memory of a search that one walk may use, as a divisor. It must not depend on the number of threads.
@@ -163,6 +165,7 @@ impl<'p> Walker<'p> {
         let before = (is_watched || interrupt || settings.faults.ignored.has_panics())
             .then(|| self.world.freeze(node));
 
+        let guard = self.world.guard(step);
         let Some(called) = self.call(step, interrupt)? else {
             before.inspect(|before| self.world.revert(node, before));
             return Ok(Effects::default());
@@ -180,6 +183,9 @@ impl<'p> Walker<'p> {
             // A crash in a handler happens only where it makes a difference.
             return Ok(Effects::default());
         }
+        if let Some(problem) = zone::refusal(guard.is_some(), self.world.local(node)) {
+            return Err(self.fault(FaultKind::Refused, problem).into());
+        }
 
         let World { table, rules, .. } = &mut self.world;
         let mut sent: Vec<Move> =
@@ -194,6 +200,7 @@ impl<'p> Walker<'p> {
         self.counts.sent(if replaced.is_some() { &sent } else { &messages[count..] }, &self.world.table);
 
         let changed = match fingerprint {
+            _ if self.world.local(node).ended() != 0 => true,
             Some(before) => self.fingerprint(node)? != before,
             None => network || called.persisted || !step.is_message(),
         };
@@ -215,6 +222,7 @@ impl<'p> Walker<'p> {
         }
         if is_step || self.plan.sees_all {
             self.world.push(step);
+            guard.into_iter().for_each(|guard| self.world.pass_time(node, guard));
             self.walked.states += 1;
             self.walked.depth = self.walked.depth.max(self.depth());
             self.walked.digest = mix(self.walked.digest, self.world.table[step].hash);

@@ -1,0 +1,32 @@
+//! The zone of a walk. A walk draws no times: it keeps all timings that its events allow, the extreme ones among them.
+
+use std::sync::Arc;
+
+use super::table::Move;
+use super::world::World;
+use crate::model::zone::{Guard, Timing};
+
+impl World<'_> {
+    /// Returns what a move demands of time, if the system states a drift.
+    #[inline]
+    pub(crate) fn guard(&self, step: Move) -> Option<Guard> {
+        self.zone
+            .as_ref()
+            .map(|_| Guard::of(self.local(step.node()), self.table[step].event.transition().input()))
+    }
+
+    /// Returns whether some timing allows a move.
+    #[inline]
+    pub(crate) fn is_timely(&self, step: Move) -> bool {
+        let Some(zone) = self.zone.as_ref().filter(|_| step.node() < self.len()) else { return true };
+        self.guard(step).is_none_or(|guard| zone.obstacle(step.node(), guard).is_none())
+    }
+
+    /// Folds the move that a node has just handled into the zone.
+    pub(crate) fn pass_time(&mut self, node: usize, guard: Guard) {
+        let local = self.local(node);
+        if let Some((timing, zone)) = Timing::of(node, guard, local.ended(), local).zip(self.zone.as_mut()) {
+            *zone = Arc::new(zone.after(&timing));
+        }
+    }
+}
