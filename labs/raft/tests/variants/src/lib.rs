@@ -18,7 +18,7 @@ use raft::{Design, Options, Reconfigurable};
 
 pub use client::{VariantAdmin, VariantClient};
 pub use named::{ALL, CURT, QUIRKY, TIMED};
-pub use server::VariantServer;
+pub use server::{VariantServer, WaitingServer, WaitsOut};
 pub use variant::{Flaw, Variant};
 
 impl Design for Variant {

@@ -166,10 +166,21 @@ pub enum Message {
         last: Place,
         tell: Option<(Address, u64)>,
     },
+    /// A round for a lease: the receiver replies unless it is in a later term.
+    Probe {
+        term: u64,
+        round: u64,
+    },
+    ProbeReply {
+        term: u64,
+        round: u64,
+    },
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Timer {
     Tick,
     Retry { sequence: u64 },
+    Lease { term: u64, round: u64 },
+    Embargo,
 }

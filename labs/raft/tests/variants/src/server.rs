@@ -5,6 +5,7 @@ mod commit;
 mod election;
 mod inspect;
 mod leading;
+mod lease;
 mod members;
 mod read;
 mod replication;
@@ -23,6 +24,8 @@ use serde::{Deserialize, Serialize};
 use super::log::Log;
 use super::message::{Bytes, Change, Command, Message, Place, Timer};
 use super::variant::{Flaw, Quirk, Variant};
+
+pub use lease::{WaitingServer, WaitsOut};
 
 /// A leader sends heartbeats at every tick; a follower stands for election at the third tick without one. It
 /// may hear from the leader just before a tick, so only the other two ticks are complete.
@@ -127,6 +130,8 @@ pub struct VariantServer {
     summons: Option<Place>,
     /// The administrator that gets an answer when it leads.
     tell: Option<(Address, u64)>,
+    /// Whether it may commit nothing as leader, because an earlier leader may hold a lease.
+    embargo: bool,
 }
 
 /// The messages that a handler sends.
@@ -153,6 +158,7 @@ impl VariantServer {
             reads: BTreeMap::new(),
             summons: None,
             tell: None,
+            embargo: false,
         }
     }
 
@@ -301,6 +307,7 @@ impl Node for VariantServer {
             }
             Message::TimeoutNow { term, last, tell } => server.on_timeout_now(term, last, tell, out),
             Message::Reply(_) | Message::AdminReply(_) | Message::NotLeader { .. } => {}
+            Message::Probe { .. } | Message::ProbeReply { .. } => {}
         });
     }
 

@@ -70,7 +70,7 @@ impl VariantServer {
         };
         let Some(index) = (self.commit + 1..=self.last()).rev().find(|index| enough(*index)) else { return };
         let own_term = self.term_of(index) == Some(self.saved.term) || self.has(Flaw::CountsOldTerms);
-        if own_term {
+        if own_term && !self.embargo {
             self.commit = index;
             self.apply(out);
             if self.variant.notify {

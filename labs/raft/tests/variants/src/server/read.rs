@@ -113,7 +113,7 @@ impl VariantServer {
     }
 
     /// A read changes nothing, so it may be executed on a copy.
-    fn answer_read(&self, command: &Command, out: &mut Out) {
+    pub(super) fn answer_read(&self, command: &Command, out: &mut Out) {
         debug_assert!(matches!(command.command, KvCommand::Get { .. }), "only a read leaves no entry");
         let response = self.application.application().clone().execute(&command.command);
         out.push((command.client, Message::Reply(AmoResponse { sequence: command.sequence, response })));
