@@ -53,7 +53,6 @@ impl Reconfigurable for Leased {
 
 /// A client or administrator of the earlier parts, with the message and timer types of part 9.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(transparent)]
 pub struct LeaseClient<C> {
     client: C,
 }

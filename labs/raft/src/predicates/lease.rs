@@ -1,12 +1,13 @@
 //! Leases, recognized by their effect, since tests know no field of a solution: a copy of the leader is given a read. (Part 9)
 
 use clientserver::KvCommand;
-use framework::testing::predicate::with_first_options;
+use framework::testing::predicate::{Breach, Execution, Rule, with_first_options};
 use framework::testing::{Effect, Event, Guidance, Outcome, Predicate, StepPredicate};
 use framework::{Address, Client, Context, Node};
 
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
+use crate::predicates::quorum::is_quorum;
 use crate::predicates::{Group, describe_shape};
 
 /// A client that no server has heard from.
@@ -89,4 +90,37 @@ pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance
             describe_shape(node, shape.fact(has_lease));
         },
     )
+}
+
+/// Returns the [rules](Group::rules) of a group, and those about leases.
+pub fn lease_rules<D: Design + Default>(group: &Group<D::Server>) -> Vec<Rule> {
+    let (same, mut rules) = (group.clone(), group.rules());
+    let is_timed = Rule::new("a lease has a lease timer", move |path, number| {
+        let (leader, node) = reading::<D>(path, number)?;
+        let is_alone = is_quorum(same.latest_configuration(node), |server| server == leader);
+        let is_timed = path.after(number).timers(leader).iter().any(|pending| pending.length.is_lease());
+        let reason = format!(
+            "{leader} would answer a read without a round trip, but none of its pending timers is a lease, so any time may pass"
+        );
+        (!is_alone && !is_timed).then(|| Breach::at(number, reason))
+    });
+    let knows_commits = Rule::new("a lease needs the commits of earlier terms", |path, number| {
+        let (leader, node) = reading::<D>(path, number)?;
+        let next = node.commit_index() + 1;
+        let term = node.entry(next).map(|entry| entry.term).filter(|term| *term < node.current_term())?;
+        let reason = format!(
+            "{leader} would answer a read without a round trip, but does not know whether entry {next} of term {term} is committed"
+        );
+        Some(Breach::at(number, reason))
+    });
+    rules
+        .extend([is_timed.about("lease expiry expired timer"), knows_commits.about("commit committed read")]);
+    rules
+}
+
+/// Returns the server of an event, if it [reads alone](reads_alone) afterwards.
+fn reading<'a, D: Design + Default>(path: &Execution<'a>, number: usize) -> Option<(Address, &'a D::Server)> {
+    let server = path.event(number).node();
+    let node = path.after(number).node::<D::Server>(server)?;
+    reads_alone::<D>(server, node).then_some((server, node))
 }
