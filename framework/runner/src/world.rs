@@ -816,6 +816,9 @@ impl Locals for World {
     fn local(&self, i: usize) -> &Local {
         self.nodes[i].local()
     }
+    fn has_overdue_lease(&self) -> bool {
+        self.nodes.iter().any(|cell| cell.timers.overdue_lease(&cell.local().timers, self.now).is_some())
+    }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
         if self.links.consume() {
             return self.undelivered.visit(|to| self.find_any(to).is_some(), visit);
