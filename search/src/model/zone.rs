@@ -63,6 +63,11 @@ impl Guard {
             },
         }
     }
+
+    /// Returns whether it has a condition on the timer at a place.
+    pub(crate) fn involves(self, place: usize) -> bool {
+        self.leases >> place & 1 == 1 || self.wait == Some(place)
+    }
 }
 
 /// Returns the leases that bind a handler which waits for a choice. A handler takes no time, so they must last until it ends.
@@ -151,6 +156,17 @@ impl Zone {
         self.rows().any(|(lease, row)| row[0] > lease.bound)
     }
 
+    /// Returns whether the timer at a place is a lease that is overdue in every timing.
+    pub(crate) fn is_overdue(&self, node: usize, place: usize) -> bool {
+        self.rows().any(|(lease, row)| lease.is_in(node, 1 << place) && row[0] > lease.bound)
+    }
+
+    /// Returns whether an event makes a lease overdue.
+    pub(crate) fn outlasts_a_lease(&self, node: usize, guard: Guard) -> bool {
+        let column = self.column(node, guard);
+        self.rows().any(|(lease, row)| (row[0]..row[column]).contains(&lease.bound))
+    }
+
     /// Returns the column of the least ages at an event.
     fn column(&self, node: usize, guard: Guard) -> usize {
         let fires = |wait: &Clock| wait.node == node && Some(wait.place) == guard.wait;
@@ -167,7 +183,12 @@ impl Zone {
             .map(|lease| (lease.node, lease.place))
     }
 
-    /// Returns the zone after a step that has no [obstacle](Self::obstacle).
+    /// Returns whether a step has no [obstacle](Self::obstacle).
+    pub(crate) fn allows(&self, timing: &Timing) -> bool {
+        self.obstacle(timing.node, timing.guard).is_none()
+    }
+
+    /// Returns the zone after a step that it [allows](Self::allows).
     pub(crate) fn after(&self, timing: &Timing) -> Self {
         let (column, width) = (self.column(timing.node, timing.guard), 1 + self.waits.len());
         // A lease that still holds bounds the present from above, and so the time until a wait fires from below.
@@ -212,6 +233,11 @@ impl Zone {
     /// Returns whether every future of another zone over the same timers is one of this zone too.
     pub(crate) fn includes(&self, other: &Self) -> bool {
         self.ages.iter().zip(&other.ages).all(|(own, other)| own <= other)
+    }
+
+    /// Returns a number that is less than that of any other zone that it [includes](Self::includes).
+    pub(crate) fn rank(&self) -> i128 {
+        self.ages.iter().copied().fold(0, i128::saturating_add)
     }
 
     /// Returns the bytes that tell it from other zones over the same timers.

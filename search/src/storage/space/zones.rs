@@ -11,6 +11,7 @@ use framework::model::{Input, Local};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space};
+use crate::model::order;
 use crate::model::zone::{Guard, Timing, Zone};
 
 /// Values, numbered in the order in which they first occur.
@@ -112,6 +113,19 @@ impl Space {
                 && a[word + 1..] == b[word + 1..]
                 && (a[word] == b[word] || zones[a[word] as usize].includes(&zones[b[word] as usize]))
         }))
+    }
+
+    /// Orders candidates, of `head` words and a state each, so that none is covered by a later one. Which of them are kept then does not
+    /// depend on their hashes.
+    pub(crate) fn order_by_zone(&self, candidates: &mut Vec<u32>, head: usize) {
+        if let Some(zones) = self.zones.as_ref().filter(|zones| zones.subsumes) {
+            let rank = |words: &[u32]| zones.zones.values[words[head + self.zone_word()] as usize].rank();
+            let mut ranked = Vec::from_iter(
+                candidates.chunks_exact(head + self.width()).map(|words| (rank(words), words)),
+            );
+            order::sort_by_key(&mut ranked, |(rank, _)| *rank);
+            *candidates = ranked.into_iter().flat_map(|(_, words)| words).copied().collect();
+        }
     }
 
     /// Returns the part of a state's hash that comes from its zone.

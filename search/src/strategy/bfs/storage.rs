@@ -142,6 +142,7 @@ impl<'s> Storage<'s> {
         let insert = |(number, shard): (usize, &mut Shard)| {
             let mut all = Vec::with_capacity(reached.iter().map(|block| block[number].len()).sum());
             reached.iter().for_each(|block| all.extend_from_slice(&block[number]));
+            engine.space.order_by_zone(&mut all, candidate::HEAD);
             shard.insert_uncovered(&all, &hash_of, covers.as_deref());
         };
         engine.pool.map(small, self.shards.iter_mut().enumerate(), insert);

@@ -10,6 +10,7 @@ mod healing;
 mod lasso;
 mod phase;
 mod sweep;
+mod time;
 
 use std::fmt;
 use std::sync::{Arc, Mutex};

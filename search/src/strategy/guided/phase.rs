@@ -6,7 +6,7 @@
 use framework::testing::PendingTimer;
 
 use super::cursor::{Cursor, Impact};
-use super::sweep;
+use super::{sweep, time};
 use crate::strategy::walk::random::mix;
 use crate::strategy::walk::table::{Move, Sort, Table};
 use crate::strategy::walk::walker::{Stop, Walker};
@@ -206,7 +206,10 @@ impl Phase {
         let reshaped = cursor.reshaped;
         let mut timeouts = TIMEOUTS_MAX * self.ticking.len();
         for _ in 0..16 * self.connected.len() {
-            let Some(step) = self.next(cursor) else { break };
+            time::hasten(cursor, &self.connected).map_or(Ok(()), |step| self.take(cursor, step))?;
+            let Some(step) = (cursor.reshaped == reshaped).then(|| self.next(cursor)).flatten() else {
+                break;
+            };
             let Some(left) = timeouts.checked_sub((step.sort == Sort::Timer).into()) else { break };
             timeouts = left;
             self.take(cursor, step)?;
@@ -214,7 +217,7 @@ impl Phase {
                 return Ok(true);
             }
         }
-        Ok(false)
+        Ok(cursor.reshaped > reshaped)
     }
 
     fn passes(&self, message: Move, table: &Table) -> bool {
@@ -254,7 +257,7 @@ impl Phase {
             let timers =
                 self.ticking.iter().flat_map(|node| world.fireable(*node).map(|timer| (*node, timer)));
             let timers: Vec<(usize, &PendingTimer)> =
-                timers.filter(|(_, timer)| world.can_afford(timer)).collect();
+                timers.filter(|(_, timer)| world.can_afford(timer) && !timer.length.is_lease()).collect();
             if let Some(&(node, timer)) = random.choose(timers.iter()) {
                 let timer = timer.clone();
                 return Some(world.table.timer(node, timer, rules));

@@ -165,7 +165,14 @@ impl Menu {
     fn refresh(&mut self, world: &World<'_>, node: usize) {
         self.inboxes[node].reopen();
         self.timers[node].clear();
-        world.fireable(node).for_each(|timer| self.timers[node].add(timer.clone()));
+        for timer in world.fireable(node).cloned() {
+            // A lease that ends early shows no overlap.
+            if timer.length.is_lease() {
+                self.timers[node].add_stale(timer)
+            } else {
+                self.timers[node].add(timer)
+            }
+        }
     }
 
     /// Returns the weights of the open crashes, and of all other open events.

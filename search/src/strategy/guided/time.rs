@@ -1,0 +1,43 @@
+//! The extreme timings of a phase: leases last, and waits fire as early as they may, also at nodes whose other timers are quiet.
+//!
+//! A wait that outlasts a lease makes it overdue. If the holder is not connected, it stays paused until a later phase.
+
+use framework::model::Input;
+
+use super::cursor::Cursor;
+use crate::model::zone::Guard;
+use crate::strategy::walk::table::Move;
+use crate::strategy::walk::walker::Walker;
+
+/// The chances before a step, in percent, while messages are in flight and while none is. An overdue lease blocks its node.
+const OVERDUE: [usize; 2] = [90, 90];
+const HOLDING: [usize; 2] = [1, 6];
+/// The same for a wait, which may or may not make some lease overdue. One that does not is how two holders come about.
+const SPARING: [usize; 2] = [25, 60];
+const OUTLASTING: [usize; 2] = [2, 35];
+
+/// Draws a lease or a wait of a connected node that fires before the next step of a phase, if any does.
+#[inline]
+pub(super) fn hasten(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<Move> {
+    let Walker { world, random, .. } = &mut *cursor.walker;
+    let zone = world.zone.as_deref()?;
+    let is_idle =
+        !cursor.in_flight.iter().any(|message| connected[message.from()] && connected[message.node()]);
+    let mut drawn = Vec::new();
+    for node in (0..world.len()).filter(|node| connected[*node]) {
+        let local = world.local(node);
+        for timer in world.fireable(node).filter(|timer| timer.length.timed().is_some()) {
+            let guard = Guard::of(local, Some(Input::Timer(timer)));
+            let chances = match local.timers.timed().position(|it| it == timer) {
+                _ if zone.obstacle(node, guard).is_some() => continue,
+                Some(place) if zone.is_overdue(node, place) => OVERDUE,
+                _ if timer.length.is_lease() => HOLDING,
+                _ if zone.outlasts_a_lease(node, guard) => OUTLASTING,
+                _ => SPARING,
+            };
+            drawn.extend(random.percent(chances[usize::from(is_idle)]).then(|| (node, timer.clone())));
+        }
+    }
+    let (node, timer) = random.choose(drawn.iter())?.clone();
+    Some(world.table.timer(node, timer, world.rules))
+}
