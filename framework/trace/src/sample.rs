@@ -4,7 +4,10 @@
 
 use std::path::Path;
 
+use framework::Drift;
+
 use crate::TraceFile;
+use crate::file::{Clocks, Span};
 
 /// The sample with this name.
 ///
@@ -27,6 +30,17 @@ pub fn unevaluated() -> TraceFile {
     file.predicates.clear();
     file.start.truth.clear();
     file.steps.iter_mut().for_each(|step| step.truth.clear());
+    file
+}
+
+/// The trace of [`violated`] with times: a client's wait outlasts the server's lease.
+pub fn timed() -> TraceFile {
+    let span =
+        |node, kind: &str, length_ns| Span { node, kind: kind.to_owned(), length_ns, ..Span::default() };
+    let lease = Span { is_lease: true, overdue: Some(5), ..span(0, "Expire", 900_000_000) };
+    let wait = Span { set: 1, ended: Some(5), ..span(1, "Promise", 1_005_000_000) };
+    let (mut file, times) = (violated(), vec![0, 0, 0, 0, 0, 1_000_000_000]);
+    file.set_clocks(Some(&Clocks::new(Drift::percent(1), Drift::ppm(5_000), times, vec![lease, wait])));
     file
 }
 

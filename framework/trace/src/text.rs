@@ -1,5 +1,6 @@
 //! A trace as plain text: the events, one by one in short lines, and the reason for the failure.
 
+mod clocks;
 mod diagnosis;
 
 use std::fmt::{Display, Write as _};
@@ -10,6 +11,7 @@ use rustix::termios::tcgetwinsize;
 
 use crate::file::EXPLORED;
 use crate::file::{Happening, NodeState, Step, Timer, TraceFile};
+use crate::model::clocks::time;
 use crate::model::diff::{Part, smallest, timers};
 use crate::model::field::Found;
 use crate::model::why::{Blamed, narrowed, substitutes};
@@ -124,6 +126,7 @@ pub fn body(trace: &TraceFile, layout: &Layout) -> Vec<String> {
         tail.push("Why:".to_owned());
         tail.extend(why.into_iter().map(|line| format!("  {line}")));
     }
+    tail.extend(clocks::lines(&model, layout));
     let places = places(&model, layout);
     let optional = places.len();
     tail.extend(places);
@@ -426,9 +429,12 @@ fn arrange(mut events: Vec<EventText>, earlier: usize, room: usize, width: usize
 
 fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
     let mut states: Vec<&NodeState> = trace.start.nodes.iter().collect();
-    let mut texts = Vec::with_capacity(trace.steps.len());
+    let (mut texts, clocks) = (Vec::with_capacity(trace.steps.len()), trace.clocks());
     for (i, step) in trace.steps.iter().enumerate() {
-        let headline = headline(trace, trace.history.len() + i + 1, &step.event);
+        let number = trace.history.len() + i + 1;
+        let time = clocks.as_ref().map(|clocks| format!(" at {}", time(clocks.times_ns[number])));
+        let headline = headline(trace, number, &step.event).followed_by(&time.unwrap_or_default());
+        let spans = clocks.iter().flat_map(|clocks| &clocks.spans).filter(|span| span.set == number);
         let mut text = EventText {
             headline,
             changes: Vec::new(),
@@ -451,9 +457,13 @@ fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
             text.changes = change_texts(&trace.pool, &changes, layout);
             // Whether that was before or after the messages is not recorded.
             let durable = (!persisted.is_empty()).then(|| format!("durable: {}", persisted.join(", ")));
-            let effects: Vec<String> = durable.into_iter().chain(sent(trace, step)).collect();
+            let effects: Vec<String> = durable
+                .into_iter()
+                .chain(sent(trace, step))
+                .chain(spans.map(|span| format!("sets {}", span.name())))
+                .collect();
             text.rest.extend((!effects.is_empty()).then(|| effects.join("; ")));
-            text.timers = timers_set(states[node], step, after);
+            text.timers = timers_set(states[node], step, after, clocks.is_some());
             states[node] = after;
         }
         text.rest.extend(step.fault.as_deref().map(one_line));
@@ -648,13 +658,14 @@ fn sent(trace: &TraceFile, step: &Step) -> Option<String> {
 }
 
 /// `sets Retry`: the timers that became pending in this step, and those that it cancelled.
-fn timers_set(before: &NodeState, step: &Step, after: &NodeState) -> Option<String> {
+fn timers_set(before: &NodeState, step: &Step, after: &NodeState, has_spans: bool) -> Option<String> {
     if after.timers.last().is_some_and(Timer::is_choice) {
         return Some("reaches a choice".to_owned());
     }
     let fired = step.event.timer().and_then(|fired| before.timers.iter().position(|timer| timer == fired));
     let left = before.timers.iter().enumerate().filter(|(place, _)| Some(*place) != fired);
-    let (new, mut gone) = timers(left.map(|(_, timer)| timer), &after.timers);
+    let (mut new, mut gone) = timers(left.map(|(_, timer)| timer), &after.timers);
+    new.retain(|timer| !has_spans || timer.timed().is_none());
     // The timer whose handler made a choice leaves the queue only with that choice.
     if !after.up || step.event.timer().is_some_and(Timer::is_choice) {
         gone.clear();

@@ -33,6 +33,7 @@ impl Cut {
             if steps < trace.steps.len() {
                 trace.steps.truncate(steps);
                 trace.set_sites(&trace.sites());
+                trace.set_clocks(trace.clocks().as_ref());
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;

@@ -187,7 +187,12 @@ struct Timer<'a> {
 
 impl<'a> Timer<'a> {
     fn of(model: &'a Model, timer: &file::Timer) -> Self {
-        Self { timer: Value::of(model, timer.value), min_ns: int(timer.min_ns), max_ns: int(timer.max_ns) }
+        let (min, max) = match timer.timed() {
+            Some(length) if length.is_lease() => (0, timer.min_ns),
+            Some(_) => (timer.min_ns, u64::MAX),
+            None => (timer.min_ns, timer.max_ns),
+        };
+        Self { timer: Value::of(model, timer.value), min_ns: int(min), max_ns: int(max) }
     }
 }
 

@@ -95,6 +95,7 @@ pub(super) fn draw(model: &Model, look: &Look, marks: &Marks, out: &mut Output) 
     (0..=model.len()).try_for_each(|step| drawing.band(step, out))?;
     write!(out, "<g class=\"lanes\">")?;
     drawing.lanes(out)?;
+    drawing.bars(out)?;
     writeln!(out, "</g>")?;
     for step in 1..=model.len() {
         drawing.arrow(step, out)?;
@@ -143,6 +144,33 @@ impl Drawing<'_> {
                 }
             }
             stretch(up, from, bottom)?;
+        }
+        Ok(())
+    }
+
+    /// Leases to the left of their lanes, and waits to the right. The overdue part of a lease is hollow.
+    fn bars(&self, out: &mut Output) -> fmt::Result {
+        let (model, look) = (self.model, self.look);
+        let (top, bottom) = (look.top, look.y(model.len()) + look.row / 2);
+        let y =
+            |number: usize| if number < model.number(0) { top } else { look.y(model.step_called(number)) };
+        for span in model.clocks().iter().flat_map(|clocks| &clocks.spans) {
+            let lane = look.x(self.lane(span.node));
+            let (x, class) = if span.is_lease { (lane - 15, "lease") } else { (lane + 9, "wait") };
+            let (from, to) = (y(span.set), span.ended.map_or(bottom, y));
+            let due =
+                span.overdue.map_or(to, |overdue| y(overdue).saturating_sub(look.row / 2).clamp(from, to));
+            let title = model.span_text(span, model.len());
+            for (class, from, to) in [(class, from, due), ("overdue", due, to)] {
+                if to > from + 1 {
+                    write!(
+                        out,
+                        "\n<rect class=\"{class}\" x=\"{x}\" y=\"{from}\" width=\"6\" height=\"{}\"><title>{}</title></rect>",
+                        to - from - 1,
+                        Escaped(&title)
+                    )?;
+                }
+            }
         }
         Ok(())
     }

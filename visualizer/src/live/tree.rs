@@ -1,9 +1,10 @@
 //! The explored branches, which share their common steps.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use trace::file::{
-    EXPLORED, Finding, Happening, Mark, MessageId, Note, PredicateInfo, PredicateKind, Sites, Step,
+    Clocks, EXPLORED, Finding, Happening, Mark, MessageId, Note, PredicateInfo, PredicateKind, Sites, Step,
     TraceFile, Truth,
 };
 
@@ -14,6 +15,8 @@ struct Node {
     before: Option<usize>,
     step: Step,
     sites: Sites,
+    /// The times of some path through this step.
+    clocks: Option<Arc<Clocks>>,
 }
 
 /// A path from the start.
@@ -102,19 +105,23 @@ impl Tree {
             let known = (before.unwrap_or_default()..self.nodes.len())
                 .find(|node| self.nodes[*node].before == before && is_it(&self.nodes[*node].step));
             let node = known.unwrap_or_else(|| {
-                self.nodes.push(Node { before, step, sites: Sites::default() });
+                self.nodes.push(Node { before, step, sites: Sites::default(), clocks: None });
                 self.nodes.len() - 1
             });
             self.branch_mut().path.push(node);
         }
     }
 
-    /// Gives the last steps of the current branch the source locations of the steps of a file, unless they have some.
+    /// Gives the last steps of the current branch the source locations and the times of the steps of a file, unless they have some.
     pub(crate) fn locate(&mut self, file: &TraceFile) {
         let sites = file.sites().into_iter().skip(file.history.len());
+        let clocks = file.clocks().map(Arc::new);
         for (node, sites) in self.branches[self.current].path.iter().rev().zip(sites.rev()) {
             if self.nodes[*node].sites.is_empty() {
                 self.nodes[*node].sites = sites;
+            }
+            if self.nodes[*node].clocks.is_none() {
+                self.nodes[*node].clocks.clone_from(&clocks);
             }
         }
     }
@@ -122,6 +129,11 @@ impl Tree {
     /// The source locations of the steps of the current branch.
     pub(crate) fn sites(&self) -> impl Iterator<Item = Sites> {
         self.branch().path.iter().map(|node| self.nodes[*node].sites.clone())
+    }
+
+    /// The times of the current branch, or of a longer path that begins with it. `None` if it has no steps.
+    pub(crate) fn clocks(&self) -> Option<Option<&Clocks>> {
+        self.branch().path.last().map(|node| self.nodes[*node].clocks.as_deref())
     }
 
     /// Creates a branch from the first steps of the current one, and switches to it.

@@ -3,7 +3,7 @@
 use trace::model::cause::{Cause, Via};
 use trace::model::diff::{changes, timer_changes};
 use trace::model::line::{Line, Role};
-use trace::model::{Model, field};
+use trace::model::{Model, field, spacetime};
 
 use super::{Row, RowStyle, Signs, Target, heading};
 use crate::session::Session;
@@ -14,6 +14,8 @@ const TEXT_MAX: usize = 2_000;
 const ITEMS_MAX: usize = 100;
 /// The most earlier arrivals of a message.
 const ARRIVALS_MAX: usize = 10;
+/// The most leases and waits.
+const SPANS_MAX: usize = 12;
 /// The most printed lines: more than a recorder keeps.
 const PRINTS_MAX: usize = 250;
 
@@ -29,6 +31,9 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
         ));
     }
     rows.extend(origin(model, step, style));
+    rows.extend(
+        model.drift_needed().iter().flat_map(|text| wrapped(&Line::of(Role::Dim, text), None, style)),
+    );
     rows.extend(effects(model, step, session.is_live(), style));
     rows.extend(causes(model, step, style));
     rows
@@ -40,8 +45,21 @@ fn wrapped(line: &Line, target: Option<Target>, style: RowStyle) -> Vec<Row> {
 }
 
 /// The step in which the message was sent or the timer was set, and earlier arrivals of the message. At the start, the
-/// events of earlier stages.
+/// events of earlier stages. Then its time.
 pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
+    let mut rows = source(model, step, style);
+    rows.extend(model.time(step).map(|time| Row::text(Line::plain(format!("happens at {time}")))));
+    for span in model.spans(step).take(SPANS_MAX) {
+        let (glyph, role) = spacetime::bar(span, model.number(step), style.signs == Signs::Ascii);
+        let legend =
+            if style.signs == Signs::Words { Line::new() } else { Line::of(role, format!("{glyph} ")) };
+        let line = legend.with(Role::Plain, model.span_text(span, step));
+        rows.extend(wrapped(&line, Some(Target::Step(model.step_called(span.set))), style));
+    }
+    rows
+}
+
+fn source(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
     let Some(happened) = model.step(step) else {
         let events = model.history().iter().enumerate();
         let texts = events.map(|(i, event)| format!("{}  {}", i + 1, model.sentence(event, TEXT_MAX)));
@@ -84,7 +102,9 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
     changed.extend(timer_changes(model, node, step - 1, step, ITEMS_MAX));
     let mut rows = match &happened.fault {
         Some(fault) => wrapped(&Line::of(Role::Bad, fault), None, style),
-        None if changed.is_empty() => vec![Row::text(Line::of(Role::Dim, "changed nothing"))],
+        None if changed.is_empty() && model.spans(step).all(|span| span.set != model.number(step)) => {
+            vec![Row::text(Line::of(Role::Dim, "changed nothing"))]
+        }
         None => Vec::new(),
     };
     let mut section = |title: &str, items: Vec<(Line, Option<Target>)>| {

@@ -38,6 +38,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     if !finding.reason.is_empty() {
         lines.push(format!("reason: {}", finding.reason));
     }
+    lines.extend(model.drift_needed());
     if file.search.found_len > file.event_count() {
         lines.push(format!("shortened from {} steps", file.search.found_len));
     }

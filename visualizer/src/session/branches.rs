@@ -184,6 +184,7 @@ impl Session {
         let sites: Vec<_> =
             file.sites().into_iter().take(file.history.len()).chain(live.tree.sites()).collect();
         file.set_sites(&sites);
+        live.tree.clocks().into_iter().for_each(|clocks| file.set_clocks(clocks));
         file.start.lost = live.tree.lost_at_start().to_vec();
         self.model = Model::along(file, name, steps);
         let rows = self.model.predicates();
@@ -203,6 +204,7 @@ impl Session {
     /// The branch as a file of its own.
     pub(super) fn branch_file(&self) -> TraceFile {
         let mut file = compact(self.model.file());
+        file.set_clocks(self.model.clocks());
         file.search.strategy = "explore".to_owned();
         file.search.found_len = 0;
         file.search.depth = u32::try_from(self.model.number(self.model.len())).unwrap_or(u32::MAX);

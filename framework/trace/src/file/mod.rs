@@ -10,6 +10,7 @@
 //!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
+mod clocks;
 mod extensions;
 mod load;
 #[cfg(test)]
@@ -17,11 +18,13 @@ mod schema;
 
 use std::collections::BTreeMap;
 
+use framework::TimerLength;
 use framework::testing::PendingTimer;
 use serde::{Deserialize, Serialize};
 
 use crate::values::{ValueId, Values};
 
+pub use clocks::{Clocks, Span};
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep};
 pub use load::TraceFileError;
 pub(crate) use load::embedded;
@@ -305,6 +308,7 @@ pub struct Message {
 }
 
 /// A timer, pending or fired. The duration from 0 to 2^64 - 2 marks an action, and that from 0 to 2^64 - 3 an option of a choice.
+/// One from a length to 2^64 - 4 marks a wait of that length, and to 2^64 - 5 a lease.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Timer {
@@ -321,6 +325,8 @@ pub struct Timer {
 impl Timer {
     const ACTION: (u64, u64) = (0, u64::MAX - 1);
     const CHOICE: (u64, u64) = (0, u64::MAX - 2);
+    const WAIT: u64 = u64::MAX - 3;
+    const LEASE: u64 = u64::MAX - 4;
 
     /// A pending timer with the number of its value.
     pub fn of(pending: &PendingTimer, value: ValueId) -> Self {
@@ -329,6 +335,8 @@ impl Timer {
         let (min_ns, max_ns) = match pending.length {
             _ if pending.is_action() => Self::ACTION,
             _ if pending.is_choice() => Self::CHOICE,
+            length if length.is_wait() => (nanos(length.at_least()).min(Self::LEASE), Self::WAIT),
+            length if length.is_lease() => (nanos(length.at_most()).min(Self::LEASE), Self::LEASE),
             length => (nanos(length.at_least()), nanos(length.at_most())),
         };
         Self { value, kind: pending.timer.kind(), min_ns, max_ns }
@@ -344,11 +352,22 @@ impl Timer {
         (self.min_ns, self.max_ns) == Self::CHOICE
     }
 
+    /// Its length, if this is a lease or a wait.
+    pub fn timed(&self) -> Option<TimerLength> {
+        match self.max_ns {
+            Self::WAIT => Some(TimerLength::wait(std::time::Duration::from_nanos(self.min_ns))),
+            Self::LEASE => Some(TimerLength::lease(std::time::Duration::from_nanos(self.min_ns))),
+            _ => None,
+        }
+    }
+
     /// The words between the node and the value in the sentence for its event, and those after the value.
     pub(crate) fn verbs(&self) -> (&'static str, &'static str) {
         match (self.min_ns, self.max_ns) {
             Self::ACTION => (" performs ", ""),
             Self::CHOICE => (" chooses ", ""),
+            (_, Self::WAIT) => ("'s wait ", " is over"),
+            (_, Self::LEASE) => ("'s lease ", " expires"),
             _ => ("'s timer ", " fires"),
         }
     }

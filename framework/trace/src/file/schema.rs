@@ -11,6 +11,7 @@ fn the_schema_is_current() {
     let test = generator.subschema_for::<super::TestOrigin>();
     let code = generator.subschema_for::<super::extensions::Code>();
     let wrong = generator.subschema_for::<Option<super::WrongStep>>();
+    let clocks = generator.subschema_for::<super::Clocks>();
     let mut schema = generator.into_root_schema_for::<TraceFile>();
     let properties = schema.get_mut("properties").unwrap();
     properties["test"] = test.into();
@@ -18,6 +19,7 @@ fn the_schema_is_current() {
     properties["links"] = serde_json::json!({ "description": "The guarantees of the links.", "enum": links });
     properties["wrong"] = wrong.into();
     properties["code"] = code.into();
+    properties["clocks"] = clocks.into();
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {
         fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/file/schema.json"), &schema).unwrap();

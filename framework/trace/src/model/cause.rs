@@ -122,6 +122,13 @@ impl Model {
                     (timer, kept.unwrap_or(*s))
                 })
                 .collect();
+            // Only the times tell a renewed lease or wait from one that stayed.
+            let spans =
+                self.spans(*s).filter(|span| span.node == node && span.ended != Some(self.number(*s)));
+            for ((_, set), span) in timers.iter_mut().filter(|(timer, _)| timer.timed().is_some()).zip(spans)
+            {
+                *set = self.step_called(span.set);
+            }
             all[*s] = timers.iter().map(|(_, set)| *set).collect();
         }
     }

@@ -236,6 +236,8 @@ pub fn timer_length(timer: &Timer) -> String {
         "(action)".to_owned()
     } else if timer.is_choice() {
         "(option)".to_owned()
+    } else if let Some(length) = timer.timed() {
+        length.to_string()
     } else if (timer.min_ns, timer.max_ns) == (0, u64::MAX) {
         "at any time".to_owned()
     } else if timer.min_ns == timer.max_ns {
@@ -306,11 +308,13 @@ impl Model {
         }
     }
 
-    /// The short label of a step.
+    /// The short label of a step, with its time if that has advanced.
     pub fn label(&self, step: usize, max: usize) -> String {
-        match self.step(step) {
-            Some(step) => self.brief_event(&step.event, max),
-            None => "start".to_owned(),
+        let Some(happened) = self.step(step) else { return "start".to_owned() };
+        let label = self.brief_event(&happened.event, max);
+        match self.time(step).filter(|time| self.time(step - 1).as_ref() != Some(time)) {
+            Some(time) => crate::text::fit(&format!("{label} [{time}]"), max),
+            None => label,
         }
     }
 }

@@ -12,6 +12,7 @@
 //! | the truth of each predicate | [`Model::predicates`] |
 //! | why a predicate is false | [`why::Why`] |
 //! | where to look for the bug | [`Model::culprit`] |
+//! | the times of steps, and their leases and waits | [`Model::time`], [`Model::spans`] |
 //! | a drawing | [`spacetime`] |
 //!
 //! Steps are numbered from 1 within a trace; step 0 is its start. People see [`Model::number`]s, which also count the events of
@@ -20,6 +21,7 @@
 //! A model has one sequence of steps. A viewer that executes handlers creates one for each branch, with [`Model::along`].
 
 pub mod cause;
+pub(crate) mod clocks;
 pub mod culprit;
 pub mod diff;
 pub mod expression;
@@ -40,7 +42,9 @@ use flights::Flights;
 use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
-use crate::file::{Happening, Mark, Message, MessageId, NodeState, Note, Site, Sites, Step, TraceFile, View};
+use crate::file::{
+    Clocks, Happening, Mark, Message, MessageId, NodeState, Note, Site, Sites, Step, TraceFile, View,
+};
 use crate::values::Values;
 
 /// A trace with everything that is computed from it. See the [module](self).
@@ -69,6 +73,7 @@ pub struct Model {
     sites: OnceLock<Vec<Sites>>,
     /// For each step the steps that set the timers which are pending after it.
     timers_set: OnceLock<Vec<Vec<usize>>>,
+    clocks: OnceLock<Option<Clocks>>,
 }
 
 impl Model {
@@ -112,7 +117,7 @@ impl Model {
         let predicates = predicates::rows(&file);
         let first_violation =
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
-        let (sites, timers_set) = Default::default();
+        let (sites, timers_set, clocks) = Default::default();
         Self {
             flights: Flights::of(&file),
             file,
@@ -128,6 +133,7 @@ impl Model {
             first_violation,
             sites,
             timers_set,
+            clocks,
         }
     }
 

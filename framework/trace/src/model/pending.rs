@@ -103,7 +103,9 @@ fn is_down(model: &Model, node: usize, step: usize) -> Option<String> {
 pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> {
     let all = model.timers_with_steps(node, step);
     let off = model.file().network.timers_off.iter().any(|address| address == model.address(node));
-    let blockers = blockers(all.iter().map(|(timer, _)| (timer.min_ns, timer.max_ns)));
+    let blockers = blockers(all.iter().map(|(timer, _)| {
+        timer.timed().map_or((timer.min_ns.into(), timer.max_ns.into()), |length| length.order())
+    }));
     let timers = all.iter().zip(blockers).map(|((timer, set), blocker)| {
         let blocked = if let Some(reason) = is_choosing(model, node, step) {
             (!timer.is_choice()).then_some(reason)

@@ -2,6 +2,7 @@
 
 mod handler_log;
 mod observed;
+mod times;
 
 use std::collections::BTreeMap;
 
@@ -18,6 +19,7 @@ use trace::file::{
 };
 
 pub use self::handler_log::{is_recording, unrecorded};
+use self::times::{Paused, Timeline};
 use crate::model::observe::Follower;
 use crate::model::state::State;
 use crate::results::{HandlerFault, Results, Trace, Verdict};
@@ -113,17 +115,27 @@ pub struct Recorder<'a> {
     followers: Vec<Result<Follower<'a>, String>>,
     /// The source locations of the effects of each step.
     sites: Vec<Vec<Site>>,
+    /// `None` if the trace gets no times.
+    timeline: Option<Timeline>,
 }
 
 impl<'a> Recorder<'a> {
     /// Starts an empty file.
     pub fn new(asked: &'a Asked) -> Self {
         let file = TraceFile { predicates: asked.infos(), ..TraceFile::default() };
-        Self { file, asked, messages: BTreeMap::new(), followers: Vec::new(), sites: Vec::new() }
+        Self {
+            file,
+            asked,
+            messages: BTreeMap::new(),
+            followers: Vec::new(),
+            sites: Vec::new(),
+            timeline: None,
+        }
     }
 
     /// Returns the file.
     pub fn finish(mut self) -> TraceFile {
+        self.file.set_clocks(self.timeline.as_ref().and_then(Timeline::solve).as_ref());
         if self.owns_process() {
             trace::code::locate(&mut self.file, self.sites, &observed::workspace());
         }
@@ -155,6 +167,7 @@ impl<'a> Recorder<'a> {
         }
         self.followers = self.asked.monitors.iter().map(|monitor| Follower::at(monitor, start)).collect();
         self.file.start.truth = self.truth(None, start);
+        self.timeline = guard::catch(|| Timeline::to(start)).ok().flatten();
     }
 
     /// Adds the bytes of the recorded start, so that the lab's code can continue from a state that the lab does not build.
@@ -215,11 +228,26 @@ impl<'a> Recorder<'a> {
             }
         }
         let truth = self.truth(Some((before, event)), after);
+        self.timeline = self.timeline.take().filter(|_| after.drift().is_some()).map(|mut timeline| {
+            timeline.step(event, before.local(i), Some(after.local(i)));
+            timeline.ends_in_time = self.is_excused_by_a_pause(after, &truth);
+            timeline
+        });
         self.file.steps.push(Step { after: state, sent, log, truth, ..Step::of(happening) });
+    }
+
+    /// Returns whether a state violates an invariant that only applies [while leases hold](Predicate::while_leases_hold).
+    fn is_excused_by_a_pause(&self, state: &State, truth: &[Truth]) -> bool {
+        let mut violated =
+            self.asked.invariants.iter().zip(truth).filter(|(_, truth)| truth.holds == Some(false));
+        violated.any(|(it, _)| {
+            self.ask(it.name(), || Some(it.check(&View::new(&Paused(state))))).holds == Some(true)
+        })
     }
 
     /// Records an event whose handler failed.
     pub fn fail(&mut self, event: &Event, problem: String) {
+        self.timeline.iter_mut().for_each(Timeline::skip);
         let event = self.happening(event);
         self.sites.push(Vec::new());
         self.file.steps.push(Step { fault: Some(problem), ..Step::of(event) });
@@ -230,6 +258,7 @@ impl<'a> Recorder<'a> {
         let Some(i) = before.addresses().iter().position(|address| *address == event.node()) else { return };
         let observed::Observed { log, sites, .. } =
             observed::observe(before.local(i), event, self.owns_process());
+        self.timeline.iter_mut().for_each(|timeline| timeline.step(event, before.local(i), None));
         let event = self.happening(event);
         self.sites.push(sites);
         self.file.steps.push(Step { fault: Some(problem), log, ..Step::of(event) });

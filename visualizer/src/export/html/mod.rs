@@ -107,6 +107,14 @@ fn header(model: &Model, out: &mut Output) -> Result<(), ExportError> {
     if !verdict.reason.is_empty() {
         writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&verdict.reason))?;
     }
+    if let Some(needed) = model.drift_needed() {
+        writeln!(
+            out,
+            "<p id=\"clocks\" class=\"about\"><span class=\"lease\">▮</span> lease, <span class=\"overdue\">▯</span> overdue, \
+             <span class=\"wait\">▮</span> wait; {}</p>",
+            Escaped(&needed)
+        )?;
+    }
     write!(out, "<p class=\"about\">")?;
     if !file.origin.lab.is_empty() {
         write!(out, "{}, ", Escaped(&file.origin.lab))?;

@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use super::cause::Cause;
 use super::line::{Line, Role};
 use super::{Model, label};
-use crate::file::Happening;
+use crate::file::{Happening, Span};
 
 pub use layout::{Column, Form, Layout, abbreviations};
 pub use routes::Routes;
@@ -245,6 +245,7 @@ impl<'a> Diagram<'a> {
                 label = Some((x + 2, self.room_right_of(place)));
             }
         }
+        self.bars(step, &mut cells);
         if step == 0 && labelled {
             label =
                 layout.columns.first().map(|first| (first.x - layout.gutter() + 2, self.room_right_of(0)));
@@ -261,6 +262,21 @@ impl<'a> Diagram<'a> {
             line.push(cell.role, layout.glyph(cell).encode_utf8(&mut [0; 4]));
         }
         line
+    }
+
+    /// Draws leases to the left of their lanes and waits to the right, behind the arrows. Of a node's leases, an overdue one shows.
+    fn bars(&self, step: usize, cells: &mut [Cell]) {
+        let (layout, number) = (self.layout, self.model.number(step));
+        let mut spans: Vec<&Span> = self.model.spans(step).collect();
+        spans.sort_by_key(|span| !span.is_overdue(number));
+        for span in spans {
+            let Some(x) = layout.x(span.node).map(|x| x - layout.gutter()) else { continue };
+            let (glyph, role) = bar(span, number, layout.ascii);
+            let cell = cells.get_mut(if span.is_lease { x - 1 } else { x + 1 });
+            if let Some(cell) = cell.filter(|cell| cell.glyph.is_none() && cell.strokes == 0) {
+                *cell = Cell { glyph: Some(glyph), role, ..Cell::default() };
+            }
+        }
     }
 
     /// The width for a label to the right of a lane.
@@ -330,6 +346,16 @@ impl<'a> Diagram<'a> {
     }
 }
 
+/// The character for a lease or a wait in the row of the event with a number.
+pub fn bar(span: &Span, number: usize, ascii: bool) -> (char, Role) {
+    let (glyphs, role) = match span.is_lease {
+        true if span.is_overdue(number) => (['░', '!'], Role::Bad),
+        true => (['█', 'L'], Role::Good),
+        false => (['║', 'W'], Role::Changed),
+    };
+    (glyphs[usize::from(ascii)], role)
+}
+
 /// Whether the message of a step had arrived before.
 pub fn is_duplicate(model: &Model, step: usize) -> bool {
     let message = model.step(step).and_then(|step| step.event.message());
@@ -343,6 +369,7 @@ pub fn is_no_op(model: &Model, step: usize) -> bool {
     happened.fault.is_none()
         && happened.sent.is_empty()
         && model.state(node, step - 1) == model.state(node, step)
+        && model.spans(step).all(|span| span.set != model.number(step))
 }
 
 /// The lines of an overview of the whole trace: lanes and messages. Lanes are numbered from 0, from left to right, and steps from

@@ -1,0 +1,139 @@
+//! The optional top-level field `clocks`: concrete times for the events of a system with leases and waits.
+
+use serde::{Deserialize, Serialize};
+
+use super::TraceFile;
+
+const CLOCKS: &str = "clocks";
+/// The largest size of `clocks` in bytes. With `code`, it stays below the limit that readers have for all unknown fields.
+const CLOCKS_MAX: usize = 320 << 10;
+
+/// A timing of a trace. Events are numbered from 1, those of the history first; 0 is the instant of all `init`s.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct Clocks {
+    /// The bound on clock drift that the system states, such as `1%`.
+    pub drift: String,
+    /// The least drift with which the events can happen, and under which these times hold. Missing if the trace was cut short.
+    pub needs: Option<String>,
+    /// The real time of each event in nanoseconds, from event 0 on.
+    pub times_ns: Vec<u64>,
+    /// The leases and waits, in the order in which they were set.
+    pub spans: Vec<Span>,
+}
+
+/// The life of a lease or a wait.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[non_exhaustive]
+pub struct Span {
+    /// The number of its node, from 0.
+    pub node: usize,
+    /// Whether it is a lease; otherwise it is a wait.
+    pub is_lease: bool,
+    /// The variant of its timer, or the type.
+    pub kind: String,
+    /// Its length on the node's clock, in nanoseconds.
+    pub length_ns: u64,
+    /// The event that set it.
+    pub set: usize,
+    /// The event that fired, cancelled or lost it.
+    pub ended: Option<usize>,
+    /// The first event at whose time the lease is overdue: its node is paused.
+    pub overdue: Option<usize>,
+}
+
+impl Clocks {
+    /// The greatest number of events, and of spans, of a trace with times.
+    pub const EVENTS_MAX: usize = 2_000;
+
+    /// A timing that needs a drift.
+    pub fn new(
+        drift: framework::Drift,
+        needs: framework::Drift,
+        times_ns: Vec<u64>,
+        spans: Vec<Span>,
+    ) -> Self {
+        Self { drift: drift.to_string(), needs: Some(needs.to_string()), times_ns, spans }
+    }
+
+    /// The timing of the first events. They may need less drift.
+    fn until(mut self, last: usize) -> Self {
+        if self.times_ns.len() > last + 1 {
+            self.needs = None;
+            self.times_ns.truncate(last + 1);
+        }
+        self.spans.retain(|span| span.set <= last);
+        for span in &mut self.spans {
+            span.ended.take_if(|event| *event > last);
+            span.overdue.take_if(|event| *event > last);
+        }
+        self
+    }
+}
+
+impl TraceFile {
+    /// The times of the events, if the trace has leases or waits. A malformed field counts as missing.
+    pub fn clocks(&self) -> Option<Clocks> {
+        let (clocks, last) =
+            (Clocks::deserialize(self.unknown.get(CLOCKS)?).ok()?, self.history.len() + self.steps.len());
+        let is_drift =
+            |text: &String| text.parse::<framework::Drift>().is_ok_and(|drift| drift.to_string() == *text);
+        let fits =
+            |span: &Span| span.node < self.nodes.len() && span.ended.is_none_or(|ended| span.set < ended);
+        let is_valid = (last + 1..=Clocks::EVENTS_MAX + 1).contains(&clocks.times_ns.len())
+            && clocks.spans.len() <= Clocks::EVENTS_MAX
+            && clocks.times_ns.is_sorted()
+            && clocks.spans.iter().all(fits)
+            && clocks.needs.iter().chain([&clocks.drift]).all(is_drift);
+        is_valid.then(|| clocks.until(last))
+    }
+
+    /// Replaces the [times](Self::clocks).
+    pub fn set_clocks(&mut self, clocks: Option<&Clocks>) {
+        // Indented, as the JSON export writes it.
+        match clocks
+            .map(|clocks| serde_json::json!(clocks))
+            .filter(|json| format!("{json:#}").len() <= CLOCKS_MAX)
+        {
+            Some(json) => self.unknown.insert(CLOCKS.to_owned(), json),
+            None => self.unknown.remove(CLOCKS),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sample;
+
+    #[test]
+    fn a_prefix_keeps_its_times_and_nothing_later() {
+        let mut trace = sample::timed();
+        let json = serde_json::to_vec(&trace).unwrap();
+        assert_eq!(TraceFile::parse("t".as_ref(), &json).unwrap().clocks(), trace.clocks());
+        trace.steps.truncate(1);
+        let clocks = trace.clocks().unwrap();
+        assert_eq!((clocks.needs, clocks.times_ns.len(), clocks.spans.len()), (None, 2, 2));
+        assert!(clocks.spans.iter().all(|span| span.ended.is_none() && span.overdue.is_none()));
+    }
+
+    #[test]
+    fn malformed_times_count_as_missing() {
+        let breaks: [fn(&mut Clocks); 5] = [
+            |clocks| clocks.times_ns.truncate(2),
+            |clocks| clocks.times_ns.reverse(),
+            |clocks| clocks.spans[0].node = 99,
+            |clocks| clocks.spans[1].ended = Some(0),
+            |clocks| clocks.needs = Some("\x1b[2J".to_owned()),
+        ];
+        for damage in breaks {
+            let mut trace = sample::timed();
+            let mut clocks = trace.clocks().unwrap();
+            damage(&mut clocks);
+            trace.set_clocks(Some(&clocks));
+            assert_eq!(trace.clocks(), None, "{clocks:?}");
+        }
+    }
+}
