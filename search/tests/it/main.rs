@@ -8,6 +8,7 @@
 
 mod analyses;
 mod brute_force;
+mod clocks;
 mod edges;
 mod effects;
 mod fairness;
