@@ -204,20 +204,22 @@ impl Files {
         let Some(Checkpoint { tables, steps, version, search }) = self.last.take() else {
             return Ok(None);
         };
+        let is_outdated = version < 3 && !engine.settings.monitors.is_empty();
+        let changed = |files: &Self| if is_outdated { files.outdated() } else { files.other_handlers() };
         let (mut bytes, mut faults) = (Vec::new(), 0);
         for section in &tables.learned {
             self.store.read(*section, &mut bytes)?;
             let learned: Vec<Learned> =
                 postcard::from_bytes(&bytes).map_err(|_| DiskError::Damaged(self.folder.join(STATES)))?;
             for learned in learned {
-                faults += replay(engine, &learned).ok_or_else(|| self.other_handlers())?;
+                faults += replay(engine, &learned).ok_or_else(|| changed(self))?;
                 self.note(&engine.space, &learned);
             }
         }
         let space = &engine.space;
         let expected = if version < 3 { hash_of_steps(space) } else { self.hash_of_rules(space) };
         if hash_of_tables(space) != tables.components || steps.is_some_and(|steps| steps != expected) {
-            return Err(self.other_handlers());
+            return Err(changed(self));
         }
         self.learned = tables.learned;
         let search =
@@ -228,6 +230,12 @@ impl Files {
     /// Returns the error for a checkpoint that the handlers contradict.
     pub(crate) fn other_handlers(&self) -> DiskError {
         let difference = "a handler does not do the same as before; it was changed, or it is not a function of the node and the event. Or a monitor or the budget of an action was changed";
+        DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
+    }
+
+    /// Returns the error for a checkpoint that lacks states with clients that begin late.
+    fn outdated(&self) -> DiskError {
+        let difference = "an earlier release wrote it, whose monitors took all first commands for concurrent, so it lacks states; or a handler was changed. Start a new search in another folder";
         DiskError::Different { folder: self.folder.clone(), difference: difference.to_owned() }
     }
 
