@@ -6,8 +6,8 @@
 //! [`Settings::invariants`] in each, and ends with a [`Verdict`]: every state was visited, a goal was found, something
 //! is violated, or a budget is spent.
 //!
-//! A search is **not** a proof about systems larger than the one it was given, and not a test of real time: only the
-//! order of timers counts. This crate prints nothing and knows no lab. Two states are the same if their serialized
+//! A search is **not** a proof about systems larger than the one it was given, and knows real time only through leases
+//! and waits. This crate prints nothing and knows no lab. Two states are the same if their serialized
 //! bytes are; a field that serde skips is not part of a state (the report lists such fields). A spent budget is never a
 //! pass.
 //!

@@ -7,6 +7,9 @@ mod guided_search {}
 #[doc = include_str!("../../../docs/model.md")]
 mod model {}
 
+#[doc = include_str!("../../../docs/clocks.md")]
+mod clocks {}
+
 #[doc = include_str!("../../../docs/healing.md")]
 mod healing {}
 
