@@ -1,7 +1,7 @@
 //! The facts that plain mode prints, in words.
 
-use trace::file::EXPLORED;
 use trace::file::PredicateKind;
+use trace::file::{EXPLORED, Span};
 use trace::model::cause::Cause;
 use trace::model::diff::{FieldChange, Sign};
 use trace::model::predicates::PredicateRow;
@@ -79,7 +79,11 @@ pub(super) fn step(session: &Session, step: usize) -> Vec<String> {
     let (number, last) = (model.number(step), model.number(model.len()));
     let mut lines =
         vec![format!("step {number} of {last}: {}{}", model.headline(step, TEXT_MAX), cause(model, step))];
+    lines.extend(model.time(step).map(|time| format!("  happens at {time}")));
     lines.extend(effects(model, step, session.is_live()));
+    let is_new =
+        |span: &&Span| span.set == number || span.ended == Some(number) || span.overdue == Some(number);
+    lines.extend(model.spans(step).filter(is_new).map(|span| format!("  {}", model.span_text(span, step))));
     lines.extend(invariants(model, step));
     for note in model.file().notes.iter().filter(|note| note.step == step) {
         lines.push(format!("  note: {}", note.text));

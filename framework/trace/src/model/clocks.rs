@@ -61,6 +61,9 @@ impl Model {
             None => "still runs".to_owned(),
         };
         let set = if span.set == 0 { "in init".to_owned() } else { format!("by event {}", span.set) };
+        if span.set == number {
+            return format!("{}'s {} begins", self.address(span.node), span.name());
+        }
         let age = time(at(last).saturating_sub(at(span.set)));
         format!("{}'s {}, set {set}, {state} after {age}", self.address(span.node), span.name())
     }

@@ -313,7 +313,7 @@ impl Model {
         let Some(happened) = self.step(step) else { return "start".to_owned() };
         let label = self.brief_event(&happened.event, max);
         match self.time(step).filter(|time| self.time(step - 1).as_ref() != Some(time)) {
-            Some(time) => crate::text::fit(&format!("{label} [{time}]"), max),
+            Some(time) => crate::text::fit(&format!("{time}: {label}"), max),
             None => label,
         }
     }

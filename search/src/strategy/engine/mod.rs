@@ -405,6 +405,7 @@ impl<'s> Engine<'s> {
                 None if space.coupling == Some(observe::SEES_ALL) => {
                     "off because a history variable sees every event"
                 }
+                None if space.is_timed() => "off because real time orders the events of different nodes",
                 None if space.coupling.is_some() => "off because a step can disable an event of another node",
                 None => "off because a state stands for others",
                 Some(reason) => reason,

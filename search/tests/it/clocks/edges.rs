@@ -86,7 +86,7 @@ fn reductions_say_why_they_are_off() {
         matches!(searched.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("real time"))
     );
     assert!(searched.results.coverage.symmetry.contains("real time"));
-    assert!(searched.results.coverage.commutation.starts_with("off"));
+    assert!(searched.results.coverage.commutation.contains("real time"));
 }
 
 /// The wait makes the lease overdue again and again, which keeps the message from arriving.
