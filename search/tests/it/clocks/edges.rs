@@ -1,7 +1,7 @@
 //! Refusals, reductions, deadlock, liveness and healing in timed systems.
 
-use framework::testing::{Guidance, Healing, Links, Predicate};
-use framework::{Address, Context, Drift, Node};
+use framework::testing::{Embedding, Guidance, Healing, HistoryVariable, Links, Predicate, System, Workload};
+use framework::{Address, Client, Context, Drift, Node};
 use search::{
     BreadthFirst, Conclusion, Liveness, Query, RandomDfs, Reduction, Settings, State, StepError, Verdict,
 };
@@ -142,4 +142,64 @@ fn healing_runs_keep_time() {
     assert!(matches!(stalled.verdict, Verdict::Livelock { .. }), "{}", stalled.verdict);
     let (trace, delivery) = (stalled.trace.unwrap(), search::Delivery::default());
     assert!(trace.events.iter().try_fold(trace.start, |state, event| state.step(event, &delivery)).is_ok());
+}
+
+/// As a client, it learns whether the reply came within its lease. As a server, it waits so long before it replies.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Caller {
+    length: u64,
+    is_in_time: Option<bool>,
+}
+
+impl Node for Caller {
+    type Message = ();
+    type Timer = Option<Address>;
+
+    fn on_message(&mut self, from: Address, (): (), ctx: &mut Context<(), Option<Address>>) {
+        if ctx.address() == Address::server(1) {
+            ctx.reset_wait(Some(from), millis(self.length));
+        } else {
+            self.is_in_time.get_or_insert(true);
+        }
+    }
+
+    fn on_timer(&mut self, caller: Option<Address>, ctx: &mut Context<(), Option<Address>>) {
+        match caller {
+            Some(caller) => ctx.send(caller, ()),
+            None => _ = self.is_in_time.get_or_insert(false),
+        }
+    }
+}
+
+impl Client for Caller {
+    type Command = ();
+    type Response = bool;
+
+    fn send_command(&mut self, (): (), ctx: &mut Context<(), Option<Address>>) {
+        let embedding = Embedding::new(|()| (), |()| None).lengths(|_| millis(1).into());
+        ctx.embed(embedding, |inner| inner.set_lease((), millis(self.length)));
+        ctx.send(Address::server(1), ());
+    }
+
+    fn response(&self) -> Option<bool> {
+        self.is_in_time
+    }
+}
+
+#[test]
+fn the_embedded_lease_of_a_client_is_timed() {
+    let history = HistoryVariable::new((), |(), _| {}).invariant("nothing", |(), _| true.into());
+    for settings in [Settings::default(), Settings::default().monitor(history)] {
+        for (lease, is_late) in [(9, true), (10, false)] {
+            let (mut system, caller) = (System::new(), |length| Caller { length, is_in_time: None });
+            system.add(Address::server(1), caller(10)).unwrap();
+            system.add_client(Address::client(1), caller(lease), Workload::expecting([((), false)])).unwrap();
+            system.set_drift(Drift::NONE);
+            let late = Predicate::for_each_worker("late", |client| client.wrong_result().is_none().into());
+            let settings = settings.clone().invariant(late).max_states(1_000);
+            for verdict in verdicts(&State::initial(&system).unwrap(), &settings) {
+                assert_eq!(verdict.is_failure(), !is_late, "{lease}: {verdict}");
+            }
+        }
+    }
 }

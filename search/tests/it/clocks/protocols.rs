@@ -274,7 +274,6 @@ fn every_strategy_finds_the_usual_mistakes() {
             search::random_dfs(&lock, &settings.clone().max_depth(40), RandomDfs { seed: 1, probes: None });
         let guided = search::guided(&start, &settings, &Guidance::default(), 1).results;
         for results in [search::bfs(&start, &settings), random, guided] {
-            eprintln!("{promise} {bug:?}: {} after {}", results.verdict, results.stats.states);
             assert_eq!(matches!(results.verdict, Verdict::Violated { .. }), !is_correct, "{promise} {bug:?}");
             assert_eq!(results.verdict.is_failure(), !is_correct);
         }
