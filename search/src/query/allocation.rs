@@ -12,11 +12,8 @@ use super::{Query, Strategy};
 /// The steps of a system's first search.
 const FIRST_STEPS: u64 = 4_000;
 
-/// The share of the budget for each length of search, from the shortest.
-const SHARES: [u64; 4] = [2, 3, 4, 3];
-
-/// The number of searches of one length for which the whole budget must suffice.
-const TURNS_MIN: u64 = 6;
+/// The share of the budget for each length of search, from the shortest. Most bugs fall in the first search of a system that has them.
+const SHARES: [u64; 4] = [4, 3, 2, 1];
 
 /// The number of systems in a row that cannot be built, after which no more are drawn.
 const SKIPS_MAX: usize = 64;
@@ -43,7 +40,7 @@ impl Turn {
     }
 }
 
-/// A schedule of searches. It depends on their results, and on no clock.
+/// A schedule of searches. It depends on their results and on no clock, and a greater budget only continues it.
 #[derive(Clone, Debug)]
 pub struct Allocation {
     left: u64,
@@ -56,8 +53,7 @@ pub struct Allocation {
 impl Allocation {
     /// Returns a schedule for this many steps in all.
     pub fn new(steps: u64) -> Self {
-        let levels = (1..SHARES.len()).take_while(|level| length(*level) * TURNS_MIN <= steps).count() + 1;
-        Self { left: steps, levels: vec![(0, VecDeque::new()); levels], drawn: 0, skips: 0 }
+        Self { left: steps, levels: vec![(0, VecDeque::new()); SHARES.len()], drawn: 0, skips: 0 }
     }
 
     /// Returns the next search, unless the budget is spent or no system has more to show. Answer it with [`record`](Self::record)
@@ -98,7 +94,7 @@ impl Allocation {
         }
         let (round, next) = (turn.round + 1, (level + 1).min(top));
         match is_growing {
-            Some(true) if states >= turn.states && top > 0 => {
+            Some(true) if states >= turn.states => {
                 self.levels[next].1.push_back(Turn { states: length(next), round, ..turn });
             }
             Some(false) => {

@@ -11,7 +11,7 @@ use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Stats, Verdict};
 
 /// The most steps of the first search, which is that of the query's own system.
-const OWN_STEPS: u64 = 16_000;
+const OWN_STEPS: u64 = 4_000;
 
 /// Runs the search of a turn, or returns `None` if its system cannot be built. Its second argument adapts the query for that system.
 pub type SearchTurn<'a> = &'a mut dyn FnMut(Turn, &dyn Fn(&mut Query)) -> Option<Result<Report, QueryError>>;
