@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-use framework::testing::{Action, Links, Predicate, System, View};
+use framework::testing::{Action, Guidance, Links, Predicate, System, View};
 use framework::{Address, Context, Data, Durable, Node};
 use search::{BreadthFirst, RandomDfs, Results, Settings, State, Verdict};
 use serde::{Deserialize, Serialize};
@@ -114,6 +114,14 @@ impl<const FROM: u8> Script for Boot<FROM> {
     }
 }
 
+/// Returns the results of a random and of a guided search.
+fn walked(start: &State, settings: &Settings) -> [Results; 2] {
+    [
+        search::random_dfs(start, settings, RandomDfs { seed: 1, probes: Some(300) }),
+        search::guided(start, settings, &Guidance::default(), 1).results,
+    ]
+}
+
 #[test]
 fn a_crash_falls_inside_init_and_recover() {
     fn unsaved<const FROM: u8>(settings: Settings) -> Vec<String> {
@@ -146,6 +154,15 @@ fn a_crash_falls_inside_init_and_recover() {
         events(&search::random_dfs(&start, &crashes(2).invariant(unsaved), walks))
             .contains(&interrupted.to_owned())
     );
+    let start = State::initial(&system::<Boot<1>>(2)).unwrap();
+    let never_saved = |boot: u8| {
+        crashes(1).max_states(5_000).invariant(Predicate::holds("saved", move |view| {
+            view.durable(A).is_some() || !log::<Boot<1>>(view, B).contains(&boot)
+        }))
+    };
+    let (early, late) = (walked(&start, &never_saved(1)), walked(&start, &never_saved(100)));
+    assert!(early.iter().all(|results| events(results)[0] == interrupted));
+    assert!(late.iter().all(|results| results.trace.is_none()));
     // What follows the crash point is not sent.
     let late = find(&system::<Boot<1>>(2), crashes(1), |view| {
         view.durable(A).is_none() && log::<Boot<1>>(view, B).contains(&100)
@@ -318,7 +335,11 @@ impl<const RETRIES: bool> Script for Toss<RETRIES> {
 fn choices_without_effect_hide_no_deadlock() {
     let results =
         find(&system::<Toss<true>>(2), Settings::default().stuck_unless(Predicate::never()), |_| false);
-    assert!(matches!(results.verdict, Verdict::Stuck { .. }), "{}", results.verdict);
+    let start = State::initial(&system::<Toss<true>>(2)).unwrap();
+    let walks = walked(&start, &Settings::default().stuck_unless(Predicate::never()).max_states(5_000));
+    for results in walks.iter().chain([&results]) {
+        assert!(matches!(results.verdict, Verdict::Stuck { .. }), "{}", results.verdict);
+    }
     assert_eq!(events(&results).len(), 7);
 }
 

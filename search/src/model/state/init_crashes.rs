@@ -47,7 +47,7 @@ impl State {
     }
 
     /// Returns the crashes that may make a difference in the `init` of a node.
-    fn init_crashes(&self, settings: &Settings) -> Vec<Event> {
+    pub(crate) fn init_crashes(&self, settings: &Settings) -> Vec<Event> {
         let mut crashes = Vec::new();
         for (&node, local) in self.addresses.iter().zip(&self.locals) {
             if local.up && local.durable.is_some() && settings.faults.may_crash(node, local.node.as_ref()) {

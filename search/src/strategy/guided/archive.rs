@@ -35,6 +35,8 @@ pub(super) enum Level {
     /// The same, for states in which a minority of the servers still has its initial shape. Most bugs show in such a small
     /// scope, and it has few enough states to cover.
     Small,
+    /// The shapes of all nodes, and what some of them have [lost](losses).
+    Loss,
 }
 
 /// The measures by which simple states are preferred.
@@ -69,7 +71,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 5],
+    shelves: [BTreeMap<usize, Shelf<T>>; 6],
     cells: usize,
 }
 
@@ -83,12 +85,14 @@ impl<T> Archive<T> {
         self.cells * 3 * size_of::<Cell<T>>()
     }
 
-    /// Counts a visit, and may keep the state that `save` returns. Returns whether the feature is new.
+    /// Counts a visit, and keeps the state that `save` returns if it is the shallowest, or nearly so and `replaces`. Returns whether
+    /// the feature is new.
     pub(super) fn visit(
         &mut self,
         level: Level,
         feature: u64,
         extent: Extent,
+        replaces: bool,
         save: impl FnOnce() -> Rc<T>,
     ) -> bool {
         let Extent { depth, size } = extent;
@@ -104,7 +108,7 @@ impl<T> Archive<T> {
         };
         cell.uses += 1;
         // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
-        if depth < cell.depth + DEPTH_SLACK {
+        if depth < cell.depth || replaces && depth < cell.depth + DEPTH_SLACK {
             cell.state = save();
             cell.depth = cell.depth.min(depth);
         }
@@ -124,7 +128,11 @@ impl<T> Archive<T> {
     pub(super) fn draw(&mut self, level: Level, random: &mut Random) -> Option<Rc<T>> {
         // Each size is a fixed factor less likely than the one before; the least has little but the start.
         let shelves = &mut self.shelves[level as usize];
-        let larger = if level == Level::Small { 30 } else { 80 };
+        let larger = match level {
+            Level::Small => 30,
+            Level::Loss => 50,
+            _ => 80,
+        };
         let rank = (1..)
             .find(|_| !random.percent(larger))
             .and_then(|rank: usize| rank.checked_rem(shelves.len()))?;
@@ -151,6 +159,19 @@ pub(super) fn feature<'s>(shapes: impl Iterator<Item = &'s Shape> + Clone, ranks
     shapes.map(hash).fold(0, u64::wrapping_add)
 }
 
+/// Hashes the nodes that have lost a counter since their `peaks`, if there are any.
+///
+/// An old message does harm when it speaks of something that its node no longer has, such as entries that were overwritten. Shapes
+/// alone would let a shallower state without that past displace such a state.
+pub(super) fn losses(shapes: &[Rc<Shape>], peaks: &[Rc<Shape>], ranks: &mut Vec<u64>) -> Option<u64> {
+    let has_lost = |(now, peak): &(&Rc<Shape>, &Rc<Shape>)| {
+        !now.counters().is_empty() && peak.counters().iter().any(|counter| !now.counters().contains(counter))
+    };
+    let hash =
+        |(now, peak): (&Rc<Shape>, &Rc<Shape>)| mix(now.facts(), feature([&**now, peak].into_iter(), ranks));
+    shapes.iter().zip(peaks).filter(has_lost).map(hash).reduce(u64::wrapping_add)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -168,10 +189,23 @@ mod tests {
     }
 
     #[test]
+    fn only_a_counter_that_is_gone_is_a_loss() {
+        let shape = |counters: &[u64]| {
+            [Rc::new(counters.iter().copied().fold(&mut Shape::default(), Shape::counter).clone())]
+        };
+        let lost = |peak: &[u64], now: &[u64]| losses(&shape(now), &shape(peak), &mut Vec::new());
+        assert_eq!(lost(&[1, 1, 1], &[1, 1]), None);
+        assert_eq!(lost(&[1, 1], &[2]), lost(&[4, 4], &[9]));
+        assert_ne!(lost(&[1, 1], &[2]), lost(&[1, 1, 1], &[2]));
+    }
+
+    #[test]
     fn a_full_archive_keeps_its_shallow_states() {
         let mut archive = Archive::new();
         for depth in (0..100).rev() {
-            assert!(archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, || Rc::new(depth)));
+            assert!(
+                archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, true, || Rc::new(depth))
+            );
         }
         archive.evict();
         let kept = &archive.shelves[Level::Whole as usize][&0].cells;

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use framework::testing::{Guidance, Healing};
 
 use super::archive::{Archive, Level};
-use super::cursor::Cursor;
+use super::cursor::{CONFINED_SERVERS, Cursor};
 use super::{healing, phase};
 use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::walked::{End, Walked};
@@ -15,7 +15,7 @@ use crate::strategy::walk::walker::{Stop, Walker};
 const BARREN_MAX: u32 = 1_000;
 
 /// The share of events that goes to healing runs.
-const HEALING_PERCENT: u64 = 30;
+const HEALING_PERCENT: u64 = 25;
 
 /// The share of healing runs that go on to check stability, which takes several times as many events as progress.
 const LINGER_PERCENT: usize = 30;
@@ -25,6 +25,9 @@ const HEALINGS_MAX: u32 = 4;
 
 /// The share of walks that begin at the start, and not in the archive.
 const FRESH_PERCENT: usize = 3;
+
+/// The share of walks that begin where a node has [lost](Level::Loss) something.
+const LOSS_PERCENT: usize = 15;
 
 /// The share of uniform walks.
 const UNIFORM_PERCENT: usize = 4;
@@ -38,7 +41,7 @@ const STAGNANT_STEPS: u64 = 400;
 /// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
 const STAGNANT_PERCENT: usize = 50;
 
-/// The number of first steps of a campaign whose walks check everything.
+/// The number of first steps of a campaign that check everything.
 const CAREFUL_STEPS: u64 = 200;
 
 /// Runs a campaign for `steps` steps, or until it has a finding.
@@ -57,9 +60,8 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
         let walker = &mut *cursor.walker;
         let before = walker.walked.states;
         walker.walked.probes += 1;
-        walker.care =
-            if walker.sampler.is_careful() || before < CAREFUL_STEPS { Care::Full } else { plan.care };
-        let walked = walk(cursor).and_then(|()| {
+        let careful_until = if walker.sampler.is_careful() { u64::MAX } else { CAREFUL_STEPS };
+        let walked = walk(cursor, careful_until).and_then(|()| {
             cursor.walker.care = plan.care;
             property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls))
         });
@@ -105,7 +107,12 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
     Ok(())
 }
 
-fn walk(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
+/// Takes one walk. Phases that begin before step `careful_until` of the campaign check everything.
+fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
+    let choose_care = |walker: &mut Walker<'_>| {
+        walker.care = if walker.walked.states < careful_until { Care::Full } else { walker.plan.care };
+    };
+    choose_care(cursor.walker);
     let walked = &cursor.walker.walked;
     if walked.states >= STAGNANT_STEPS
         && !walked.survey.has_grown(walked.states - STAGNANT_STEPS)
@@ -115,14 +122,21 @@ fn walk(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
         return cursor.wander(20);
     }
     let random = &mut cursor.walker.random;
-    // With fewer than five servers, the small scope leaves out too much.
-    let confined = random.percent(if cursor.servers.len() < 5 { 25 } else { 90 });
-    let level = if confined {
+    let (is_large, is_after_loss) = (cursor.servers.len() >= CONFINED_SERVERS, random.percent(LOSS_PERCENT));
+    // Some systems get nowhere in the small scope, such as one that adds two servers to three.
+    let confined = is_large && is_after_loss || random.percent(if is_large { 50 } else { 25 });
+    let level = if is_after_loss {
+        Level::Loss
+    } else if confined {
         Level::Small
     } else {
         random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
     };
-    let saved = if random.percent(FRESH_PERCENT) { None } else { cursor.archive.draw(level, random) };
+    let saved = if random.percent(FRESH_PERCENT) {
+        None
+    } else {
+        cursor.archive.draw(level, random).or_else(|| cursor.archive.draw(Level::Small, random))
+    };
     let phases_max = match saved {
         None => 10,
         Some(_) if confined => 3,
@@ -137,6 +151,9 @@ fn walk(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
     if cursor.walker.random.percent(UNIFORM_PERCENT) {
         cursor.wander(phases * 10)
     } else {
-        (0..phases).try_for_each(|_| phase::run(cursor, confined))
+        (0..phases).try_for_each(|_| {
+            choose_care(cursor.walker);
+            phase::run(cursor, confined)
+        })
     }
 }

@@ -14,11 +14,18 @@ use crate::strategy::walk::walked::End;
 use crate::strategy::walk::walker::{Effects, Stop, Walker};
 use crate::strategy::walk::world::Snapshot;
 
+/// The least number of servers for which the small scope leaves out little.
+pub(super) const CONFINED_SERVERS: usize = 5;
+
 /// The number of previews that are remembered.
 const PREVIEWS: usize = 1 << 15;
 
-/// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once.
-const RESHAPE_WEIGHT: usize = 3;
+/// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once, and a
+/// wrong one, such as an election without a quorum, may lead to a known shape.
+const RESHAPE_WEIGHT: usize = 28;
+
+/// The share of visits at which a state may replace an archived one that is no deeper. Saving copies the nodes that have changed.
+const REPLACE_PERCENT: usize = 40;
 
 /// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
 /// much longer walk.
@@ -28,6 +35,8 @@ const REPLAYED_DEPTH_PERCENT: usize = 30;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Impact {
     None,
+    /// Its shape stays; nothing more is known.
+    Unknown,
     /// The node stays as it is, but sends something.
     Replies,
     /// A change that the abstraction does not see.
@@ -47,6 +56,8 @@ pub(super) struct Saved {
 struct Shapes {
     /// The shape of each node; one that is down keeps its last.
     nodes: Vec<Rc<Shape>>,
+    /// For each node, the latest of its shapes with the most counters.
+    peaks: Vec<Rc<Shape>>,
     /// For each node, whether it is a server that has left its initial shape.
     involved: Vec<bool>,
 }
@@ -108,17 +119,21 @@ impl<'c, 'p> Cursor<'c, 'p> {
     }
 
     /// Begins a walk at the start, with all messages in flight.
-    pub(super) fn enter(&mut self) -> Result<(), End> {
+    pub(super) fn enter(&mut self) -> Result<(), Stop> {
         self.walker.jump_to_start();
-        self.in_flight.clear();
-        let messages = self.walker.world.messages().to_vec();
-        self.launch(&messages);
         if self.initial.is_empty() {
             let shape = |node| self.shape(&*self.walker.world.local(node).node).map(Rc::new);
             self.initial = (0..self.clients.len()).map(shape).collect::<Result<_, _>>()?;
         }
-        self.shapes =
-            Rc::new(Shapes { nodes: self.initial.clone(), involved: vec![false; self.initial.len()] });
+        self.shapes = Rc::new(Shapes {
+            nodes: self.initial.clone(),
+            peaks: self.initial.clone(),
+            involved: vec![false; self.initial.len()],
+        });
+        self.walker.interrupt_inits(self.steps)?;
+        self.in_flight.clear();
+        let messages = self.walker.world.messages().to_vec();
+        self.launch(&messages);
         Ok(())
     }
 
@@ -156,6 +171,15 @@ impl<'c, 'p> Cursor<'c, 'p> {
 
     /// Runs a handler without taking its step. A panic is a finding, so the step must be within the limits.
     pub(super) fn preview(&mut self, step: Move) -> Result<Impact, Stop> {
+        self.impact(step, true)
+    }
+
+    /// Returns whether a move would change the shape of its node. This is cheaper than a [preview](Self::preview).
+    pub(super) fn would_reshape(&mut self, step: Move) -> Result<bool, Stop> {
+        Ok(self.impact(step, false)? == Impact::Reshapes)
+    }
+
+    fn impact(&mut self, step: Move, is_exact: bool) -> Result<Impact, Stop> {
         self.within_limits()?;
         if !self.walker.world.allows(step) {
             return Ok(Impact::None);
@@ -163,14 +187,16 @@ impl<'c, 'p> Cursor<'c, 'p> {
         self.previews.resize(PREVIEWS, (0, Impact::None));
         let key = mix(self.walker.fingerprint(step.node())?, self.walker.world.table[step].hash);
         let place = key as usize % PREVIEWS;
-        if self.previews[place].0 != key {
-            let impact = match self.walker.preview(step)?.map(|preview| (preview.changed, preview.sends)) {
-                None | Some((None, false)) => Impact::None,
-                Some((None, true)) => Impact::Replies,
-                Some((Some(after), _)) if self.shape(&*after.node)? == *self.shapes.nodes[step.node()] => {
-                    Impact::Hidden
+        if self.previews[place].0 != key || is_exact && self.previews[place].1 == Impact::Unknown {
+            let impact = match self.walker.preview(step)? {
+                None => Impact::None,
+                Some(tried) if self.shape(&*tried.after.node)? != *self.shapes.nodes[step.node()] => {
+                    Impact::Reshapes
                 }
-                Some(_) => Impact::Reshapes,
+                Some(_) if !is_exact => Impact::Unknown,
+                Some(tried) if self.walker.changes(step, &tried)? => Impact::Hidden,
+                Some(tried) if tried.sends => Impact::Replies,
+                Some(_) => Impact::None,
             };
             self.previews[place] = (key, impact);
         }
@@ -279,6 +305,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
             let shapes = Rc::make_mut(&mut self.shapes);
             shapes.involved[node] = !self.clients[node] && shape != *self.initial[node];
             let before = std::mem::replace(&mut shapes.nodes[node], Rc::new(shape));
+            if shapes.nodes[node].counters().len() >= shapes.peaks[node].counters().len() {
+                shapes.peaks[node] = Rc::clone(&shapes.nodes[node]);
+            }
             self.reshaped += 1;
             self.record(step, &before)?;
         }
@@ -295,24 +324,29 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let depth = self.walker.world.path.len();
         let left = self.walker.plan.deepest.saturating_sub(self.walker.depth()) as usize;
         let is_too_deep = self.is_replayed && depth * 100 > (depth + left) * REPLAYED_DEPTH_PERCENT;
-        let Self { walker, guidance, archive, in_flight, shapes, ranks, .. } = self;
+        let Self { walker, guidance, archive, in_flight, shapes, ranks, servers, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         // Shapes hide what a node has lost in a crash, and its next step may repair that.
         let is_fresh = |node| {
             world.path.iter().rfind(|step| step.node() == node).is_some_and(|step| step.sort == Sort::Restart)
         };
-        let has_fresh = !walker.plan.settings.faults.is_off() && self.servers.iter().copied().any(is_fresh);
+        let has_fresh = !walker.plan.settings.faults.is_off() && servers.iter().copied().any(is_fresh);
         // States that have used up their faults must not displace those that can still crash.
         let faults = u64::from(world.has_faults_left()) + 2 * u64::from(has_fresh);
         let cause = if step.is_message() { world.table.kind_hash(step) } else { 0 };
         let extent = Extent { depth, size };
 
         let (after, whole) = (&*nodes[node], feature(nodes.iter().map(Rc::as_ref), ranks));
-        let mut saved = None;
+        // Checking first saves the walks that restart here from checking again.
+        let is_new = walker.walked.survey.reach(whole, walker.walked.states);
+        if walker.sampler.checks(RESHAPE_WEIGHT) || is_new {
+            walker.check_invariants()?;
+        }
+        let (mut saved, replaces) = (None, walker.random.percent(REPLACE_PERCENT));
         let mut visit = |level, feature| {
             !is_too_deep
-                && archive.visit(level, mix(feature, faults), extent, || {
+                && archive.visit(level, mix(feature, faults), extent, replaces, || {
                     Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
                 })
         };
@@ -328,10 +362,14 @@ impl<'c, 'p> Cursor<'c, 'p> {
         if is_small {
             visit(Level::Small, whole);
         }
-        is_novel |= walker.walked.survey.reach(whole, walker.walked.states);
+        if (is_small || servers.len() < CONFINED_SERVERS)
+            && let Some(losses) = archive::losses(nodes, &shapes.peaks, ranks)
+        {
+            visit(Level::Loss, mix(whole, losses));
+        }
         if walker.world.snapshot_bytes() + archive.bytes() > archive::BYTES_MAX {
             archive.evict();
         }
-        if walker.sampler.checks(RESHAPE_WEIGHT) || is_novel { walker.check_invariants() } else { Ok(()) }
+        if is_novel { walker.check_invariants() } else { Ok(()) }
     }
 }

@@ -5,7 +5,7 @@
 
 use framework::testing::PendingTimer;
 
-use super::cursor::{Cursor, Impact};
+use super::cursor::Cursor;
 use super::{sweep, time};
 use crate::strategy::walk::random::mix;
 use crate::strategy::walk::table::{Move, Sort, Table};
@@ -18,7 +18,7 @@ const LOSS_PERCENT: usize = 35;
 const UNDO_PERCENT: usize = 70;
 
 /// The share of changes of shape after which the stale messages of all servers are tried.
-const STALE_PERCENT: usize = 30;
+const STALE_PERCENT: usize = 20;
 
 /// The timeouts for each ticking node after which a phase is fruitless.
 const TIMEOUTS_MAX: usize = 4;
@@ -180,7 +180,7 @@ impl Phase {
     fn take(&self, cursor: &mut Cursor<'_, '_>, step: Move) -> Result<(), Stop> {
         cursor.within_limits()?;
         let node = step.node();
-        if self.confined && cursor.is_bystander(node) && cursor.preview(step)? == Impact::Reshapes {
+        if self.confined && cursor.is_bystander(node) && cursor.would_reshape(step)? {
             return Ok(());
         }
         let effects = cursor.perform(step, self.crashing)?;

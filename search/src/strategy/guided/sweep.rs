@@ -68,7 +68,7 @@ pub(super) fn stale_messages(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
             && !cursor.in_flight.contains(&message)
     });
     for message in stale {
-        if cursor.preview(message)? == Impact::Reshapes {
+        if cursor.would_reshape(message)? {
             aside(cursor, message, message.node())?;
         }
     }

@@ -28,6 +28,8 @@ pub(crate) struct Plan {
     pub(crate) start: State,
     pub(crate) rules: Rules,
     pub(crate) questions: Questions,
+    /// The crashes inside `init` with which a walk may begin.
+    pub(crate) init_crashes: Vec<Event>,
     /// The lengths of the nodes' bytes at the start.
     pub(crate) sizes: Vec<usize>,
     /// The knowledge of the monitors at the start.
@@ -58,7 +60,9 @@ impl Plan {
         let deepest = settings.max_depth.unwrap_or(start.depth().saturating_add(EVENTS_MAX));
         // A state is stuck if no event changes anything, which only bytes can tell.
         let is_exact = settings.stuck.is_some() || deepest.saturating_sub(start.depth()) <= SHORT;
+        let is_initial = start.depth() == 0 && start.is_starting() && !settings.faults.is_off();
         Ok(Arc::new(Self {
+            init_crashes: if is_initial { start.init_crashes(settings) } else { Vec::new() },
             sizes: sizes(start)?,
             settings: settings.clone(),
             max_memory: settings.max_memory.unwrap_or_else(supervisor::default_limit),

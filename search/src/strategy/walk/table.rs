@@ -1,7 +1,7 @@
 //! The events that walks have met, by number. Paths and networks are lists of [`Move`]s, so a copy of one is a `memcpy`.
 
 use framework::Address;
-use framework::testing::{Envelope, Event, Interrupted, Payload, PendingTimer};
+use framework::testing::{EncodeError, Envelope, Event, Interrupted, Payload, PendingTimer, Sent};
 use hashbrown::HashTable;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -94,9 +94,34 @@ impl Table {
         self.bytes
     }
 
+    /// Returns the move of a message that a handler has just sent. One to another node arrives as its bytes decode, so it is
+    /// decoded only if those are new.
+    pub(crate) fn sent(
+        &mut self,
+        from: usize,
+        (to, message): Sent,
+        rules: &Rules,
+    ) -> Result<Move, EncodeError> {
+        let (node, bytes) = (rules.receiver(to), message.encoded()?);
+        if node == from {
+            return Ok(self.message(from, to, message, rules));
+        }
+        let hash = message_hash(bytes, from, node);
+        let same = |(other, known): &(u64, Move)| {
+            *other == hash && known.is_message() && known.from() == from && {
+                let known = self.envelope(*known);
+                known.to == to && known.message.bytes() == bytes && known.message.beyond_bytes().is_none()
+            }
+        };
+        match self.index.find(hash, same) {
+            Some((_, known)) => Ok(*known),
+            None => Ok(self.message(from, to, message.through_bytes()?, rules)),
+        }
+    }
+
     pub(crate) fn message(&mut self, from: usize, to: Address, message: Payload, rules: &Rules) -> Move {
         let node = rules.receiver(to);
-        let hash = xxh3_64_with_seed(message.bytes(), (from as u64 + 1) << 32 | node as u64);
+        let hash = message_hash(message.bytes(), from, node);
         let event = Event::Deliver(Envelope { from: rules.addresses[from], to, message });
         self.intern(event, hash, Sort::Message, (from, node))
     }
@@ -189,6 +214,10 @@ impl std::ops::Index<Move> for Table {
     fn index(&self, step: Move) -> &Entry {
         &self.entries[step.id()]
     }
+}
+
+fn message_hash(bytes: &[u8], from: usize, to: usize) -> u64 {
+    xxh3_64_with_seed(bytes, (from as u64 + 1) << 32 | to as u64)
 }
 
 /// Estimates the memory of a payload.

@@ -33,7 +33,6 @@ pub(crate) fn probes(walker: Walker<'_>, numbers: Range<u64>, states: u64, are_f
             walker.random = Random::of_probe(walker.plan.seed, number);
             walker.collect_garbage();
             walker.jump_to_start();
-            menu.fill(&walker.world, |_| true);
             if let Err(Stop::Search(end)) = probe(walker, &mut menu, states) {
                 return Err(end);
             }
@@ -46,6 +45,8 @@ pub(crate) fn probes(walker: Walker<'_>, numbers: Range<u64>, states: u64, are_f
 
 /// Walks until the probe is deep enough, or nothing can change any more.
 fn probe(walker: &mut Walker<'_>, menu: &mut Menu, states: u64) -> Result<(), Stop> {
+    walker.interrupt_inits(states)?;
+    menu.fill(&walker.world, |_| true);
     while walker.depth() < walker.plan.deepest && !walker.is_over() {
         let spent =
             [(walker.walked.states >= states, Budget::States), (walker.is_too_large(), Budget::Memory)];
@@ -74,11 +75,14 @@ enum Choice {
 pub(crate) struct Menu {
     inboxes: Vec<Choices<Move>>,
     timers: Vec<Choices<PendingTimer>>,
+    /// The number of steps of this walk that closed the last open choice.
+    decisions: u32,
 }
 
 impl Menu {
     /// Lists the events of a state.
     pub(crate) fn fill(&mut self, world: &World<'_>, is_fresh: impl Fn(Move) -> bool) {
+        self.decisions = 0;
         self.inboxes.resize_with(world.len(), Choices::default);
         self.timers.resize_with(world.len(), Choices::default);
         for node in 0..world.len() {
@@ -113,7 +117,8 @@ impl Menu {
                 Choice::Crash => table.crash(node, rules),
                 Choice::Restart => table.restart(node, rules),
             };
-            let known = walker.world.messages().len();
+            let (known, was_choosing) =
+                (walker.world.messages().len(), walker.world.local(node).is_choosing());
             let effects = walker.take(step, true)?;
             let is_first = matches!(choice, Choice::Deliver(place) if self.inboxes[node].is_fresh(place));
             // As long as its node stays as it is, an event does nothing new, but a crash in its handler may.
@@ -130,6 +135,13 @@ impl Menu {
                 continue;
             }
             let world = &walker.world;
+            // Choices keep a deadlocked walk busy. Looking behind them tries every event, so it happens ever more rarely.
+            if was_choosing && (0..world.len()).all(|node| !world.local(node).is_choosing()) {
+                self.decisions += 1;
+                if self.decisions.is_power_of_two() {
+                    walker.check_behind_choices()?;
+                }
+            }
             if world.rules.links.consume() {
                 let receivers =
                     effects.sent.iter().map(|message| message.node()).filter(|to| *to < world.len());

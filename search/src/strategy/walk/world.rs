@@ -87,6 +87,8 @@ struct Rest {
     outboxes: Vec<Outbox<usize, Move>>,
     message_bytes: usize,
     used: Used,
+    /// The number of first events that are crashes inside `init`.
+    interrupted_inits: u32,
 }
 
 /// A state to jump back to.
@@ -161,6 +163,11 @@ impl<'r> World<'r> {
         self.nodes[node].facts.up
     }
 
+    /// Returns whether nothing has happened since the invariants were checked. That of a system without nodes is never known.
+    pub(crate) fn is_checked(&self) -> bool {
+        !self.nodes.is_empty() && self.nodes.iter().all(|slot| slot.facts.checked)
+    }
+
     pub(crate) fn mark_checked(&mut self, node: usize, checked: bool) {
         self.nodes[node].facts.checked = checked;
     }
@@ -225,10 +232,11 @@ impl<'r> World<'r> {
 
     pub(crate) fn jump(&mut self, snapshot: &Snapshot) {
         snapshot.nodes.iter().enumerate().for_each(|(node, frozen)| self.revert(node, frozen));
-        let Rest { messages, outboxes, message_bytes, used } = &snapshot.rest;
+        let Rest { messages, outboxes, message_bytes, used, interrupted_inits } = &snapshot.rest;
         self.rest.messages.clone_from(messages);
         self.rest.outboxes.clone_from(outboxes);
         (self.rest.message_bytes, self.rest.used) = (*message_bytes, *used);
+        self.rest.interrupted_inits = *interrupted_inits;
         self.residuals = Rc::clone(&snapshot.residuals);
         self.zone.clone_from(&snapshot.zone);
         self.path.clone_from(&snapshot.path);
@@ -313,6 +321,9 @@ impl<'r> World<'r> {
             (_, Event::Crash { during: None, .. }) => {
                 self.local(node).may_crash(self.rules.links) && self.may_crash(node)
             }
+            _ if self.interrupts_init(step) => {
+                self.path.len() == self.rest.interrupted_inits as usize && self.may_crash(node)
+            }
             _ if self.restarts(step) => !self.is_up(node) && self.may_restart() && self.may_crash(node),
             _ => self.is_up(node) && self.may_crash(node),
         }
@@ -354,9 +365,24 @@ impl<'r> World<'r> {
         step.sort > Sort::Timer && self.table[step].event.transition().input() == Some(Input::Restart)
     }
 
+    /// Returns whether a move that has not happened yet is a crash inside `init`.
+    pub(crate) fn interrupts_init(&self, step: Move) -> bool {
+        step.sort == Sort::Crash && self.restarts(step) && self.is_up(step.node())
+    }
+
+    /// Takes back the messages of a node's `init`, which a crash has interrupted after all.
+    pub(crate) fn interrupt_init(&mut self, node: usize) {
+        self.rest.interrupted_inits += 1;
+        self.rest.outboxes.get_mut(node).into_iter().for_each(|outbox| *outbox = Outbox::default());
+        let messages = std::mem::take(&mut self.rest.messages);
+        self.rest.message_bytes = 0;
+        messages.into_iter().filter(|message| message.from() != node).for_each(|message| self.add(message));
+    }
+
     /// Appends a move to the path, and counts it if it is a fault.
     pub(crate) fn push(&mut self, step: Move) {
-        let (crashes, restarts) = (step.sort == Sort::Crash, self.restarts(step));
+        let is_init = self.path.len() < self.rest.interrupted_inits as usize;
+        let (crashes, restarts) = (step.sort == Sort::Crash, self.restarts(step) && !is_init);
         self.rest.used = self.rest.used.and(crashes.into(), restarts.into());
         self.path.push(step);
     }
@@ -382,6 +408,7 @@ impl<'r> World<'r> {
         let locals = (0..self.len()).map(|node| Arc::new(self.local(node).clone())).collect();
         let mut state = start.assemble(locals, sent, &self.events());
         state.zone.clone_from(&self.zone);
+        state.interrupted_inits += self.rest.interrupted_inits;
         state
     }
 }

@@ -27,8 +27,7 @@ pub(super) struct Called {
 
 /// The outcome of a move that was only tried.
 pub(crate) struct Preview {
-    /// The node afterwards, if it has changed.
-    pub(crate) changed: Option<Local>,
+    pub(crate) after: Local,
     pub(crate) sends: bool,
 }
 
@@ -43,15 +42,8 @@ fn attempt(local: &mut Local, event: &Event, counts_interruptions: bool) -> Atte
             return Ok(Called { sent, persisted: false, interruptions: crash_points });
         };
         let unsaved = local.apply_unsaved(node, input)?;
-        let received = |(to, message): Sent| {
-            if to == node {
-                message.encoded().map(drop).map(|()| (to, message))
-            } else {
-                Ok((to, message.through_bytes()?))
-            }
-        };
-        let sent = unsaved.sent.into_iter().map(received).collect::<Result<_, _>>()?;
-        Ok(Called { sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
+        unsaved.sent.iter().try_for_each(|(_, message)| message.encoded().map(drop))?;
+        Ok(Called { sent: unsaved.sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
     })
 }
 
@@ -92,21 +84,36 @@ impl Walker<'_> {
         self.judge(attempt)
     }
 
+    /// Interns what a handler has sent. Decoding calls the code under test, so the watchdog still counts it as that handler.
+    pub(super) fn intern(&mut self, node: usize, sent: Vec<Sent>) -> Result<Vec<Move>, End> {
+        let mut moves = Vec::with_capacity(sent.len());
+        self.running.store(self.call_number(), Ordering::Relaxed);
+        let interned = sent.into_iter().try_for_each(|sent| {
+            self.world.table.sent(node, sent, &self.plan.rules).map(|message| moves.push(message))
+        });
+        self.running.store(0, Ordering::Relaxed);
+        interned.map(|()| moves).map_err(|error| self.unsound(&error))
+    }
+
     /// Runs a handler on a copy of its node. Returns `None` if the move cannot happen.
     pub(crate) fn preview(&mut self, step: Move) -> Result<Option<Preview>, End> {
         if !self.world.allows(step) || !self.may_call(step)? {
             return Ok(None);
         }
-        let before = self.fingerprint(step.node())?;
         self.running.store(self.call_number(), Ordering::Relaxed);
         let mut local = self.world.local(step.node()).clone();
         let attempt = attempt(&mut local, &self.world.table[step].event, false);
         self.running.store(0, Ordering::Relaxed);
-        let Some(called) = self.judge(attempt)? else { return Ok(None) };
-        let after = fingerprint(&local, &mut self.world.encoded).map_err(|error| self.unsound(&error))?;
-        let (changed, sends) = (after != before, !called.sent.is_empty());
-        self.counts.handled(step, &self.world.table, changed || sends);
-        Ok(Some(Preview { changed: changed.then_some(local), sends }))
+        Ok(self.judge(attempt)?.map(|called| Preview { after: local, sends: !called.sent.is_empty() }))
+    }
+
+    /// Returns whether the previewed move changes the bytes of its node.
+    pub(crate) fn changes(&mut self, step: Move, preview: &Preview) -> Result<bool, End> {
+        let before = self.fingerprint(step.node())?;
+        let after =
+            fingerprint(&preview.after, &mut self.world.encoded).map_err(|error| self.unsound(&error))?;
+        self.counts.handled(step, &self.world.table, after != before || preview.sends);
+        Ok(after != before)
     }
 
     /// Returns the hash of a node's bytes.
@@ -131,7 +138,7 @@ impl Walker<'_> {
     }
 
     /// Returns a number that tells the watchdog this call from the thread's others.
-    fn call_number(&self) -> u64 {
+    pub(super) fn call_number(&self) -> u64 {
         self.block << 40 | self.walked.calls
     }
 

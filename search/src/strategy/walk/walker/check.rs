@@ -1,6 +1,7 @@
 //! Evaluates the properties of a search on the steps and states of a walk.
 
 use std::rc::Rc;
+use std::sync::atomic::Ordering;
 
 use framework::linearizability::MonitorStep;
 use framework::testing::{Local, Outcome, Step, View, guard};
@@ -48,6 +49,9 @@ impl Walker<'_> {
 
     /// Checks the invariants that may have another answer than when they were last checked.
     pub(crate) fn check_invariants(&mut self) -> Result<(), End> {
+        if self.world.is_checked() {
+            return Ok(());
+        }
         if let Some(finding) = self.answers.violation(self.plan, &self.world) {
             return Err(self.found(finding));
         }
@@ -136,6 +140,19 @@ impl Walker<'_> {
         }
         let outcome = deadlock::unmet_ends(ends, &View::new(&Scene::now(&self.world)));
         Err(self.end(Verdict::Stuck { outcome }))
+    }
+
+    /// Checks for a deadlock in which handlers still choose, but no option changes anything.
+    pub(crate) fn check_behind_choices(&self) -> Result<(), End> {
+        let settings = &self.plan.settings;
+        if settings.stuck.is_none() {
+            return Ok(());
+        }
+        let (state, events) = (self.world.to_state(&self.plan.start), self.world.events());
+        self.running.store(self.call_number(), Ordering::Relaxed);
+        let is_stuck = deadlock::is_stuck(&state, &events, settings);
+        self.running.store(0, Ordering::Relaxed);
+        if is_stuck { self.check_rest() } else { Ok(()) }
     }
 
     /// Evaluates a function of the present state like a predicate, since it calls the code under test.

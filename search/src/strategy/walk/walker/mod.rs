@@ -130,6 +130,21 @@ impl<'p> Walker<'p> {
         self.jump(&Rc::clone(&self.start));
     }
 
+    /// Right after a jump to the start, lets some nodes crash inside `init`, up to `states` states in all.
+    pub(crate) fn interrupt_inits(&mut self, states: u64) -> Result<(), Stop> {
+        let plan = self.plan;
+        for crash in &plan.init_crashes {
+            let is_drawn = self.random.below(plan.init_crashes.len() + 2) == 0;
+            if is_drawn && self.walked.states < states && self.depth() < plan.deepest {
+                let step = self.world.table.of_event(crash, &plan.rules);
+                if self.world.interrupts_init(step) {
+                    self.take(step, false)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     pub(crate) fn into_walked(mut self) -> Walked {
         self.walked.tally = self.counts.tally(&self.world.table);
         self.walked.read = self.answers.take_read();
@@ -157,6 +172,7 @@ impl<'p> Walker<'p> {
             return Ok(Effects::default());
         }
         let (node, settings) = (step.node(), &self.plan.settings);
+        let is_init = self.world.interrupts_init(step);
         let interrupt = interrupt && step.sort != Sort::Crash && self.world.may_crash(node);
         let fingerprint = if self.care > Care::Fast { Some(self.fingerprint(node)?) } else { None };
         let (was_checked, timers) =
@@ -187,10 +203,12 @@ impl<'p> Walker<'p> {
             return Err(self.fault(FaultKind::Refused, problem).into());
         }
 
-        let World { table, rules, .. } = &mut self.world;
-        let mut sent: Vec<Move> =
-            called.sent.into_iter().map(|(to, message)| table.message(node, to, message, rules)).collect();
-        if !rules.links.consume() {
+        if is_init {
+            self.world.interrupt_init(node);
+        }
+
+        let mut sent = self.intern(node, called.sent)?;
+        if !self.plan.rules.links.consume() {
             framework::model::dedup(&mut sent);
         }
         let count = self.world.messages().len();
@@ -211,7 +229,7 @@ impl<'p> Walker<'p> {
             is_step || interruptible || !sent.is_empty() || !self.world.local(node).cancelled().is_empty();
         self.counts.handled(step, &self.world.table, is_effective);
         if fingerprint.is_some() && !changed {
-            self.world.mark_checked(node, was_checked);
+            self.world.mark_checked(node, was_checked && !network);
         } else if self.care == Care::Full {
             let kept = timers.saturating_sub(
                 usize::from(step.sort == Sort::Timer) + self.world.local(node).cancelled().len(),
@@ -227,7 +245,8 @@ impl<'p> Walker<'p> {
             self.walked.depth = self.walked.depth.max(self.depth());
             self.walked.digest = mix(self.walked.digest, self.world.table[step].hash);
             self.walked.varied[node] |= changed || fingerprint.is_none();
-            if let Some(before) = before.as_ref().filter(|_| is_watched) {
+            // A node whose `init` is interrupted was never in the state before this step.
+            if let Some(before) = before.as_ref().filter(|_| is_watched && !is_init) {
                 let messages = replaced.as_deref().unwrap_or_else(|| &self.world.messages()[..count]);
                 self.check_step(step, before.local(), messages, network)?;
             }
