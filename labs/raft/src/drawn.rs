@@ -2,32 +2,52 @@
 
 use framework::testing::LabOptions;
 
-/// The sizes of groups, in turn.
-const SIZES: [u16; 7] = [3, 2, 3, 5, 1, 3, 4];
-
-/// The numbers of initial members and of spare servers while members change, in turn.
-const CHANGING: [(u16, u16); 7] = [(1, 2), (3, 1), (2, 1), (1, 1), (3, 2), (3, 0), (2, 2)];
-
-/// The parts whose features the systems exercise, in turn.
-const PARTS: [u8; 9] = [3, 8, 5, 7, 4, 8, 6, 2, 8];
+/// The systems in turn: the part whose feature each exercises, its initial members and its spare servers. The first ones get the longest
+/// searches, so they differ most.
+const SYSTEMS: [(u8, u16, u16); 19] = [
+    (4, 3, 0),
+    (8, 3, 1),
+    (5, 3, 0),
+    (7, 3, 0),
+    (8, 1, 2),
+    (6, 3, 0),
+    (3, 5, 0),
+    (8, 3, 0),
+    (4, 1, 0),
+    (8, 2, 2),
+    (7, 3, 0),
+    (8, 3, 2),
+    (3, 3, 0),
+    (7, 2, 0),
+    (8, 1, 1),
+    (5, 4, 0),
+    (2, 5, 0),
+    (8, 2, 1),
+    (7, 5, 0),
+];
 
 /// Returns a random number below its argument.
 type Below<'a> = &'a mut dyn FnMut(usize) -> usize;
 
 /// Draws the options of a system. The feature of its part is always on, and those of earlier parts half of the time.
 pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Vec<(&'static str, String)> {
-    let part = PARTS[number % PARTS.len()];
+    let (part, mut members, spare) = SYSTEMS[number % SYSTEMS.len()];
+    if number >= SYSTEMS.len() && part < 8 && below(2) == 0 {
+        members = [1, 2, 3, 3, 4, 5][below(6)];
+    }
     let mut has = |feature: u8| part == feature || part > feature && below(2) == 0;
     let (crashes, snapshots, read_index, stable) = (has(4), has(5), has(6), has(7));
-    let (members, spare) =
-        if part == 8 { CHANGING[number % CHANGING.len()] } else { (SIZES[number % SIZES.len()], 0) };
     let members = given.servers.unwrap_or(members);
     let servers = members.saturating_add(given.own("spare").ok().filter(|spare| *spare > 0).unwrap_or(spare));
-    let admin = match part {
-        7 => (0..below(3)).map(|_| format!("TRANSFER:{}", 1 + below(members.into()))).collect(),
-        8 if servers > 1 => drawn_changes(below, members, servers, stable),
+    let admins: Vec<Vec<String>> = match part {
+        7 => vec![(0..below(3)).map(|_| format!("TRANSFER:{}", 1 + below(members.into()))).collect()],
+        // A second administrator does not wait for the first one's change.
+        8 if servers > 1 => (0..[1, 1, 2][below(3)])
+            .map(|admin| drawn_changes(below, members, servers, stable && admin == 0))
+            .collect(),
         _ => Vec::new(),
     };
+    let admin = Vec::from_iter(admins.iter().map(|commands| commands.join(";"))).join("|");
     let clients = match part {
         2 => 0,
         8 if !read_index => below(2),
@@ -44,7 +64,7 @@ pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Ve
     let optional = [
         (clients > 0, "workload", workload.to_owned()),
         (servers > members, "spare", (servers - members).to_string()),
-        (!admin.is_empty(), "admin", admin.join(";")),
+        (!admin.is_empty(), "admin", admin),
         (crashes, "crashes", if servers == 1 { "2" } else { "6" }.to_owned()),
         (snapshots, "snapshot-every", [1, 2, 2, 3][below(4)].to_string()),
         (stable || part > 3 && below(4) == 0, "noop", "true".to_owned()),

@@ -3,8 +3,8 @@
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
-    AnyNode, Bound, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate, Scenario,
-    StepPredicate, Summary, System,
+    AnyNode, Bound, CommandParser, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate,
+    Scenario, StepPredicate, Summary, System,
 };
 use framework::{Address, Node};
 
@@ -16,8 +16,9 @@ use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{
-    Group, durable_state_is_current, durable_state_survives, lease_guidance, lease_reads_are_current,
-    matching_entries_stay, new_voters_have_caught_up, pre_votes_keep_the_term, some_leader, term_above,
+    Group, changes_happen_once, durable_state_is_current, durable_state_survives, handover_stops_commands,
+    lease_guidance, lease_reads_are_current, matching_entries_stay, new_voters_have_caught_up,
+    pre_votes_keep_the_term, snapshot_is_persisted, some_leader, term_above,
 };
 use crate::server::RaftServer;
 
@@ -57,7 +58,7 @@ impl Lab for Raft {
             LabOption {
                 name: "admin",
                 help: "The commands of an administrator, such as \"LEARN:4;CHANGE:1,2,4\"; also RETAIN:1,2, FORGET:4, \
-                       TRANSFER:2, CONFIG (parts 7 and 8)",
+                       TRANSFER:2, CONFIG; a | begins those of another administrator (parts 7 and 8)",
                 default: "",
             },
             LabOption {
@@ -148,8 +149,7 @@ impl Lab for Raft {
         let group: Group<RaftServer> = Group::of(system).with_members(members);
         let has_clients = group.addresses().count() < system.len();
         let admin = options.own.get("admin").map_or("", String::as_str);
-        let members_stay = admin.split(';').all(|command| command.is_empty() || command.contains("TRANSFER"));
-        match (has_clients, members_stay && options.own("check-quorum") == Ok(true)) {
+        match (has_clients, members_stay(admin) && options.own("check-quorum") == Ok(true)) {
             (true, true) => group.stable_guidance(),
             (true, false) => group.guidance(),
             (false, _) => group.election_guidance(),
@@ -199,8 +199,11 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
     let Some(count) = members.checked_add(spare) else {
         return Err(format!("{members} servers and {spare} spare ones are too many"));
     };
-    let administrator = AdminParser::workload(&options.own::<String>("admin")?, count)?;
-    if spare > 0 && administrator.is_none() {
+    let admin = options.own::<String>("admin")?;
+    let administrators = admin.split('|').filter_map(|text| AdminParser::workload(text, count).transpose());
+    let administrators = administrators.collect::<Result<Vec<_>, _>>()?;
+    let changes = !administrators.is_empty();
+    if spare > 0 && !changes {
         return Err(
             "the spare servers are never added; give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like".to_owned()
         );
@@ -208,13 +211,12 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
     // Elections need no clients.
     let (LabClients { workloads, invariants, monitors }, goal) = if options.clients == Some(0) {
         let none = LabClients { workloads: Vec::new(), invariants: Vec::new(), monitors: Vec::new() };
-        (none, if administrator.is_some() { clients_done() } else { some_leader::<D::Server>() })
+        (none, if changes { clients_done() } else { some_leader::<D::Server>() })
     } else {
         (LabClients::of(options)?, clients_done())
     };
-    let mut system = System::new();
+    let (mut system, asked) = (System::new(), asked(options, changes)?);
     let build = |system: &mut System| {
-        let asked = asked(options, administrator.is_some())?;
         let servers =
             add_servers(system, design, members, count, &asked).map_err(|error| error.to_string())?;
         for (address, workload) in workloads {
@@ -222,29 +224,47 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
                 .add_client(address, design.client(&servers), workload)
                 .map_err(|error| error.to_string())?;
         }
-        let changes = administrator.is_some();
-        if let Some(workload) = administrator {
+        for (number, workload) in (1..).zip(administrators) {
+            let address =
+                if number == 1 { Address::named("admin") } else { Address::numbered("admin", number) };
             system
-                .add_client(Address::named("admin"), design.admin(&servers), workload)
+                .add_client(address, design.admin(&servers), workload)
                 .map_err(|error| error.to_string())?;
         }
-        Ok::<bool, String>(changes)
+        Ok::<(), String>(())
     };
-    let changes = build(&mut system)?;
+    build(&mut system)?;
     let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));
     let mut invariants = [group.invariants(), invariants].concat();
     if changes {
         invariants.extend(group.membership_invariants());
+        let commands = commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?;
+        invariants.push(changes_happen_once(&group, commands));
     }
-    let mut step_invariants =
-        if options.own::<bool>("steps")? { step_invariants(&group, changes) } else { Vec::new() };
-    match (options.own::<bool>("durable")?, options.own::<bool>("pipelining")?) {
-        (true, false) => invariants.push(durable_state_is_current(&group)),
+    let steps = options.own::<bool>("steps")?;
+    let mut step_invariants = if steps { step_invariants(&group, changes) } else { Vec::new() };
+    if steps && changes && members_stay(&admin) && !asked.pipelining {
+        step_invariants.push(handover_stops_commands::<D::Server>());
+    }
+    match (options.own::<bool>("durable")?, asked.pipelining) {
+        (true, false) => {
+            invariants.push(durable_state_is_current(&group));
+            invariants.extend(asked.snapshot_every.map(|_| snapshot_is_persisted(&group)));
+        }
         // A leader saves entries late. What a crash may not take is the same.
         (true, true) if step_invariants.is_empty() => step_invariants.push(durable_state_survives(&group)),
         _ => {}
     }
     Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
+}
+
+/// Returns the commands of all administrators in the value of `--admin`.
+fn commands(admin: &str) -> impl Iterator<Item = &str> {
+    admin.split([';', '|']).map(str::trim).filter(|command| !command.is_empty())
+}
+
+fn members_stay(admin: &str) -> bool {
+    commands(admin).all(|command| command.starts_with("TRANSFER"))
 }
 
 /// Returns all properties of steps, for a system with or without an `administrator`.
@@ -403,6 +423,7 @@ mod tests {
         let scenario = with("1", "LEARN:4; CHANGE:1,2,4").unwrap();
         assert_eq!(scenario.system.len(), 6);
         assert!(names(&scenario).0.contains(&"voters change by joint consensus"));
+        assert_eq!(with("1", "LEARN:4 | CHANGE:1,2|").unwrap().system.len(), 7);
         let refusal = |spare: &str, admin: &str| with(spare, admin).unwrap_err();
         insta::assert_snapshot!(refusal("1", ""), @"the spare servers are never added; give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like");
         insta::assert_snapshot!(refusal("0", "LEARN:4"), @"`--admin LEARN:4` names server4, but there are 3 servers; give more with `--spare`");
