@@ -234,7 +234,8 @@ fn search_all<D: Design + Default>(
 ) -> Result<Reached, Failed> {
     let start = setup.start(search)?;
     search.invariant(results_ok());
-    let done = search.stage(goal).goal(clients_done()).from(&start)?;
+    // A server that only counts its timeouts would spend the budget on one endless path.
+    let done = search.stage(goal).max_depth(200).goal(clients_done()).from(&start)?;
     search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
     Ok(done)
 }
