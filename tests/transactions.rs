@@ -26,7 +26,7 @@ pub(crate) fn part<D: Design>() -> Part {
             .hint("\"Two phases\" in labs/shardedstore/docs/transactions.md"),
     ))
     .section(WITHOUT_SCENARIO)
-    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, true>).points(20).states(440_000))
+    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, true>).points(20).states(220_000))
 }
 
 /// Adds tests to a part.

@@ -21,8 +21,12 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
 ) -> Result<Reached, Failed> {
     search.guided(|search, random, number| {
         let servers = SIZES[number % SIZES.len()];
-        // What a crash loses shows in small groups.
-        let steps = if CRASHES > 0 && servers > 3 { 4_000 } else { u64::MAX };
+        // What a crash loses shows in small groups. Without crashes, the deepest bugs need five servers.
+        let steps = match (CRASHES, servers) {
+            (0, ..5) => 16_000,
+            (1.., 4..) => 4_000,
+            _ => u64::MAX,
+        };
         // Large groups are there for their many majorities, which short logs leave the most steps for.
         let (clients, length) = if servers == 5 { (2, 1) } else { random.pick(&[(2, 3), (3, 2)]) };
         let setup = Setup::<D>::new(servers, drawn_workloads(random, clients, length, 60))?;
