@@ -168,7 +168,7 @@ impl VariantServer {
         let mut out = Vec::new();
         let waited = matches!(self.phase, Phase::Follower { .. });
         handler(self, &mut out);
-        if self.variant.quirk == Quirk::ResetsTimer {
+        if self.variant.quirk.includes(Quirk::ResetsTimer) {
             self.reset_timer(waited, ctx);
         }
         if self.variant.save_commit {
@@ -259,7 +259,7 @@ impl Node for VariantServer {
     const CHOOSES: bool = true;
 
     fn init(&mut self, ctx: &mut Context<Message, Timer>) {
-        if self.variant.quirk == Quirk::ChoosesTimeout {
+        if self.variant.quirk.includes(Quirk::ChoosesTimeout) {
             self.phase = Phase::Follower { missed: ctx.choose(0..PATIENCE) };
         }
         ctx.set_timer(Timer::Tick, TICK);
@@ -317,7 +317,7 @@ impl Node for VariantServer {
         }
         ctx.set_timer(Timer::Tick, TICK);
         self.run(ctx, |server, out| {
-            if server.variant.quirk == Quirk::AppliesOnTick {
+            if server.variant.quirk.includes(Quirk::AppliesOnTick) {
                 server.apply(out);
             }
             match &mut server.phase {

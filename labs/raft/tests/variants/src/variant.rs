@@ -222,6 +222,16 @@ pub enum Quirk {
     ChoosesTimeout,
     /// A follower has the paper's election timer: it resets it on every contact, and campaigns when it fires.
     ResetsTimer,
+    /// The previous three together.
+    AllTimed,
+}
+
+impl Quirk {
+    pub(crate) fn includes(self, other: Self) -> bool {
+        self == other
+            || self == Self::AllTimed
+                && matches!(other, Self::AppliesOnTick | Self::ChoosesTimeout | Self::ResetsTimer)
+    }
 }
 
 /// Mistakes: a design with one of these is wrong.

@@ -86,7 +86,7 @@ impl VariantServer {
     }
 
     pub(super) fn apply_as_follower(&mut self, out: &mut Out) {
-        if self.variant.quirk != Quirk::AppliesOnTick {
+        if !self.variant.quirk.includes(Quirk::AppliesOnTick) {
             self.apply(out);
         }
     }
