@@ -22,7 +22,7 @@ fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address) -> bool) -
 
 /// Returns all configurations in a log with the indexes of their entries, from the newest back. That of the snapshot is the
 /// last, with the index before the log, unless the server has kept its entry although the snapshot covers it.
-pub(crate) fn configurations<N: Inspect>(node: &N) -> impl Iterator<Item = (u64, &Configuration)> {
+pub(crate) fn configurations<N: Inspect + ?Sized>(node: &N) -> impl Iterator<Item = (u64, &Configuration)> {
     let entries = (node.first_index()..=node.last_index()).rev().filter_map(|index| {
         let EntryKind::Configuration(configuration) = node.entry(index)?.kind else { return None };
         Some((index, configuration))

@@ -93,13 +93,15 @@ pub fn snapshots_agree<N: Node + Inspect>() -> Predicate {
         if second.commit_index() < index {
             return Outcome::holds();
         }
+        // Either server may be the wrong one.
+        let source = if second.entry(index).is_some() { "log" } else { "snapshot" };
         if let Some(other) = term_at(second, index).filter(|other| *other != term) {
             return Outcome::fails(format!(
                 "the snapshot of {a} ends at index {index} with term {term}, but {b} has committed an entry of term {other} \
                  there"
             ))
             .blaming(a, "snapshot")
-            .blaming(b, "log");
+            .blaming(b, source);
         }
         match newest_up_to(second, index) {
             Some(newest) if newest != snapshot.configuration => {
@@ -113,7 +115,7 @@ pub fn snapshots_agree<N: Node + Inspect>() -> Predicate {
                     text(newest)
                 ))
                 .blaming(a, "snapshot")
-                .blaming(b, "log")
+                .blaming(b, source)
             }
             _ => Outcome::holds(),
         }

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clientserver::{KvCommand, KvResponse};
+use clientserver::{KvCommand, KvResponse, KvStore};
 use framework::testing::{Outcome, Predicate, encode};
 use framework::{Address, Application, Node};
 
-use crate::inspect::{EntryKind, Inspect};
+use crate::inspect::{EntryKind, EntryView, Inspect};
 
 /// A store is the result of the applied entries, each command executed once and in the order of the log.
 ///
@@ -17,45 +17,52 @@ pub fn store_matches_log<N: Node + Inspect>() -> Predicate {
         if node.first_index() > 1 {
             return Outcome::holds();
         }
-        let mut expected: BTreeMap<&str, String> = BTreeMap::new();
-        let mut latest: BTreeMap<Address, u64> = BTreeMap::new();
-        let mut keys: BTreeSet<&str> = BTreeSet::new();
-        for entry in (1..=node.last_applied()).filter_map(|index| node.entry(index)) {
-            let EntryKind::Command(command) = entry.kind else { continue };
-            keys.insert(command.command.key());
-            if latest.get(&command.client).is_some_and(|latest| command.sequence <= *latest) {
-                continue;
+        let mut applied = (1..=node.last_applied()).filter_map(|index| node.entry(index));
+        let Some(wrong) = wrong_value(&mut applied, node.store()) else { return Outcome::holds() };
+        Outcome::fails(format!(
+            "{server} has applied its log up to index {}, which {wrong}",
+            node.last_applied()
+        ))
+        .blaming(server, "application")
+        .blaming(server, "log")
+    })
+}
+
+/// Describes the first key whose value in a store is not the result of these entries.
+pub(super) fn wrong_value(
+    entries: &mut dyn Iterator<Item = EntryView<'_>>,
+    store: &KvStore,
+) -> Option<String> {
+    let mut expected: BTreeMap<&str, String> = BTreeMap::new();
+    let mut latest: BTreeMap<Address, u64> = BTreeMap::new();
+    let mut keys: BTreeSet<&str> = BTreeSet::new();
+    for entry in entries {
+        let EntryKind::Command(command) = entry.kind else { continue };
+        keys.insert(command.command.key());
+        if latest.get(&command.client).is_some_and(|latest| command.sequence <= *latest) {
+            continue;
+        }
+        latest.insert(command.client, command.sequence);
+        match &command.command {
+            KvCommand::Get { .. } => {}
+            KvCommand::Put { key, value } => {
+                expected.insert(key, value.clone());
             }
-            latest.insert(command.client, command.sequence);
-            match &command.command {
-                KvCommand::Get { .. } => {}
-                KvCommand::Put { key, value } => {
-                    expected.insert(key, value.clone());
-                }
-                KvCommand::Append { key, value } => {
-                    expected.entry(key).or_default().push_str(value);
-                }
+            KvCommand::Append { key, value } => {
+                expected.entry(key).or_default().push_str(value);
             }
         }
-        let mut store = node.store().clone();
-        for key in keys {
-            let found = match store.execute(&KvCommand::Get { key: key.to_owned() }) {
-                KvResponse::GetResult { value } => Some(value),
-                _ => None,
-            };
-            if found.as_ref() != expected.get(key) {
-                let text = |value: Option<&String>| value.map_or("no value".to_owned(), |v| format!("`{v}`"));
-                return Outcome::fails(format!(
-                    "{server} has applied its log up to index {}, which gives `{key}` {}, but its store has {}",
-                    node.last_applied(),
-                    text(expected.get(key)),
-                    text(found.as_ref())
-                ))
-                .blaming(server, "application")
-                .blaming(server, "log");
-            }
-        }
-        Outcome::holds()
+    }
+    let mut store = store.clone();
+    keys.into_iter().find_map(|key| {
+        let found = match store.execute(&KvCommand::Get { key: key.to_owned() }) {
+            KvResponse::GetResult { value } => Some(value),
+            _ => None,
+        };
+        let text = |value: Option<&String>| value.map_or("no value".to_owned(), |v| format!("`{v}`"));
+        (found.as_ref() != expected.get(key)).then(|| {
+            format!("gives `{key}` {}, but its store has {}", text(expected.get(key)), text(found.as_ref()))
+        })
     })
 }
 

@@ -6,7 +6,7 @@ use libtest_mimic::{Failed, Trial};
 use crate::judge::{Only, run};
 
 /// The designs with the mistakes, each with a test that fails because of it.
-const MISTAKES: [(&str, &str, &str); 10] = [
+const MISTAKES: [(&str, &str, &str); 15] = [
     ("naive+CountsOldVotes", "part2", "t13_search_stale_votes"),
     ("naive+AnswersEarly", "part3", "t14_search_two_commands"),
     ("naive+CountsOldTerms", "part3", "t17_search_figure8_counted"),
@@ -17,6 +17,11 @@ const MISTAKES: [(&str, &str, &str); 10] = [
     ("naive+AnswersOnce", "part3", "t12_unreliable_constant_repartition"),
     ("naive+SavesLate", "part4", "t07_search_vote_survives_crash"),
     ("naive+LosesVote", "part4", "t08_search_one_leader_a_term"),
+    ("naive+KeepsTail", "part5", "t12_search_conflicting_tail"),
+    ("batching+ReadsTooEarly", "part6", "t06_search_new_leader"),
+    ("batching+AsksForNothing", "part7", "t07_search_prevote_keeps_term"),
+    ("etcd-like+StandsTooEarly", "part7", "t12_search_transfer"),
+    ("naive+TellsEarly", "part8", "t45_search_administrators_are_told"),
 ];
 
 /// A trial for each mistake.

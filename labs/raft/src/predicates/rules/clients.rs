@@ -6,6 +6,7 @@ use framework::testing::predicate::Breach;
 
 use super::Servers;
 use crate::inspect::{EntryKind, Inspect, Role};
+use crate::predicates::term_at;
 
 /// A reply that a client has accepted.
 struct Answer {
@@ -43,6 +44,11 @@ fn answer(servers: &Servers<'_, '_>, number: usize) -> Option<Answer> {
 
 pub(super) fn reply_is_fresh(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let Answer { client, sequence, asked, replied, .. } = answer(servers, number)?;
+    if servers.path.after(number).worker(client)?.result_count() as u64 > sequence {
+        let reason =
+            format!("{client} has a result of its command {} before any reply to it (§8)", sequence + 1);
+        return Some(Breach::at(number, reason));
+    }
     let reason = format!(
         "{client} accepted for its command {sequence} a reply that was sent before that command (§8)"
     );
@@ -50,12 +56,13 @@ pub(super) fn reply_is_fresh(servers: &Servers<'_, '_>, number: usize) -> Option
 }
 
 pub(super) fn write_is_committed(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Answer { client, sequence, command, server, replied, .. } = answer(servers, number)?;
-    if matches!(command?, KvCommand::Get { .. }) || replied == 0 {
+    let Answer { client, sequence, command, server, asked, replied } = answer(servers, number)?;
+    if matches!(command?, KvCommand::Get { .. }) || replied <= asked {
         return None;
     }
     // A server that crashed in that step, or a snapshot, may hide the commit.
-    servers.at(replied, server)?;
+    // One server alone may answer without a log: part 1.
+    servers.at(replied, server).filter(|state| state.last_index() > 0 || servers.addresses.len() > 1)?;
     let may_have_committed = |state: &dyn Inspect| {
         let is_command = |index| {
             matches!(state.entry(index).map(|entry| entry.kind),
@@ -68,9 +75,10 @@ pub(super) fn write_is_committed(servers: &Servers<'_, '_>, number: usize) -> Op
 }
 
 pub(super) fn read_is_current(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Answer { client, command, server, asked, replied, .. } = answer(servers, number)?;
-    let KvCommand::Get { .. } = command? else { return None };
-    let mut state = servers.at(replied, server).filter(|_| replied > 0)?;
+    let answer =
+        answer(servers, number).filter(|answer| matches!(answer.command, Some(KvCommand::Get { .. })))?;
+    let Answer { client, server, asked, replied, .. } = answer;
+    let mut state = servers.at(replied, server).filter(|_| replied > asked)?;
     // A follower may pass on the leader's reply.
     if let Some(sender) = servers.sender(replied).filter(|_| state.role() != Role::Leader) {
         state = std::cmp::max_by_key(state, sender.state?, |state| state.last_applied());
@@ -87,5 +95,37 @@ pub(super) fn read_is_current(servers: &Servers<'_, '_>, number: usize) -> Optio
         "{server} answered a read of {client} with its log applied up to index {applied}, although a write at index \
          {committed} was committed before the read began (§8)"
     );
-    (applied < committed).then(|| Breach::at(replied, reason))
+    (applied < committed)
+        .then(|| false_assurance(servers, &answer).unwrap_or_else(|| Breach::at(replied, reason)))
+}
+
+/// The step before the reply in which the leader came to trust its store for a stale read, if there is one.
+fn false_assurance(servers: &Servers<'_, '_>, answer: &Answer) -> Option<Breach> {
+    let (path, &Answer { client, server, asked, replied, .. }) = (servers.path, answer);
+    let leader = servers.at(replied, server).filter(|state| state.role() == Role::Leader)?;
+    let term = leader.current_term();
+    let counts = |at: &usize| *at > asked && (*at == replied || path.changed(*at));
+    let mut steps = path.events_at(server, replied).filter(counts);
+    let arrived = steps.find(|at| {
+        path.received(*at).is_some_and(|(request, sent)| request.from == client && sent >= asked)
+    })?;
+    if term_at(leader, leader.commit_index()) != Some(term) {
+        let reason = format!(
+            "{server} accepted a read of {client}, and answered it in event {replied}, before it had committed an entry of its \
+             term (§8)"
+        );
+        return Some(Breach::at(arrived, reason));
+    }
+    steps.find_map(|at| {
+        let sender = servers.sender(at)?;
+        let (from, theirs) = (sender.address, sender.state?.current_term());
+        let when = if sender.number < asked {
+            "before the read began".to_owned()
+        } else {
+            (theirs != term).then(|| format!("in term {theirs}"))?
+        };
+        let reason =
+            format!("{server} confirmed a read of {client} with a message that {from} sent {when} (§8)");
+        Some(Breach::at(at, reason))
+    })
 }

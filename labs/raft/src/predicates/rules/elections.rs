@@ -1,34 +1,13 @@
-//! Rules about terms, votes and victories.
+//! Rules about votes and victories.
 
 use std::collections::BTreeSet;
 
 use framework::Address;
 use framework::testing::predicate::Breach;
 
-use super::{Change, Sender, Servers, names};
+use super::{Change, Sender, Servers, log_end, names, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
-use crate::predicates::term_at;
-
-/// A server enters a term by campaigning in it, or by hearing from a server that has reached it.
-pub(super) fn term_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Change { server, before, after, .. } = servers.change(number)?;
-    let (old, new) = (before.current_term(), after.current_term());
-    if new <= old || (new == old + 1 && after.voted_for() == Some(server)) {
-        return None;
-    }
-    let sender = servers.sender(number)?;
-    let theirs = sender.state?.current_term();
-    // A request to take over may bring a term and start the election for the next.
-    let campaigns = new == theirs + 1 && after.voted_for() == Some(server);
-    (theirs < new && !campaigns).then(|| {
-        let reason = format!(
-            "{server} moved to term {new} on a message that {} sent in term {theirs} (§5.1; dissertation §9.6)",
-            sender.address
-        );
-        Breach::at(number, reason).or_sender(sender.number)
-    })
-}
 
 /// The step and the candidate as it was when it asked, if the step grants a vote.
 fn vote<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>, &'a dyn Inspect)> {
@@ -49,18 +28,65 @@ pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Optio
     (term != theirs).then(|| Breach::at(number, reason))
 }
 
+/// If the request of this event misstates its candidate's log: the first request that does.
+fn false_request(servers: &Servers<'_, '_>, request: &Sender<'_>) -> Option<Breach> {
+    let misstates = |number: usize| {
+        let Change { server, before, after, .. } = servers.change(number)?;
+        let (term, (last_term, index)) = (after.current_term(), log_end(after)?);
+        let starts = after.role() == Role::Candidate && before.current_term() < term;
+        let sent = starts.then(|| servers.sent(number))?;
+        let message =
+            sent.iter().find(|sent| sent.message.kind() == request.envelope.message.kind())?.message.value();
+        // A log with an artificial first entry may send its length.
+        let is_true = [index, index + 1]
+            .iter()
+            .any(|end| values::has_numbers(&message, &[term, last_term, *end]))
+            && values::named(&message, &["last_log_term", "last_term"]).is_none_or(|said| said == last_term);
+        let reason = format!(
+            "the log of {server} ends at index {index} with term {last_term}, but its request for votes says otherwise (§5.4.1)"
+        );
+        (!is_true).then(|| Breach::at(number, reason))
+    };
+    misstates(request.number)?;
+    (1..=request.number).find_map(misstates)
+}
+
+fn compared(server: Address, (own, theirs): ((u64, u64), (u64, u64))) -> String {
+    format!(
+        "it ended at index {} with term {}, and {server}'s at index {} with term {}",
+        theirs.1, theirs.0, own.1, own.0
+    )
+}
+
 pub(super) fn vote_is_up_to_date(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (Change { server, before, .. }, sender, candidate) = vote(servers, number)?;
-    let end = |server: &dyn Inspect| Some((term_at(server, server.last_index())?, server.last_index()));
-    let (own, theirs) = (end(before)?, end(candidate)?);
-    (theirs < own).then(|| {
-        let reason = format!(
-            "{server} voted for {}, whose log was behind its own (§5.4.1): it ended at index {} with term {}, and \
-             {server}'s at index {} with term {}",
-            sender.address, theirs.1, theirs.0, own.1, own.0
-        );
-        Breach::at(number, reason).or_sender(sender.number)
-    })
+    let ends = Some((log_end(before)?, log_end(candidate)?)).filter(|(own, theirs)| theirs < own)?;
+    let reason = format!(
+        "{server} voted for {}, whose log was behind its own (§5.4.1): {}",
+        sender.address,
+        compared(server, ends)
+    );
+    false_request(servers, &sender).or(Some(Breach::at(number, reason)))
+}
+
+/// Only a request that brings a new term is judged: in its present term, a server may know a leader.
+pub(super) fn vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (Change { server, before, after, .. }, sender) = (servers.change(number)?, servers.sender(number)?);
+    let (start, term) = (servers.change(sender.number)?, after.current_term());
+    let is_request = start.after.role() == Role::Candidate
+        && start.before.current_term() < term
+        && start.after.current_term() == term;
+    if !is_request || before.current_term() == term || after.voted_for().is_some() {
+        return None;
+    }
+    let ends = Some((log_end(before)?, log_end(start.after)?)).filter(|(own, theirs)| theirs >= own)?;
+    let reason = format!(
+        "{server} recorded no vote for {}, the first to ask in term {term}, whose log was not behind its own (§5.2): {}",
+        sender.address,
+        compared(server, ends)
+    );
+    let is_final = servers.never(number, &|later, _| later.voted_for() == Some(sender.address));
+    is_final.then(|| false_request(servers, &sender).unwrap_or_else(|| Breach::at(number, reason)))
 }
 
 /// The step and the votes that have reached the server, if the step makes it leader without a majority.
@@ -81,22 +107,38 @@ fn usurpation<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a
     (!is_elected).then_some((change, votes))
 }
 
-pub(super) fn counts_own_term(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let (change, votes) = usurpation(servers, number)?;
-    let term = change.after.current_term();
-    servers.heard(&change).into_iter().find_map(|(at, sender)| {
-        let theirs = sender.state?.current_term();
-        let before = servers.at(at - 1, change.server)?;
-        let was_candidate = before.role() == Role::Candidate && before.current_term() == term;
-        (was_candidate && theirs < term && !votes.contains(&sender.address) && servers.path.changed(at)).then(
-            || {
-                let reason = format!(
-                    "{}, candidate in term {term}, counted a message that {} sent in term {theirs} (§5.2)",
-                    change.server, sender.address
-                );
-                Breach::at(at, reason)
-            },
-        )
+/// Blames the first step in which a leader without a majority counted something that was no vote.
+pub(super) fn counts_only_votes(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (Change { server, after, .. }, votes) = usurpation(servers, number)?;
+    let (path, term) = (servers.path, after.current_term());
+    let stands = |at: usize| {
+        servers.at(at, server).is_some_and(|own| own.role() == Role::Candidate && own.current_term() == term)
+    };
+    let counts = |at, voter| servers.fields(at).is_some_and(|own| values::counts_vote(&own, voter));
+    let start = path.events_at(server, number).find(|at| stands(*at))?;
+    if let Some(other) = servers.addresses.iter().find(|other| **other != server && counts(start, **other)) {
+        return Some(Breach::at(start, format!("{server} began term {term} with a vote of {other} (§5.2)")));
+    }
+    path.events_at(server, number).filter(|at| stands(at - 1) && path.changed(*at)).find_map(|at| {
+        let sender = servers.sender(at)?;
+        let (from, theirs) = (sender.address, sender.state?.current_term());
+        let is_repeated = || {
+            let mut earlier = path.events_at(server, at - 1).filter(|at| stands(at - 1));
+            earlier.any(|at| servers.sender(at).is_some_and(|other| other.envelope == sender.envelope))
+        };
+        let is_vote = sender.state?.voted_for() == Some(server);
+        let (at, deed) = match sender.grants() {
+            _ if theirs < term => (at, format!("counted a message that {from} sent in term {theirs}")),
+            _ if votes.contains(&from) && is_repeated() => (at, format!("counted the vote of {from} again")),
+            Some(false) if !is_vote && (at == number || counts(at, from)) => {
+                (at, format!("counted a refusal of {from}"))
+            }
+            Some(true) if !is_vote => {
+                (sender.number, format!("is promised a vote that {from} does not record"))
+            }
+            _ => return None,
+        };
+        Some(Breach::at(at, format!("{server}, candidate in term {term}, {deed} (§5.2)")))
     })
 }
 

@@ -1,29 +1,42 @@
 //! The rules that name the first wrong step of a counterexample. They decide no points.
 //!
-//! Messages are a solution's own, so a rule judges a step by what the sender of its message knew when it sent it.
+//! Messages are a solution's own, so a rule judges a step by what the sender of its message knew when it sent it. Where
+//! that leaves the sender and the receiver as suspects, the message's fields decide between them (`values`).
 
+mod campaigns;
 mod clients;
+mod commits;
 mod elections;
 mod logs;
+mod membership;
+mod probe;
+mod progress;
 mod restarts;
+mod snapshots;
+mod terms;
+mod values;
 
-use framework::testing::View;
+use std::collections::BTreeSet;
+
 use framework::testing::predicate::{Breach, Execution, Rule};
+use framework::testing::{Envelope, Value, View};
 use framework::{Address, Node};
 
 use crate::configuration::Configuration;
-use crate::inspect::Inspect;
-use crate::predicates::{self as p, Group};
+use crate::inspect::{Inspect, Role};
+use crate::predicates::{self as p, Group, term_at};
+use probe::Server;
 
 /// A path, whose servers are seen through [`Inspect`] alone: the rules are compiled once for all designs.
 struct Servers<'p, 'a> {
     path: &'p Execution<'a>,
-    look: for<'v> fn(&View<'v>, Address) -> Option<&'v dyn Inspect>,
+    look: for<'v> fn(&View<'v>, Address) -> Option<&'v dyn Server>,
     addresses: &'p [Address],
     bootstrap: &'p Configuration,
 }
 
 /// One event at a server that is up before and after it.
+#[derive(Clone, Copy)]
 struct Change<'a> {
     number: usize,
     server: Address,
@@ -37,12 +50,20 @@ struct Sender<'a> {
     address: Address,
     /// `None` if it crashed in that event.
     state: Option<&'a dyn Inspect>,
+    envelope: &'a Envelope,
+}
+
+impl Sender<'_> {
+    /// Whether the message says yes, as far as its fields show.
+    fn grants(&self) -> Option<bool> {
+        values::grants(&self.envelope.message.value())
+    }
 }
 
 impl<'a> Servers<'_, 'a> {
     /// A server after an event, if it is up.
     fn at(&self, number: usize, server: Address) -> Option<&'a dyn Inspect> {
-        (self.look)(self.path.after(number), server)
+        Some((self.look)(self.path.after(number), server)?)
     }
 
     /// The states that all servers have had up to an event, the latest first.
@@ -51,7 +72,7 @@ impl<'a> Servers<'_, 'a> {
     }
 
     fn change(&self, number: usize) -> Option<Change<'a>> {
-        let server = self.path.event(number).node();
+        let server = (number > 0).then(|| self.path.event(number).node())?;
         Some(Change { number, server, before: self.at(number - 1, server)?, after: self.at(number, server)? })
     }
 
@@ -63,6 +84,7 @@ impl<'a> Servers<'_, 'a> {
             number,
             address,
             state: self.at(number, address),
+            envelope,
         })
     }
 
@@ -75,10 +97,62 @@ impl<'a> Servers<'_, 'a> {
         events.filter_map(|number| Some((number, self.sender(number)?))).collect()
     }
 
+    /// The messages that an event sent for the first time.
+    fn sent(&self, number: usize) -> Vec<Envelope> {
+        let node = self.path.event(number).node();
+        let own = |number: usize| {
+            self.path.after(number).envelopes().into_iter().filter(move |sent| sent.from == node)
+        };
+        let old: BTreeSet<Envelope> = own(number - 1).collect();
+        own(number).filter(|sent| !old.contains(sent)).collect()
+    }
+
+    /// The fields of an event's node after it.
+    fn fields(&self, number: usize) -> Option<Value> {
+        Some(self.path.after(number).any_node(self.path.event(number).node())?.value())
+    }
+
+    /// The sender's term, if an event's message is a request of a leader: one that would bring a new server into that term.
+    fn leader_term(&self, number: usize) -> Option<u64> {
+        let sender = self.sender(number)?;
+        let term = sender.state.filter(|state| state.role() == Role::Leader)?.current_term();
+        // A leader also answers candidates.
+        let asker = self.sender(sender.number).filter(|asker| asker.address == sender.envelope.to);
+        let answers = asker.is_some_and(|asker| asker.state.is_none_or(|state| is_campaigning(state.role())));
+        let new = (self.look)(self.path.after(0), sender.envelope.to).filter(|_| !answers)?;
+        (probe::term_after(new, sender.envelope)? == term).then_some(term)
+    }
+
+    /// Whether the server of an event will [never](probe::never) do something by itself.
+    fn never(&self, number: usize, done: &dyn Fn(&dyn Server, &[Address]) -> bool) -> bool {
+        let (view, own) = (self.path.after(number), self.path.event(number).node());
+        (self.look)(view, own).is_some_and(|server| probe::never((own, server), view.timers(own), done))
+            && !view.any_envelope(|sent| (sent.from, sent.to) == (own, own))
+    }
+
+    /// Whether an option of part 7 binds the server of an event. It does not while members change: part 8 can be solved without.
+    fn has_option(&self, number: usize, option: &str) -> bool {
+        self.fields(number).is_some_and(|fields| values::has_option(&fields, option))
+            && self.past(self.path.last()).all(|server| server.configuration().is_none())
+    }
+
     /// The configuration in force at a server.
     fn configuration<'s>(&'s self, server: &'s dyn Inspect) -> &'s Configuration {
         server.configuration().unwrap_or(self.bootstrap)
     }
+}
+
+/// The term and the index of the last entry, in the order in which votes compare them.
+fn log_end(server: &dyn Inspect) -> Option<(u64, u64)> {
+    Some((term_at(server, server.last_index())?, server.last_index()))
+}
+
+fn is_campaigning(role: Role) -> bool {
+    matches!(role, Role::PreCandidate | Role::Candidate)
+}
+
+fn is_voter(configuration: &Configuration, server: Address) -> bool {
+    configuration.voters.contains(&server) || configuration.outgoing.contains(&server)
 }
 
 /// Lists servers in a sentence.
@@ -87,17 +161,13 @@ fn names(servers: impl IntoIterator<Item = Address>) -> String {
     if names.is_empty() { "no server".to_owned() } else { names.join(", ") }
 }
 
-fn look<'v, N: Node + Inspect>(view: &View<'v>, server: Address) -> Option<&'v dyn Inspect> {
+fn look<'v, N: Node + Inspect>(view: &View<'v>, server: Address) -> Option<&'v dyn Server> {
     Some(view.node::<N>(server)?)
 }
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
     pub fn rules(&self) -> Vec<Rule> {
-        // One server alone may answer without elections and without a log: part 1.
-        if self.addresses().count() < 2 {
-            return Vec::new();
-        }
         let rule = |name: &str, check: fn(&Servers<'_, '_>, usize) -> Option<Breach>| {
             let (addresses, bootstrap): (Vec<_>, _) = (self.addresses().collect(), self.bootstrap.clone());
             Rule::new(name, move |path, number| {
@@ -109,44 +179,94 @@ impl<N: Node + Inspect> Group<N> {
         };
         let (steps, states) = (Rule::of_steps, Rule::of_states);
         vec![
-            steps(p::terms_never_decrease::<N>()).about("term later"),
-            rule("a term has a cause", elections::term_has_cause).about("term later pre"),
-            steps(p::one_vote_a_term::<N>()).about("voted free vote"),
+            steps(p::terms_never_decrease::<N>()).about("term: term later"),
+            steps(p::pre_votes_keep_the_term::<N>()).about("term: term pre"),
+            rule("a term has a cause", terms::term_has_cause).about("term: term later pre"),
+            rule("a vote belongs to a term", terms::vote_ends_with_term).about("term: voted term later"),
+            rule("later terms are adopted", terms::later_terms_win).about("term later follower ignores role"),
+            rule("stale leaders change nothing", terms::stale_leaders_are_ignored)
+                .about("role state phase: term current"),
+            steps(p::one_vote_a_term::<N>()).about("vote: voted free"),
             rule("a vote is for a candidate of its term", elections::vote_is_of_term)
-                .about("vote granted term"),
+                .about("vote: granted term"),
             rule("election restriction", elections::vote_is_up_to_date).about("last date log"),
-            steps(p::leaders_were_candidates(self)).about("role follower leader later"),
-            rule("votes are of the term", elections::counts_own_term).about("vote granted term reply"),
-            rule("a leader was elected", elections::leader_was_elected).about("votes majority quorum voters"),
-            restarts::persists_before_replying(self).about("persist save reply"),
+            rule("a free vote is given", elections::vote_is_given).about("last date log granted"),
+            steps(p::leaders_were_candidates(self)).about("role follower leader later votes"),
+            rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves)
+                .about("role state phase: voted term candidate"),
+            rule("a pre-vote comes first", campaigns::pre_vote_comes_first).about("term: pre options"),
+            rule("an election has a cause", campaigns::election_has_cause)
+                .about("term: term role timeout candidate"),
+            rule("a successor has the log", campaigns::successor_has_the_log)
+                .about("send: transfer match last target"),
+            rule("a pre-vote was won", campaigns::pre_vote_was_won)
+                .about("term send: pre granted hears date leader majority"),
+            rule("only votes are counted", elections::counts_only_votes).about("vote: vote granted term"),
+            rule("a leader was elected", elections::leader_was_elected)
+                .about("role state phase: votes majority quorum voters len"),
+            restarts::persists_before_sending(self).about("persist save reply"),
             restarts::crash_loses_nothing(self).about("persist save restore recover"),
-            rule("entries come from the leader", logs::entries_are_current).about("term request current"),
+            rule("entries come from the leader", logs::entries_are_current)
+                .about("entries log: term current"),
             rule("only conflicts are removed", logs::removes_only_conflicts)
-                .about("truncate remove entries clear"),
-            rule("a log follows the leader's", logs::follows_leader).about("prev matches term entry"),
-            steps(p::leader_append_only::<N>()).about("truncate remove log"),
-            steps(p::commit_index_never_decreases::<N>()).about("commit max"),
-            steps(p::only_own_term_is_counted::<N>()).about("commit term uncommitted highest"),
-            rule("acknowledgments are of the term", logs::counts_own_term).about("reply term success"),
-            rule("acknowledgments are true", logs::acknowledges_what_it_has)
-                .about("reply index last next matches"),
-            rule("a commit has a majority", logs::commit_has_majority).about("majority quorum voters match"),
-            rule("followers commit what leaders did", logs::follower_commits).about("commit min last"),
-            states(p::indexes_in_order::<N>()).about("commit applied index"),
-            steps(p::last_applied_never_decreases::<N>()).about("applied"),
-            steps(p::snapshots_never_get_older::<N>()).about("snapshot included commit"),
-            states(p::snapshot_in_order::<N>()).about("snapshot included compact"),
+                .about("truncate clear entries log: truncate remove term conflict"),
+            rule("a log follows the leader's", logs::follows_leader).about("entries log: prev term entry"),
+            rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)
+                .about("entries log: term included install"),
+            steps(p::leader_append_only::<N>()).about("entries log: truncate remove"),
+            steps(p::entries_are_made_by_leaders::<N>()).about("log entries: leader append term"),
+            steps(p::commit_index_never_decreases::<N>()).about("commit: commit max"),
+            steps(p::committed_entries_never_change::<N>())
+                .about("truncate clear entries log: truncate remove term"),
+            steps(p::only_own_term_is_counted::<N>()).about("commit: term uncommitted highest"),
+            rule("matchIndex was acknowledged", commits::match_index_is_known)
+                .about("match send: match next last success term"),
+            rule("acknowledgments are of the term", commits::counts_own_term).about("match: term success"),
+            rule("acknowledgments are true", commits::acknowledges_what_it_has)
+                .about("send: index last next matches"),
+            rule("a commit has a majority", commits::commit_has_majority)
+                .about("commit: majority quorum voters len outgoing"),
+            rule("followers commit what leaders did", commits::follower_commits)
+                .about("commit send: commit min prev"),
+            states(p::indexes_in_order::<N>()).about("commit applied"),
+            steps(p::last_applied_never_decreases::<N>()).about("applied: applied newer"),
+            steps(p::snapshots_never_get_older::<N>()).about("snapshot: snapshot included commit"),
+            states(p::snapshot_in_order::<N>()).about("snapshot: included compact applied"),
+            rule("a snapshot describes its entries", snapshots::describes_its_entries)
+                .about("snapshot included membership configuration"),
             states(p::terms_grow_along_a_log::<N>()).about("snapshot included term"),
+            rule("sessions are kept", snapshots::sessions_stay).about("application session"),
             states(p::store_matches_log::<N>()).about("applied execute application"),
+            rule("a store is the result of its entries", snapshots::store_matches_entries)
+                .about("application applied snapshot"),
             states(p::stores_agree::<N>()).about("applied application snapshot"),
             states(p::newest_configuration_is_used::<N>()).about("configuration membership"),
+            rule("one change at a time", membership::one_change_at_a_time)
+                .about("append push: joint settled committed"),
             states(p::configurations_are_well_formed(self)).about("voters outgoing learners joint"),
-            states(p::earlier_configurations_are_committed(self)).about("joint settled commit"),
-            states(p::only_voters_campaign(self)).about("campaign voters"),
+            states(p::earlier_configurations_are_committed(self))
+                .about("append push: joint settled committed"),
+            rule("learners stay", membership::learners_stay).about("learners: learners retain"),
+            steps(p::new_voters_have_caught_up(self)).about("append push: caught match"),
+            rule("a leader leaves last", membership::leader_leaves_last)
+                .about("role state phase: follower voters"),
+            states(p::only_voters_campaign(self)).about("role state phase: campaign voters contains"),
+            rule("administrators are answered when committed", membership::answers_are_committed)
+                .about("send: settled sequence response committed"),
             rule("a reply answers its request", clients::reply_is_fresh).about("sequence reply response"),
             rule("writes are answered when committed", clients::write_is_committed)
-                .about("reply execute commit"),
-            rule("reads see earlier commits", clients::read_is_current).about("read reads confirmed commit"),
+                .about("send: reply execute commit"),
+            rule("reads see earlier commits", clients::read_is_current)
+                .about("confirmed reads send: read confirm committed sequence term"),
+            rule("stale leaders are told", terms::stale_leaders_are_told).about("term current reply"),
+            rule("a majority elects", progress::majority_elects).about("votes majority elected lead"),
+            rule("a majority commits", progress::majority_commits).about("commit majority match"),
+            rule("commits are applied", progress::commits_are_applied).about("applied apply commit"),
+            rule("voters time out", progress::voters_time_out).about("timer election"),
+            rule("leaders reach all members", progress::leaders_reach_members)
+                .about("followers heartbeat timer send members"),
+            rule("changes are finished", progress::changes_are_finished)
+                .about("joint commit voters follower"),
         ]
     }
 }

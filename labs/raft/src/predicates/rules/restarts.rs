@@ -1,35 +1,42 @@
 //! Rules about persistence. They apply only where a server crashes, since parts 2 and 3 persist nothing.
 
-use framework::testing::Event;
+use framework::Node;
 use framework::testing::predicate::{Breach, Rule};
-use framework::{Context, Node};
+use framework::testing::{Envelope, Event};
 
+use super::probe::Server;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::persistence::lost;
 
-/// A follower replies only after it has persisted what the request changed. A leader may send first. (Dissertation, 10.2.1)
-pub(super) fn persists_before_replying<N: Node + Inspect>(group: &Group<N>) -> Rule {
+/// A follower's reply and a candidate's requests leave only after it has persisted what they promise. A leader may send first.
+/// (Dissertation, 10.2.1)
+pub(super) fn persists_before_sending<N: Node + Inspect>(group: &Group<N>) -> Rule {
     let group = group.clone();
-    Rule::new("persist, then reply", move |path, number| {
+    Rule::new("persist, then send", move |path, number| {
         let Event::Crash { node: server, during: Some(interrupted) } = path.event(number) else {
             return None;
         };
-        let Event::Deliver(request) = &*interrupted.event else { return None };
-        let (before, after) = (path.after(number - 1), path.after(number));
-        let replies = |view: &framework::testing::View<'_>| {
-            view.envelopes().iter().filter(|sent| (sent.from, sent.to) == (*server, request.from)).count()
+        let (from, input) = match &*interrupted.event {
+            Event::Deliver(request) => (Some(request.from), &request.message),
+            Event::Fire { timer, .. } => (None, &timer.timer),
+            _ => return None,
         };
-        let mut finished = before.node::<N>(*server).filter(|_| replies(after) > replies(before))?.clone();
-        let led = finished.role() == Role::Leader;
-        let message = request.message.get::<N::Message>()?.clone();
-        finished.on_message(request.from, message, &mut Context::new(*server));
-        if led || finished.role() != Role::Follower {
-            return None;
-        }
+        let (before, after) = (path.after(number - 1), path.after(number));
+        let mut finished = before.node::<N>(*server).filter(|node| node.role() != Role::Leader)?.clone();
+        finished.handle(*server, from, input)?;
+        let is_promise = |to| match finished.role() {
+            Role::Follower => Some(to) == from,
+            role => role == Role::Candidate,
+        };
+        let is_new = |sent: &Envelope| !before.any_envelope(|old| old == sent);
+        let to = after
+            .envelopes()
+            .iter()
+            .find(|sent| sent.from == *server && is_promise(sent.to) && is_new(sent))?
+            .to;
         let (_, now, _) = lost(&finished, &group.restarted(*server, after.durable(*server))?)?;
-        let reason =
-            format!("{server} replied to {} before it had persisted that it {now} (Figure 2)", request.from);
+        let reason = format!("{server} sent {to} a message before it had persisted that it {now} (Figure 2)");
         Some(Breach::at(number, reason))
     })
 }

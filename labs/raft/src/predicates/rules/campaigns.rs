@@ -1,0 +1,151 @@
+//! Rules about the start of an election: its causes, pre-votes, and transfers.
+
+use std::collections::BTreeSet;
+
+use framework::Address;
+use framework::testing::Event;
+use framework::testing::predicate::Breach;
+
+use super::{Change, Sender, Servers, is_voter, log_end, names, values};
+use crate::inspect::{Inspect, Role};
+use crate::predicates::quorum::is_quorum;
+
+pub(super) fn candidates_vote_for_themselves(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, before, after, .. } = servers.change(number)?;
+    let term = after.current_term();
+    let reason = if after.role() != Role::Candidate {
+        return None;
+    } else if before.role() != Role::Candidate && before.current_term() == term {
+        format!("{server} became a candidate without leaving term {term} (§5.2)")
+    } else if after.voted_for() != Some(server) && is_voter(servers.configuration(after), server) {
+        format!("{server} is a candidate in term {term}, but has not voted for itself (§5.2)")
+    } else {
+        return None;
+    };
+    Some(Breach::at(number, reason))
+}
+
+pub(super) fn pre_vote_comes_first(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, before, after, .. } = servers.change(number)?;
+    let is_skipped = (before.role(), after.role()) == (Role::Follower, Role::Candidate)
+        && servers.path.received(number).is_none()
+        && !is_quorum(servers.configuration(before), |voter| voter == server)
+        && servers.has_option(number, "pre_vote");
+    is_skipped.then(|| {
+        Breach::at(number, format!("{server} stood for election without a pre-vote (dissertation §9.6)"))
+    })
+}
+
+/// The step and its message, if a message from another server starts an election.
+fn prompted<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<(Change<'a>, Sender<'a>)> {
+    let change = servers.change(number)?;
+    let Change { before, after, .. } = change;
+    let starts = after.role() == Role::Candidate && after.current_term() > before.current_term();
+    Some((change, servers.sender(number).filter(|_| starts)?))
+}
+
+/// The sender as a leader, which it may have ceased to be in the step that sent the message.
+fn leading<'a>(servers: &Servers<'_, 'a>, sender: &Sender<'a>) -> Option<&'a dyn Inspect> {
+    let before = servers.at(sender.number.checked_sub(1)?, sender.address);
+    sender.state.into_iter().chain(before).find(|state| state.role() == Role::Leader)
+}
+
+/// The pre-candidate as it was when it asked, if the message answers its question for the next term.
+fn question<'a>(
+    servers: &Servers<'_, 'a>,
+    change: &Change<'a>,
+    answer: &Sender<'a>,
+) -> Option<&'a dyn Inspect> {
+    let asker = servers.sender(answer.number).filter(|asker| asker.address == change.server)?.state?;
+    (asker.role() == Role::PreCandidate && asker.current_term() == change.before.current_term())
+        .then_some(asker)
+}
+
+pub(super) fn election_has_cause(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (Change { server, before, .. }, sender) = prompted(servers, number)?;
+    let (term, from, state) = (before.current_term(), sender.address, sender.state?);
+    let reason = match leading(servers, &sender) {
+        _ if before.role() == Role::PreCandidate => return None,
+        Some(leader) if leader.current_term() < term => {
+            format!("which {from} sent as the leader of term {} (dissertation §3.10)", leader.current_term())
+        }
+        None if state.role() == Role::Follower => format!("although its sender {from} did not lead (§5.2)"),
+        _ => return None,
+    };
+    Some(Breach::at(number, format!("{server}, in term {term}, started an election on a message, {reason}")))
+}
+
+pub(super) fn successor_has_the_log(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (change, sender) = prompted(servers, number)?;
+    let Change { server, before, after, .. } = change;
+    // A leader that leaves the group may ask any voter.
+    let leader =
+        leading(servers, &sender).filter(|state| is_voter(servers.configuration(*state), sender.address))?;
+    let (own, theirs) = (after.last_index(), leader.last_index());
+    let is_early =
+        own < theirs && own == before.last_index() && question(servers, &change, &sender).is_none();
+    let reason = format!(
+        "{} told {server} to take over, which had only {own} of its {theirs} entries (dissertation §3.10)",
+        sender.address
+    );
+    is_early.then(|| Breach::at(sender.number, reason))
+}
+
+/// The reason for which a server had to refuse a pre-vote.
+fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect) -> Option<&'static str> {
+    let (path, voter) = (servers.path, answer.state?);
+    let term = voter.current_term();
+    let is_quiet = |at: &usize| {
+        matches!(path.event(*at), Event::Deliver(_))
+            && servers.at(*at, answer.address).is_some_and(|state| state.current_term() == term)
+    };
+    let mut since_timeout = path.events_at(answer.address, answer.number).rev().take_while(is_quiet);
+    if log_end(asker)? < log_end(voter)? {
+        Some("its log is more up to date")
+    } else if voter.role() == Role::Leader {
+        Some("it leads")
+    } else {
+        since_timeout.any(|at| servers.leader_term(at) == Some(term)).then_some("it hears from a leader")
+    }
+}
+
+pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (change, last) = prompted(servers, number).filter(|(c, _)| c.before.role() == Role::PreCandidate)?;
+    let Change { server, before, .. } = change;
+    if leading(servers, &last).is_some() && question(servers, &change, &last).is_none() {
+        return None;
+    }
+    let asked = |at: &usize| servers.at(at - 1, server).is_some_and(|own| own.role() == Role::PreCandidate);
+    let answers = servers.path.events_at(server, number).rev().take_while(asked);
+    let answers = answers.filter_map(|at| Some((at, servers.sender(at)?)));
+    let (valid, invalid): (Vec<_>, Vec<_>) = answers.partition(|(_, answer)| {
+        answer.state.is_none()
+            || question(servers, &change, answer)
+                .is_some_and(|asker| objection(servers, answer, asker).is_none())
+    });
+    let voters: BTreeSet<Address> = valid.iter().map(|(_, answer)| answer.address).chain([server]).collect();
+    if is_quorum(servers.configuration(before), |voter| voters.contains(&voter)) {
+        return None;
+    }
+    let counted = invalid.into_iter().rev().find(|(at, answer)| {
+        *at == number || servers.fields(*at).is_some_and(|own| values::counts_vote(&own, answer.address))
+    });
+    let Some((at, answer)) = counted else {
+        let reason =
+            format!("{server} stood for election with the pre-votes of {}: no majority", names(voters));
+        return Some(Breach::at(number, format!("{reason} (dissertation §9.6)")));
+    };
+    let from = answer.address;
+    let (at, reason) = match question(servers, &change, &answer)
+        .and_then(|asker| objection(servers, &answer, asker))
+    {
+        None => {
+            (at, format!("{server} counted a message of {from} that does not answer its present pre-vote"))
+        }
+        Some(_) if answer.grants() == Some(false) => {
+            (at, format!("{server} counted a refusal of {from} as a pre-vote"))
+        }
+        Some(why) => (answer.number, format!("{from} granted {server} a pre-vote although {why}")),
+    };
+    Some(Breach::at(at, format!("{reason} (dissertation §9.6)")))
+}

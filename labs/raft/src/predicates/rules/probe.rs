@@ -1,0 +1,92 @@
+//! Runs handlers on copies of servers, to learn what a message means or what a server will do later.
+
+use std::time::Duration;
+
+use framework::testing::predicate::with_first_options;
+use framework::testing::{Effect, Envelope, Payload, PendingTimer};
+use framework::{Address, Context, Node};
+
+use crate::inspect::Inspect;
+
+/// The number of timeouts after which a server that has not done something is taken never to do it.
+const TIMEOUTS_MAX: usize = 200;
+
+/// The receivers of a handler's messages, and its timers.
+type Effects = (Vec<Address>, Vec<PendingTimer>);
+
+/// A server of any design.
+pub(super) trait Server: Inspect {
+    fn copy(&self) -> Box<dyn Server>;
+
+    /// Handles a message, or a timer if there is no sender. `None` if the payload is neither.
+    fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects>;
+}
+
+impl<N: Node + Inspect> Server for N {
+    fn copy(&self) -> Box<dyn Server> {
+        Box::new(self.clone())
+    }
+
+    fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects> {
+        let (node, ctx) = with_first_options(|| {
+            let (mut node, mut ctx) = (self.clone(), Context::new(own));
+            match from {
+                Some(from) => node.on_message(from, input.to().ok()?, &mut ctx),
+                None => node.on_timer(input.get::<N::Timer>()?.clone(), &mut ctx),
+            }
+            Some((node, ctx))
+        })?;
+        *self = node;
+        let (mut receivers, mut timers) = Effects::default();
+        for effect in ctx.into_effects() {
+            match effect {
+                Effect::Send { to, .. } => receivers.push(to),
+                Effect::SetTimer { timer, length } => {
+                    timers.push(PendingTimer { timer: Payload::new(timer).ok()?, length });
+                }
+                Effect::Persist(_) => {}
+            }
+        }
+        Some((receivers, timers))
+    }
+}
+
+/// Returns the term in which a server would be after a message.
+pub(super) fn term_after(server: &dyn Server, envelope: &Envelope) -> Option<u64> {
+    let mut copy = server.copy();
+    copy.handle(envelope.to, Some(envelope.from), &envelope.message)?;
+    Some(copy.current_term())
+}
+
+/// Whether `done` holds neither now nor after any number of a server's timeouts, if no message arrives. It also gets the servers to
+/// which these have sent something. False if the timers cannot be simulated.
+pub(super) fn never(
+    (own, server): (Address, &dyn Server),
+    timers: &[PendingTimer],
+    done: &dyn Fn(&dyn Server, &[Address]) -> bool,
+) -> bool {
+    if done(server, &[]) || timers.iter().any(PendingTimer::is_choice) {
+        return false;
+    }
+    let (mut copy, mut receivers) = (server.copy(), Vec::new());
+    let mut queue: Vec<(Duration, Payload)> =
+        timers.iter().map(|pending| (pending.length.at_least(), pending.timer.clone())).collect();
+    for _ in 0..TIMEOUTS_MAX {
+        let Some(next) = (0..queue.len()).min_by_key(|at| queue[*at].0) else { break };
+        let (now, timer) = queue.remove(next);
+        let Some((sent, set)) = copy.handle(own, None, &timer) else { return false };
+        receivers.extend(sent);
+        // A server may also defer work by a message to itself.
+        if receivers.contains(&own) || done(&*copy, &receivers) {
+            return false;
+        }
+        for PendingTimer { timer, length } in set {
+            if length.is_cancel() {
+                queue.retain(|(_, other)| *other != timer);
+            } else {
+                queue.push((now.saturating_add(length.at_least()), timer));
+            }
+        }
+    }
+    true
+}

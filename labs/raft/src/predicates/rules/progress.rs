@@ -1,0 +1,135 @@
+//! Rules about what a server must do. A design may defer work to a timer, so each rule first runs the server's timers on a copy.
+
+use std::collections::BTreeSet;
+
+use framework::Address;
+use framework::testing::predicate::Breach;
+
+use super::{Change, Sender, Servers, is_voter, names};
+use crate::inspect::{Inspect, Role};
+use crate::predicates::quorum::{configurations, is_quorum};
+use crate::predicates::term_at;
+
+/// Whether the message is the only one that a step sent to its receiver, and so is the reply to that step's request.
+fn is_only_reply(servers: &Servers<'_, '_>, sender: &Sender<'_>) -> bool {
+    servers.sent(sender.number).iter().filter(|sent| sent.to == sender.envelope.to).count() == 1
+}
+
+pub(super) fn majority_elects(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let change = servers.change(number).filter(|change| change.after.role() == Role::Candidate)?;
+    let Change { server, after, .. } = change;
+    let own = (after.current_term(), Some(server));
+    let is_grant = |sender: &Sender<'_>| {
+        let vote = |state: &dyn Inspect| (state.current_term(), state.voted_for());
+        servers.change(sender.number).is_some_and(|step| vote(step.before) != own && vote(step.after) == own)
+            && is_only_reply(servers, sender)
+    };
+    let grants = servers.heard(&change).into_iter().filter(|(_, sender)| is_grant(sender));
+    let votes: BTreeSet<Address> = grants.map(|(_, sender)| sender.address).chain([server]).collect();
+    let is_elected = is_quorum(servers.configuration(after), |voter| votes.contains(&voter));
+    let leads = |later: &dyn Inspect| later.role() == Role::Leader || later.last_index() > after.last_index();
+    (is_elected && servers.never(number, &|later, _| leads(later))).then(|| {
+        let (term, votes) = (own.0, names(votes));
+        Breach::at(
+            number,
+            format!("{server} has the votes of {votes} in term {term}, but does not lead (§5.2)"),
+        )
+    })
+}
+
+pub(super) fn majority_commits(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let change = servers.change(number).filter(|change| change.after.role() == Role::Leader)?;
+    let Change { server, after, .. } = change;
+    let (term, index) = (after.current_term(), after.last_index());
+    if index <= after.commit_index() || term_at(after, index) != Some(term) {
+        return None;
+    }
+    let acknowledges = |sender: &Sender<'_>| {
+        let has = |state| term_at(state, index) == Some(term);
+        servers.change(sender.number).is_some_and(|step| !has(step.before) && has(step.after))
+            && sender.state.is_some_and(|state| state.current_term() == term)
+            && is_only_reply(servers, sender)
+    };
+    // Only the last reply of each follower counts: a late one may lower what the leader knows.
+    let heard = servers.heard(&change);
+    let holds = |voter: Address| {
+        let last = heard.iter().rfind(|(_, sender)| sender.address == voter);
+        voter == server || last.is_some_and(|(_, sender)| acknowledges(sender))
+    };
+    let is_stuck = is_quorum(servers.configuration(after), holds)
+        && servers.never(number, &|later, _| later.commit_index() >= index || later.role() != Role::Leader);
+    let reason =
+        format!("a majority has acknowledged index {index} to {server}, which does not commit it (§5.3)");
+    is_stuck.then(|| Breach::at(number, reason))
+}
+
+pub(super) fn commits_are_applied(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, after, .. } = servers.change(number)?;
+    let (index, applied) = (after.commit_index(), after.last_applied());
+    servers.never(number, &|later, _| later.last_applied() >= index || later.last_applied() > applied).then(
+        || {
+            Breach::at(
+                number,
+                format!("{server} knows index {index} to be committed, but does not apply it (§5.3)"),
+            )
+        },
+    )
+}
+
+/// Blames the step that left a voter without the timer that it started with.
+pub(super) fn voters_time_out(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (path, server) = (servers.path, servers.path.event(number).node());
+    let state = servers.at(number, server).filter(|state| state.role() != Role::Leader)?;
+    let kinds = |number: usize| path.after(number).timers(server).iter().map(|pending| pending.timer.kind());
+    let first: Vec<String> = kinds(0).collect();
+    let lacks = |number: &usize| !kinds(*number).any(|kind| first.contains(&kind));
+    if first.is_empty() || !lacks(&number) || !is_voter(servers.configuration(state), server) {
+        return None;
+    }
+    servers.never(number, &|_, receivers| !receivers.is_empty()).then_some(())?;
+    let since =
+        path.events_at(server, number).rev().take_while(|at| servers.at(*at, server).is_some() && lacks(at));
+    let alone = is_quorum(servers.configuration(state), |voter| voter == server);
+    let reason = format!(
+        "{server} has no election timer after this step, so from event {number} on it can never stand for election (§5.2)"
+    );
+    Some(Breach::at(since.last().filter(|_| !alone)?, reason))
+}
+
+pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, after, .. } = servers.change(number).filter(|c| c.after.role() == Role::Leader)?;
+    let configuration = servers.configuration(after);
+    // A learner needs no heartbeats, and its leader may know that it has everything.
+    let needs = |member: &Address| {
+        let lags = servers.at(number, *member).is_some_and(|state| state.last_index() < after.last_index());
+        *member != server && (is_voter(configuration, *member) || lags)
+    };
+    let is_forgotten = |member: &Address| {
+        servers.never(number, &|later, receivers| {
+            receivers.contains(member)
+                || later.role() != Role::Leader
+                || later.last_index() > after.last_index()
+        })
+    };
+    let member = configuration.members().into_iter().filter(needs).find(is_forgotten)?;
+    let reason = format!(
+        "after this step {server} leads, but none of its timers sends {member} anything (§5.2, §5.3)"
+    );
+    Some(Breach::at(number, reason))
+}
+
+pub(super) fn changes_are_finished(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Change { server, after, .. } = servers.change(number).filter(|c| c.after.role() == Role::Leader)?;
+    let (index, newest) = configurations(after).next()?;
+    if index > after.commit_index() || term_at(after, after.commit_index()) != Some(after.current_term()) {
+        return None;
+    }
+    let duty = match (newest.is_joint(), is_voter(newest, server)) {
+        (true, _) => "does not append C_new",
+        (false, false) => "goes on leading",
+        (false, true) => return None,
+    };
+    servers
+        .never(number, &|later, _| later.role() != Role::Leader || later.configuration() != Some(newest))
+        .then(|| Breach::at(number, format!("{server} has committed {newest}, but {duty} (§6)")))
+}
