@@ -38,6 +38,8 @@ const BLAME_MAX: usize = 5;
 const PRINTS_MAX: usize = 12;
 /// The least number of events that are shown of a long trace.
 const EVENTS_MIN: usize = 5;
+/// The least number of consecutive firings of one timer of which only the first and the last are shown.
+const FOLDED_MIN: usize = 6;
 /// The least number of lines for the events of earlier stages.
 const PAST_MIN: usize = 6;
 /// The columns that the name of a blamed field and its event take beside its value.
@@ -314,6 +316,8 @@ struct EventText {
     blamed: bool,
     /// The lines that the handler printed.
     prints: Vec<String>,
+    /// The number of events that it stands for: its own, and those folded into it.
+    count: usize,
 }
 
 /// The indentation of details on their own line.
@@ -407,7 +411,7 @@ fn arrange(mut events: Vec<EventText>, earlier: usize, room: usize, width: usize
     if events.len() > room.max(EVENTS_MIN) {
         let left_out = events.len() - (room / 2).max(EVENTS_MIN);
         let last = events.split_off(left_out).into_iter().flat_map(|event| event.medium(width));
-        let left_out = earlier + left_out;
+        let left_out = earlier + events.iter().map(|event| event.count).sum::<usize>();
         return std::iter::once(format!("  … {left_out} before these, which the saved trace has …"))
             .chain(last)
             .collect();
@@ -442,6 +446,7 @@ fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
             timers: None,
             blamed: false,
             prints: prints(step),
+            count: 1,
         };
         let address = trace.node_of(&step.event);
         if let Some(node) = trace.node(address)
@@ -472,7 +477,39 @@ fn event_texts(trace: &TraceFile, layout: &Layout) -> Vec<EventText> {
         }
         texts.push(text);
     }
-    texts
+    fold_timers(trace, texts)
+}
+
+/// Replaces the middle of each long run of one timer by a line. An event that prints, or is the first wrong step, ends a run.
+fn fold_timers(trace: &TraceFile, texts: Vec<EventText>) -> Vec<EventText> {
+    let wrong = trace.wrong_step().map(|wrong| wrong.event);
+    let timer = |(number, step): &(usize, &Step)| {
+        let timer = step.event.timer().filter(|_| step.log.is_empty() && wrong != Some(*number))?;
+        Some((trace.node_of(&step.event).to_owned(), timer.kind.clone()))
+    };
+    let steps: Vec<(usize, &Step)> = (trace.history.len() + 1..).zip(&trace.steps).collect();
+    let (mut texts, mut folded) = (texts.into_iter(), Vec::new());
+    for run in steps.chunk_by(|a, b| timer(a).is_some() && timer(a) == timer(b)) {
+        let mut own: Vec<EventText> = texts.by_ref().take(run.len()).collect();
+        if let [_, (first, _), .., (last, _), _] = run
+            && run.len() >= FOLDED_MIN
+        {
+            own.drain(2..run.len() - 1);
+            let headline = Headline::plain(format!("{first:>2}. … and so on"));
+            let rest = vec![format!("the same timer fires in all events up to {last}")];
+            own[1] = EventText {
+                headline,
+                changes: Vec::new(),
+                rest,
+                timers: None,
+                blamed: false,
+                prints: Vec::new(),
+                count: run.len() - 2,
+            };
+        }
+        folded.extend(own);
+    }
+    folded
 }
 
 /// The sentence about an event of a run, in at most `width` columns if possible.
@@ -778,6 +815,19 @@ mod tests {
         assert_eq!(wrapped("one two three", 8), ["one two", "three"]);
         assert_eq!(wrapped("unbreakable", 5), ["unbr…"]);
         assert_eq!(wrapped("a\nb", 5), ["a", "b"]);
+    }
+
+    #[test]
+    fn a_long_run_of_one_timer_is_folded() {
+        let mut trace = sample::invented(1, 40);
+        let tick = trace.steps.iter().find(|step| step.event.timer().is_some()).unwrap().clone();
+        trace.steps = vec![tick; 20];
+        let text = way(&trace, &Layout::default()).join("\n");
+        assert_eq!(text.matches("'s timer").count(), 2, "{text}");
+        assert!(
+            text.contains(" 2. … and so on\n      the same timer fires in all events up to 19\n20. "),
+            "{text}"
+        );
     }
 
     #[test]

@@ -9,6 +9,7 @@ use std::{fs, process, thread};
 use clap::{Arg, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode, Workspace};
 use trace::code::{self, Executed};
+use trace::file::{SiteKind, Sites};
 use trace::question::{Counting, DEBUG, Job};
 use trace::{Model, TraceFile, text};
 
@@ -131,7 +132,11 @@ fn executed(
     let mut counting = Counting::new(scratch.0.clone(), events.into_iter().collect());
     // A property about durability runs `recover` itself, so no event shows that code.
     let reason = trace.wrong_step().map_or_else(|| trace.verdict.reason.clone(), |wrong| wrong.reason);
-    counting.restart_after = reason.contains("restart").then_some(suspects[0]);
+    // If the event persisted nothing, that is the bug, and `recover` is not.
+    let persists = |sites: &Sites| sites.iter().any(|site| site.kind == SiteKind::Persist);
+    let is_saved =
+        suspects[0] <= trace.history.len() || trace.sites().get(suspects[0] - 1).is_some_and(persists);
+    counting.restart_after = (reason.contains("restart") && is_saved).then_some(suspects[0]);
     let effects = replay(&program, root, trace, &counting)?;
     let counted = counting.events.iter().copied().filter(|number| counting.snapshots(*number)[1].exists());
     let counted: Vec<usize> = counted.collect();

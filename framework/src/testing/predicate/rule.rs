@@ -136,7 +136,8 @@ impl Rule {
     }
 
     /// Sets the words, separated by spaces, that identifiers in the code for this rule are likely to contain. Executed lines with
-    /// them are listed first.
+    /// them are listed first. Words before a colon name the wrong effect, the likeliest first: a field that the step writes, or `send`.
+    /// Lines that lead to that effect are then preferred, as with `"commit: majority quorum"`.
     #[must_use]
     pub fn about(self, keywords: &'static str) -> Self {
         Self { keywords, ..self }

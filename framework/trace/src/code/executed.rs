@@ -1,11 +1,9 @@
 //! Replaces the locations that were inferred from the source text by the lines that ran, and ranks those of the suspect events.
-//!
-//! A wrong step usually comes from a wrong decision. So a line scores for being a condition, for writing a field that the step
-//! changed, and for naming what the broken rule is about; and it scores less the more other events ran it, too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use super::rank::{Evidence, Line};
 use super::scan::{self, Function};
 use super::{digest, source};
 use crate::file::{Site, SiteKind, Sites, TraceFile};
@@ -15,32 +13,6 @@ use crate::model::culprit::Culprit;
 /// The executed lines of each file, whose path is relative to the workspace.
 pub type Executed = BTreeMap<String, BTreeSet<usize>>;
 
-/// The number of ranked lines of one event.
-const RANKED_MAX: usize = 5;
-/// The distance up to which a reader sees a line beside a listed one.
-const NEAR: usize = 2;
-/// The number of letters in which a word must agree with a keyword: `voted` is about `votes`.
-const STEM: usize = 4;
-/// The tokens that make a line a branch, in formatted code.
-const DECISIONS: [&str; 16] = [
-    " == ",
-    " != ",
-    " < ",
-    " > ",
-    " <= ",
-    " >= ",
-    "&& ",
-    "|| ",
-    ".min(",
-    ".max(",
-    ".filter(",
-    ".any(",
-    ".all(",
-    ".contains(",
-    "matches!(",
-    "if ",
-];
-
 /// Stores the lines that some events executed, by the events' numbers. `root` is the workspace.
 pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>, root: &Path) {
     let model = Model::new(trace.clone());
@@ -49,6 +21,9 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         paths.into_iter().filter_map(|path| Some((path.as_str(), source(root, path)?))).collect();
     let functions: Vec<Function<'_>> =
         texts.iter().flat_map(|(path, text)| scan::functions(path, text)).collect();
+    let sources: BTreeMap<&str, Vec<&str>> =
+        texts.iter().map(|(path, text)| (*path, text.lines().collect())).collect();
+    let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     let (suspects, mut all) = (model.suspect_events(), trace.sites());
     for (number, ran) in executed {
         let Some(old) = all.get_mut(number.wrapping_sub(1)) else { continue };
@@ -60,7 +35,12 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             let own: Vec<usize> = code.iter().copied().filter(|line| has_run(function.file, *line)).collect();
             let Some(first) = own.first() else { continue };
             sites.push(site(function, SiteKind::Ran, *first, ranges(&own), &texts));
-            lines.extend(own.into_iter().map(|line| (function, line)));
+            lines.extend(own.into_iter().map(|number| {
+                let has_it =
+                    |ran: &&Executed| ran.get(function.file).is_some_and(|lines| lines.contains(&number));
+                let share = count(executed.values().filter(has_it).count() - 1) / count(executed.len());
+                Line { function, number, source: &sources[function.file], share }
+            }));
         }
         let mut kept: Sites = old.clone();
         if !sites.is_empty() {
@@ -73,20 +53,15 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             };
             kept = old.iter().filter(is_true).cloned().collect();
         }
-        let callee = old.iter().find(|site| site.kind == SiteKind::Callee);
-        let entry = lines.iter().find(|(function, _)| {
-            callee.is_some_and(|callee| callee.file == function.file && callee.line == function.lines.start)
-        });
-        let entry = entry.map(|(function, line)| (function.file, *line));
-        let evidence = Evidence {
-            number: *number,
-            executed,
-            texts: &texts,
-            effects: &kept,
-            entry,
-            keywords: keywords(&model),
+        let handler = old.iter().find(|site| site.kind == SiteKind::Callee);
+        let keywords = keywords(&model, *number, &kept);
+        let evidence = Evidence { lines, effects: &kept, handler, keywords: &keywords };
+        let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
+        let suspect = |line: &Line<'_>| {
+            let deed = describe(line, evidence.effect(line), &has_run);
+            site(line.function, SiteKind::Suspect, line.number, deed, &texts)
         };
-        let ranked = if suspects.contains(number) { evidence.rank(lines) } else { Vec::new() };
+        let ranked: Vec<Site> = ranked.into_iter().map(suspect).collect();
         let exact = kept.iter().filter(|site| site.kind != SiteKind::Write).cloned();
         *old = ranked.into_iter().chain(exact).chain(sites).collect();
     }
@@ -113,102 +88,43 @@ fn ranges(lines: &[usize]) -> String {
     runs.collect::<Vec<_>>().join(",")
 }
 
-/// The stems of the words in a text or in identifiers.
-fn stems(text: &str) -> BTreeSet<String> {
-    let words = text.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| word.len() > 2);
-    words.map(|word| word[..word.len().min(STEM)].to_ascii_lowercase()).collect()
-}
-
-/// The words of the broken rule, or else of the verdict and the fields that it blames.
-fn keywords(model: &Model) -> BTreeSet<String> {
+/// The [keywords](Evidence::keywords) of an event: those of the broken rule, or else of the verdict and the fields that it blames.
+fn keywords(model: &Model, number: usize, effects: &[Site]) -> String {
     let verdict = &model.file().verdict;
+    let fields: Vec<&str> =
+        verdict.blame.iter().filter_map(|blame| blame.field.split(['.', '[']).next()).collect();
+    let changed: Vec<&str> = fields
+        .iter()
+        .filter_map(|field| field.split('_').rfind(|word| !["index", "for"].contains(word)))
+        .collect();
+    let (changed, topic) =
+        (changed.join(" "), format!("{} {}", verdict.name, fields.join(" ")).replace(':', " "));
     match model.culprit() {
-        Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => stems(&wrong.keywords),
-        _ => verdict
-            .blame
-            .iter()
-            .map(|blame| &blame.field)
-            .chain([&verdict.name])
-            .flat_map(|text| stems(text))
-            .collect(),
+        Some(Culprit::Rule(wrong)) if wrong.event != number => {
+            format!("send: {}", wrong.keywords.replace(':', " "))
+        }
+        Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => wrong.keywords,
+        Some(Culprit::Stalled(_)) => "send reply return".to_owned(),
+        Some(Culprit::Reply(_)) => format!("send: {topic} reply response"),
+        // What was persisted and is lost all the same was saved or restored wrongly.
+        _ if verdict.reason.contains("restart")
+            && effects.iter().any(|site| site.kind == SiteKind::Persist) =>
+        {
+            format!("persist restore recover durable {}", fields.join(" "))
+        }
+        _ => format!("{changed}: {topic}"),
     }
 }
 
-/// The facts about one event.
-struct Evidence<'a> {
-    number: usize,
-    executed: &'a BTreeMap<usize, Executed>,
-    texts: &'a BTreeMap<&'a str, String>,
-    /// The writes to changed fields, sends and so on.
-    effects: &'a [Site],
-    /// The first line of the function that handles the event, where a missing check would stand.
-    entry: Option<(&'a str, usize)>,
-    keywords: BTreeSet<String>,
-}
-
-impl Evidence<'_> {
-    fn has_run(&self, number: usize, file: &str, line: usize) -> bool {
-        self.executed[&number].get(file).is_some_and(|lines| lines.contains(&line))
-    }
-
-    fn effect(&self, function: &Function<'_>, line: usize) -> Option<&Site> {
-        self.effects.iter().find(|site| site.file == function.file && site.line == line)
-    }
-
-    fn score(&self, function: &Function<'_>, line: usize) -> f64 {
-        let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
-        let text = self.texts[function.file].lines().nth(line - 1).unwrap_or_default();
-        let text = text.split("//").next().unwrap_or_default();
-        let matching = |text: &str| count(stems(text).intersection(&self.keywords).count().min(3));
-        let decides = f64::from(u8::from(
-            self.entry == Some((function.file, line)) || DECISIONS.iter().any(|sign| text.contains(sign)),
-        ));
-        let writes = text.trim_start().starts_with("self.") && text.contains("= ");
-        let acts = f64::from(u8::from(writes || self.effect(function, line).is_some()));
-        let others = self.executed.keys().filter(|other| self.has_run(**other, function.file, line));
-        let share = count(others.count() - 1) / count(self.executed.len());
-        // An accessor names a field, but decides nothing.
-        let is_accessor = function.lines.len() <= 3 && decides == 0.0;
-        let own = (0.5 + 1.5 * decides + acts) * (1.0 + matching(text) + 0.7 * matching(function.name));
-        own / (1.0 + 2.0 * share) * if is_accessor { 0.3 } else { 1.0 }
-    }
-
-    /// The best lines, no two of them near each other. A line gains from its neighbors, which the reader sees with it.
-    fn rank(&self, lines: Vec<(&Function<'_>, usize)>) -> Vec<Site> {
-        let mut open: Vec<_> =
-            lines.into_iter().map(|(function, line)| (function, line, self.score(function, line))).collect();
-        let mut ranked = Vec::new();
-        while ranked.len() < RANKED_MAX {
-            let near = |a: &(&Function<'_>, usize, f64), b: &(&Function<'_>, usize, f64)| {
-                std::ptr::eq(a.0, b.0) && a.1.abs_diff(b.1) <= NEAR
-            };
-            let total = |own| {
-                open.iter().filter(|other| near(own, other)).map(|other| 0.3 * other.2).sum::<f64>() + own.2
-            };
-            let Some((best, _)) =
-                open.iter().map(|own| (*own, total(own))).max_by(|a, b| a.1.total_cmp(&b.1))
-            else {
-                break;
-            };
-            open.retain(|other| !near(&best, other));
-            let (function, line, _) = best;
-            ranked.push(site(function, SiteKind::Suspect, line, self.describe(function, line), self.texts));
-        }
-        ranked
-    }
-
-    fn describe(&self, function: &Function<'_>, line: usize) -> String {
-        let branch =
-            scan::branches(&function.body).into_iter().find(|(condition, _)| condition.contains(&line));
-        match (branch, self.effect(function, line)) {
-            (Some((_, body)), _) if self.has_run(self.number, function.file, body) => {
-                "takes this branch".to_owned()
-            }
-            (Some(_), _) => "skips this branch".to_owned(),
-            (None, Some(site)) if site.kind == SiteKind::Write => format!("sets {}", site.subject),
-            (None, Some(site)) => Site { function: String::new(), ..site.clone() }.action(),
-            (None, None) => "runs this line".to_owned(),
-        }
+/// The deed of a line, in the words of `Where`.
+fn describe(line: &Line<'_>, effect: Option<&Site>, has_run: &dyn Fn(&str, usize) -> bool) -> String {
+    let mut branches = scan::branches(&line.function.body).into_iter();
+    match (branches.find(|(condition, _)| condition.contains(&line.number)), effect) {
+        (Some((_, body)), _) if has_run(line.function.file, body) => "takes this branch".to_owned(),
+        (Some(_), _) => "skips this branch".to_owned(),
+        (None, Some(site)) if site.kind == SiteKind::Write => format!("sets {}", site.subject),
+        (None, Some(site)) => Site { function: String::new(), ..site.clone() }.action(),
+        (None, None) => "runs this line".to_owned(),
     }
 }
 

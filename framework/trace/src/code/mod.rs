@@ -7,6 +7,7 @@
 mod executed;
 mod hazards;
 mod locate;
+mod rank;
 mod scan;
 mod suspects;
 

@@ -108,13 +108,13 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     chosen
 }
 
-/// The ranked lines that the suspect events ran, if they were recorded. The first event gets two places for each of another's.
+/// The ranked lines that the suspect events ran, if they were recorded. The first event gets the first three places.
 fn executed(model: &Model) -> Vec<(usize, &Site)> {
     let mut all = Vec::new();
     for (order, number) in model.suspect_events().into_iter().enumerate() {
         let sites = model.sites(number).iter().filter(|site| site.kind == SiteKind::Suspect).enumerate();
         all.extend(sites.map(|(rank, site)| {
-            (if order == 0 { 2 * rank } else { 4 * rank + 2 * order + 1 }, number, site)
+            (if order == 0 { 2 * rank } else { 4 * rank + 2 * order + 3 }, number, site)
         }));
     }
     all.sort_by_key(|(place, ..)| *place);

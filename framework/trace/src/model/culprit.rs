@@ -1,13 +1,12 @@
 //! The events at which to look for the bug: the first that broke a rule, else those that the failure points to.
 
+mod stall;
+
 use std::collections::BTreeSet;
 
 use super::Model;
-use crate::file::{Happening, MessageId, WrongStep};
+use crate::file::{MessageId, WrongStep};
 use crate::values::Entry;
-
-/// The largest number of lost messages that are named, and of ignored ones.
-const MESSAGES_MAX: usize = 2;
 
 /// The reason for looking at an event. Events are given by their [numbers](Model::number).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +30,7 @@ pub struct Stall {
     pub message: MessageId,
     /// The event that sent it last; `None` if that was before the first step.
     pub sent: Option<usize>,
-    /// The event in which it arrived and changed nothing; `None` if it never arrived.
+    /// The event in which it arrived without effect; `None` if it never arrived.
     pub ignored: Option<usize>,
 }
 
@@ -107,54 +106,5 @@ impl Model {
     fn sender_of(&self, number: usize) -> Option<usize> {
         let message = self.step(self.step_called(number))?.event.message()?;
         self.first_sent[message as usize].filter(|step| *step > 0).map(|step| self.number(step))
-    }
-
-    /// The messages that never arrived and whose kind no longer travels on their link, the latest first; then those that arrive in
-    /// the cycle without any effect. Nodes that take no part in the cycle are partitioned away, so messages to them do not count.
-    fn stalls(&self) -> Vec<Stall> {
-        let file = self.file();
-        let round = if file.verdict.round == 0 { self.len() } else { file.verdict.round.min(self.len()) };
-        let cycle = self.len() - round + 1..=self.len();
-        let active: BTreeSet<usize> = cycle.clone().filter_map(|step| self.acting(step)).collect();
-        let is_active = |address: &str| file.node(address).is_some_and(|node| active.contains(&node));
-        let link = |id: MessageId| {
-            let message = self.message(id);
-            (&message.from, &message.to, &message.kind)
-        };
-        // `ignored` is the step in which the message arrived.
-        let stall = |message, ignored: Option<usize>| {
-            let before = &file.steps[..ignored.map_or(file.steps.len(), |step| step - 1)];
-            let sent = before.iter().rposition(|step| step.sent.contains(&message));
-            Stall {
-                message,
-                sent: sent.map(|at| self.number(at + 1)),
-                ignored: ignored.map(|step| self.number(step)),
-            }
-        };
-        let arrived: BTreeSet<MessageId> = file.events().filter_map(Happening::message).collect();
-        let repeating = file.steps.iter().skip(self.len() - file.verdict.round.min(self.len()));
-        let mut known: BTreeSet<_> = repeating.filter_map(|step| step.event.message()).map(link).collect();
-        let sent = file.start.network.iter().chain(file.steps.iter().flat_map(|step| &step.sent));
-        let lost = sent.rev().copied().filter(|id| {
-            let (from, to, _) = link(*id);
-            !arrived.contains(id) && is_active(from) && is_active(to) && known.insert(link(*id))
-        });
-        let mut stalls: Vec<Stall> = lost.take(MESSAGES_MAX).map(|id| stall(id, None)).collect();
-        let mut known = BTreeSet::new();
-        let mut ignored: Vec<(bool, Stall)> = Vec::new();
-        for step in cycle.filter(|_| file.verdict.round > 0) {
-            let (Some(node), Some(taken)) = (self.acting(step), self.step(step)) else { continue };
-            let Some(id) = taken.event.message() else { continue };
-            let is_idle =
-                taken.sent.is_empty() && self.state(node, step - 1).fields == self.state(node, step).fields;
-            if is_idle && known.insert(&self.message(id).kind) {
-                // Followers rightly ignore the requests of clients.
-                let of_client = file.node(&self.message(id).from).is_some_and(|node| self.is_client(node));
-                ignored.push((of_client, stall(id, Some(step))));
-            }
-        }
-        ignored.sort_by_key(|(of_client, _)| *of_client);
-        stalls.extend(ignored.into_iter().take(MESSAGES_MAX).map(|(_, stall)| stall));
-        stalls
     }
 }

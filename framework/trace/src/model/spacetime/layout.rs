@@ -92,8 +92,13 @@ impl Layout {
             names,
             spelled_width,
         };
-        let wanted: Vec<usize> = model.lanes().iter().copied().filter(|node| !hide.contains(node)).collect();
+        let mut wanted: Vec<usize> =
+            model.lanes().iter().copied().filter(|node| !hide.contains(node)).collect();
         let room = width.saturating_sub(layout.gutter());
+        // In a crowded counterexample, clients that take no part yield their room to the labels.
+        if model.is_failure() && room < wanted.len() * SPACING_LABELLED {
+            wanted.retain(|node| !model.is_client(*node) || takes_part(model, *node));
+        }
         let fitting = room.saturating_sub(LABELS_MIN) / SPACING_MIN;
         if wanted.is_empty() || fitting < wanted.len().min(2) {
             layout.hidden = model.nodes();
@@ -228,6 +233,12 @@ fn most_active(model: &Model, nodes: &[usize], max: usize) -> Vec<usize> {
     active.sort_by_key(|node| std::cmp::Reverse(model.steps_of(*node).len()));
     active.truncate(max);
     nodes.iter().copied().filter(|node| active.contains(node)).collect()
+}
+
+/// Whether a node has an event, or sent the message of one.
+fn takes_part(model: &Model, node: usize) -> bool {
+    let mut arrivals = model.file().steps.iter().filter_map(|step| step.event.message());
+    !model.steps_of(node).is_empty() || arrivals.any(|id| model.message(id).from == model.address(node))
 }
 
 /// A short name for every node: the shortest unambiguous beginning of its kind, and the number, such as `s1` for `server1`.
