@@ -376,7 +376,7 @@ impl fmt::Display for Coverage {
             writeln!(f, "prune `{prune}` cut {states} states{suspicious}")?;
         }
         for handler in self.handlers.iter().filter(|handler| handler.effective == 0) {
-            writeln!(f, "{} of {} ran, but never did anything", handler.handler, handler.node_type)?;
+            writeln!(f, "{} of {} ran, but had no effect", handler.handler, handler.node_type)?;
         }
         for message in &self.never_delivered {
             writeln!(f, "never delivered: {message}")?;

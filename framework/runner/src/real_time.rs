@@ -195,10 +195,8 @@ impl RealTime {
                 let node_type = state.world.type_name(handler.node);
                 state.world.give_up(handler.node);
                 state.busy -= 1;
-                let problem = format!(
-                    "it has not returned for {:?}; look for a loop that does not end",
-                    self.handler_time_max
-                );
+                let problem =
+                    format!("it has not returned for {:?}; look for an infinite loop", self.handler_time_max);
                 state.world.running.leave(handler.node);
                 state.world.fail(FailureKind::HandlerHung(HandlerFault::new(
                     handler.node,

@@ -60,7 +60,7 @@ impl Cause {
             Self::Exited(_) => "it has to return",
             Self::Signal(_) => "look for code that sends signals or is `unsafe`",
             Self::Hung(_) | Self::TimeOver(_) => {
-                "look for a loop that does not end, or a wait for something that only another handler can do"
+                "look for an infinite loop, or a call that blocks until another handler has run"
             }
         };
         format!("it {self}; {hint}")
@@ -185,7 +185,7 @@ mod tests {
         it aborted; look for a panic while another one unwinds (in a Drop), and for `abort`
         it called `process::exit(0)`; it has to return
         it was ended by signal 5; look for code that sends signals or is `unsafe`
-        it has not returned for 20s; look for a loop that does not end, or a wait for something that only another handler can do
+        it has not returned for 20s; look for an infinite loop, or a call that blocks until another handler has run
         ");
     }
 }

@@ -189,8 +189,8 @@ fn handlers_that_do_nothing_and_messages_that_never_arrive_are_in_the_report() {
     let text = results.coverage.to_string();
     for line in [
         "every state within the settings was visited and checked",
-        "on_timer(Bored) of Idle ran, but never did anything",
-        "on_message(Answer) of Idle ran, but never did anything",
+        "on_timer(Bored) of Idle ran, but had no effect",
+        "on_message(Answer) of Idle ran, but had no effect",
         "never delivered: Question from server2 to server1",
     ] {
         assert!(text.lines().any(|l| l == line), "{line}: {text}");

@@ -474,7 +474,7 @@ fn a_handler_that_does_not_return() {
     for threads in [4, 5] {
         let results = search::bfs(&alone(Hangs::default()), &impatient(threads));
         insta::allow_duplicates! {
-            insta::assert_snapshot!(text(&results.verdict), @"handler hung: on_message(Number) of server1 (Hangs): it has not returned for 200ms; look for a loop that does not end, or a wait for something that only another handler can do");
+            insta::assert_snapshot!(text(&results.verdict), @"handler hung: on_message(Number) of server1 (Hangs): it has not returned for 200ms; look for an infinite loop, or a call that blocks until another handler has run");
         }
         let events: Vec<String> = results.trace.unwrap().events.iter().map(ToString::to_string).collect();
         assert_eq!(events, ["server1 receives Go from server1", "server1 receives Number(1) from server1"]);

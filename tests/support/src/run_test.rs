@@ -195,9 +195,8 @@ fn watch(running: &Running, alive: &Weak<AtomicBool>, limit: Duration, until: Du
                 Some(event) => format!("{event}, and the handler"),
                 None => format!("init of {}", hung.node),
             };
-            let message = format!(
-                "handler hung: {what} has not returned for {limit:?}; look for a loop that does not end"
-            );
+            let message =
+                format!("handler hung: {what} has not returned for {limit:?}; look for an infinite loop");
             return Some(Failure::fail("handler-hung", message).detected_by(hung.to_string()));
         }
     }

@@ -207,7 +207,7 @@ fn lines_are_cut_only_on_a_terminal() {
         suite.output().unwrap();
         records(&dir.path().join("target/grades/fixture"))[0].block.join("\n")
     };
-    let end = "look for a loop that does not end, or a wait for something that only another handler can do\n";
+    let end = "look for an infinite loop, or a call that blocks until another handler has run\n";
     assert!(block(None).contains(&format!("; {end}")), "{}", block(None));
     assert!(!block(Some("100")).contains(&format!("; {end}")));
 }

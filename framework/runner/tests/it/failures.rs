@@ -350,6 +350,6 @@ fn a_handler_that_hangs_in_real_time_fails_the_run() {
     settings.handler_time_max = ms(100);
     let begun = Instant::now();
     let failure = fail(How::Hangs, settings);
-    insta::assert_snapshot!(failure.kind(), @"on_message(PingRequest) of server1 (Bad): it has not returned for 100ms; look for a loop that does not end");
+    insta::assert_snapshot!(failure.kind(), @"on_message(PingRequest) of server1 (Bad): it has not returned for 100ms; look for an infinite loop");
     assert!(begun.elapsed() >= ms(100));
 }

@@ -63,7 +63,7 @@ impl Obstacles {
     /// Returns what did not happen, one kind a line.
     fn lines(&self) -> Vec<String> {
         let lists = [
-            ("ran, but never did anything", &self.without_effect),
+            ("ran, but had no effect", &self.without_effect),
             ("sent, but never delivered", &self.never_delivered),
             ("set, but never fired", &self.never_fired),
             ("disabled links", &held(&self.held_messages)),
@@ -119,7 +119,7 @@ mod tests {
             ..Obstacles::default()
         };
         insta::assert_snapshot!(obstacles.lines().join("\n"), @r"
-        ran, but never did anything: a, b, c, d, and 2 more
+        ran, but had no effect: a, b, c, d, and 2 more
         disabled links: server1 → client1 (3 Reply)
         pruned 1 state in which `all clients are done` holds
         never sent: Vote

@@ -245,7 +245,7 @@ impl State {
                 address,
                 node.type_name(),
                 "init",
-                format!("it has not returned for {INIT_TIME:?}; look for a loop that does not end"),
+                format!("it has not returned for {INIT_TIME:?}; look for an infinite loop"),
             )))
         })
     }

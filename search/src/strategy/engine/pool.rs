@@ -32,7 +32,7 @@ const LOOK: Duration = Duration::from_millis(20);
 /// Returns the problem of a handler that has not returned.
 pub(crate) fn not_returned(handler_time: Duration) -> String {
     format!(
-        "it has not returned for {handler_time:?}; look for a loop that does not end, or a wait for something that only another handler can do"
+        "it has not returned for {handler_time:?}; look for an infinite loop, or a call that blocks until another handler has run"
     )
 }
 
