@@ -186,7 +186,7 @@ fn start<D: Design + Default>(
     for invariant in invariants::<D>(&VALUES) {
         search.invariant(invariant);
     }
-    search.start(&build::<D>(proposers, acceptors)?)
+    storekit::decided(&search.start(&build::<D>(proposers, acceptors)?)?)
 }
 
 /// The number of events in which every goal of these tests can be reached from the one before. A proposer that only counts would
@@ -286,7 +286,7 @@ fn late_proposals<D: Design + Default>(search: &mut SearchTest) -> Result<Reache
 
 /// `acceptor5` accepts a value without having promised anything, and then gets an older proposal.
 fn unasked_acceptor<D: Design + Default>(search: &mut SearchTest) -> Result<(), Failed> {
-    let start = search.start(&build::<D>(2, 5)?)?;
+    let start = storekit::decided(&search.start(&build::<D>(2, 5)?)?)?;
     let last = acceptor(5);
     let one = has_accepted::<D>(A[0], VALUES[0]);
     let name = "acceptor1 of five accepts the value of proposer1";

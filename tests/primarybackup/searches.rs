@@ -67,7 +67,7 @@ pub(crate) fn initial<D: Design>(
 ) -> Result<State, Failed> {
     let clients = (1..).map(Address::client).zip(workloads);
     search.rules(primarybackup::rules::<D::ViewServer, D::Server>()).lend_timers(disturbs::<D>);
-    let start = search.start(&system(&D::default(), servers, clients)?)?;
+    let start = storekit::decided(&search.start(&system(&D::default(), servers, clients)?)?)?;
     check_undecided(&start.view())?;
     Ok(start)
 }

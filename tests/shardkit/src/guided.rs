@@ -7,7 +7,8 @@ use shardedstore::{Design, Layout, MasterParser, StoreParser};
 use storekit::counted;
 use testkit::{Drawn, Failed, Reached, SearchTest};
 
-use crate::{M1, start};
+use crate::M1;
+use crate::stages::start_open;
 
 /// The numbers of groups and of their servers, in turn. Most have one server: lab 3 has tested replication.
 const LAYOUTS: [(u16, u16); 6] = [(2, 1), (3, 1), (2, 1), (2, 3), (3, 1), (2, 2)];
@@ -40,7 +41,7 @@ pub fn movement<D: Design, const TRANSACTIONS: bool>(search: &mut SearchTest) ->
         });
         let workloads = workloads.into_iter().collect::<Result<Vec<_>, _>>()?;
         let operator = Workload::parse(MasterParser { servers }, orders)?;
-        let start = start::<D, _>(search, layout, operator, |client| client, workloads)?;
+        let start = start_open::<D, _>(search, layout, operator, |client| client, workloads)?;
         search.monitor(transactions_linearizable());
         // A restarted shard master may commit its log only with the operator's next command.
         Ok(Drawn::new(description, start, guidance::<D::Server>(servers), 8_000)

@@ -34,6 +34,17 @@ pub fn start<D: Design, C: Client>(
     client: impl Fn(D::Client) -> C,
     workloads: impl IntoIterator<Item = Workload<C::Command, C::Response>>,
 ) -> Result<State, Failed> {
+    storekit::decided(&start_open::<D, C>(search, layout, operator, client, workloads)?)
+}
+
+/// The same with the choices of `init` still open, for guided searches.
+pub(crate) fn start_open<D: Design, C: Client>(
+    search: &mut SearchTest,
+    layout: Layout,
+    operator: Workload<MasterCommand, MasterResponse>,
+    client: impl Fn(D::Client) -> C,
+    workloads: impl IntoIterator<Item = Workload<C::Command, C::Response>>,
+) -> Result<State, Failed> {
     let (design, masters) = (D::default(), layout.masters());
     let mut system = system(&design, layout)?;
     system.add_client(OPERATOR, design.operator(&masters), operator)?;

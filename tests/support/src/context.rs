@@ -108,6 +108,11 @@ impl Context {
         locked(&self.reporter.left_out).add(omissions, settings);
     }
 
+    /// Notes that a stage could not decide whether a goal is always possible, since the design needs timers that are off.
+    pub(crate) fn note_undecided(&self, goal: &str) {
+        locked(&self.reporter.left_out).undecided.insert(goal.to_owned());
+    }
+
     /// Saves the trace of the test; returns its name in records.
     pub(crate) fn save_trace(&self, file: &TraceFile) -> Option<String> {
         let request = self.traces.as_ref()?;

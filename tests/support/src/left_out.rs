@@ -10,6 +10,8 @@ pub(crate) struct LeftOut {
     omissions: BTreeSet<Omission>,
     /// The invariants that applied to something in some stage.
     applied: BTreeSet<String>,
+    /// The goals that some state reaches only with lent timers.
+    pub(crate) undecided: BTreeSet<String>,
 }
 
 impl LeftOut {
@@ -33,6 +35,9 @@ impl LeftOut {
     pub(crate) fn line(&self) -> Option<String> {
         let applied =
             |omission: &Omission| matches!(omission, Omission::Vacuous(name) if self.applied.contains(name));
-        Omission::line(self.omissions.iter().filter(|omission| !applied(omission)))
+        let omitted = Omission::line(self.omissions.iter().filter(|omission| !applied(omission)));
+        let undecided =
+            self.undecided.iter().map(|goal| format!("not decided: whether `{goal}` is always possible"));
+        omitted.into_iter().chain(undecided).reduce(|line, more| format!("{line}; {more}"))
     }
 }

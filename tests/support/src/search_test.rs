@@ -81,7 +81,7 @@ impl SearchTest {
 
     /// Gives every later stage that misses its goal a second try, in which the timers of all its connected nodes fire: a correct
     /// design may defer work to its next tick. States that `disturbs` describes are neither goals nor expanded, so these timers
-    /// cannot start an election that repairs a bug.
+    /// cannot start an election that repairs a bug. A [`perhaps`](Stage::perhaps) stage has no second try, since it passes without its goal.
     pub fn lend_timers(&mut self, disturbs: Disturbs) -> &mut Self {
         self.disturbs = Some(disturbs);
         self

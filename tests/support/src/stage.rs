@@ -2,7 +2,9 @@
 
 use format::{Judgement, StageRecord};
 use framework::testing::{Predicate, StepPredicate};
-use search::{Delivery, Liveness, Query, Report, Results, Settings, State, Strategy};
+use search::{
+    CanFinish, Delivery, FinishAnswer, Liveness, Query, Report, Results, Settings, State, Strategy,
+};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
@@ -218,8 +220,13 @@ pub(crate) fn stage_record(
     }
 }
 
-/// The settings of a stage's [second try](SearchTest::lend_timers); `None` if they would be the same.
-fn with_lent_timers(settings: &Settings, start: &State, disturbs: Disturbs) -> Option<Settings> {
+/// The report of a stage's [second try](SearchTest::lend_timers), if it has one and that finds a goal.
+fn found_with_lent_timers(
+    settings: &Settings,
+    starts: &[State],
+    disturbs: Option<Disturbs>,
+) -> Option<Report> {
+    let (start, disturbs) = (&starts[0], disturbs?);
     let (nodes, delivery) = (start.addresses(), &settings.delivery);
     let mut lent = Settings { explain_missed: false, minimize: false, ..settings.clone() };
     for &node in nodes.iter().filter(|node| !delivery.may_fire(**node)) {
@@ -229,7 +236,9 @@ fn with_lent_timers(settings: &Settings, start: &State, disturbs: Disturbs) -> O
         lent.goals = lent.goals.iter().map(|goal| goal.and(&disturbed.not()).named(goal.name())).collect();
         lent.prunes.push(disturbed);
     }
-    (lent.prunes.len() > settings.prunes.len()).then_some(lent)
+    let report =
+        (lent.prunes.len() > settings.prunes.len()).then(|| effort::search(starts, &lent, Need::Goal))?;
+    matches!(report.results.verdict, search::Verdict::GoalFound { .. }).then_some(report)
 }
 
 impl Stage<'_, ToGoal> {
@@ -262,11 +271,7 @@ impl Stage<'_, ToGoal> {
             {
                 return report;
             }
-            let lent = disturbs.and_then(|disturbs| with_lent_timers(settings, &starts[0], disturbs));
-            let again = lent.map(|settings| effort::search(starts, &settings, Need::Goal));
-            again
-                .filter(|again| matches!(again.results.verdict, search::Verdict::GoalFound { .. }))
-                .unwrap_or(report)
+            found_with_lent_timers(settings, starts, disturbs).unwrap_or(report)
         };
         let results = self.run(starts, search, &judge::goal_stage)?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
@@ -312,7 +317,8 @@ impl Stage<'_, Perhaps> {
 
 impl Stage<'_, StillPossible> {
     /// Also lets the stage pass when this many states violate nothing and there are more: for spaces that are small in
-    /// some correct designs, and in others too large to be decided.
+    /// some correct designs, and in others too large to be decided. It also passes undecided if only
+    /// [lent timers](SearchTest::lend_timers) lead from a state to the goal.
     pub fn or_states(mut self, states: u64) -> Self {
         self.settings.max_states = Some(states);
         self.aim.enough = Some(states);
@@ -330,7 +336,7 @@ impl Stage<'_, StillPossible> {
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(self, start: &S) -> Result<Explored, Failed> {
         let (settings, name, starts) = (&self.settings, &self.name, start.states());
-        let context = &mut self.test.context;
+        let (context, disturbs) = (&mut self.test.context, self.test.disturbs);
         context.begin_stage(name, settings.max_states);
         let stage = StageContext { context, name, settings, starts };
         crate::replay::at_stage(&stage);
@@ -344,7 +350,16 @@ impl Stage<'_, StillPossible> {
         query.max_handler_calls = Some(effort::handler_calls(settings, need));
         let report = effort::run(&query, starts);
         context.note_omissions(&report.omissions, settings);
+        let is_deferred = |found: &CanFinish| {
+            let FinishAnswer::Trap(trap) = &found.answer else { return false };
+            let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };
+            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs).is_some()
+        };
         let failure = match report.can_finish.first() {
+            Some((_, found)) if self.aim.enough.is_some() && is_deferred(found) => {
+                context.note_undecided(self.aim.goal.name());
+                None
+            }
             Some((_, found)) => {
                 judge::possible_stage(&stage, found, &self.aim.goal, self.aim.enough.is_some())
             }
