@@ -30,7 +30,7 @@ fn entries<'a>(
         }
         // A log that keeps entries of its snapshot does not show the term before them, but a committed log does.
         let known = |other: &dyn Inspect| term_at(other, index).filter(|_| other.commit_index() >= index);
-        term = term_at(log, index).or_else(|| servers.past(number).find_map(|other| known(other)))?;
+        term = term_at(log, index).or_else(|| servers.past(number).find_map(known))?;
     }
     entries.reverse();
     Some(entries)
