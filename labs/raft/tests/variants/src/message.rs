@@ -183,4 +183,5 @@ pub enum Timer {
     Retry { sequence: u64 },
     Lease { term: u64, round: u64 },
     Embargo,
+    Apply,
 }

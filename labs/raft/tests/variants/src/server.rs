@@ -171,6 +171,9 @@ impl VariantServer {
         if self.variant.quirk.includes(Quirk::ResetsTimer) {
             self.reset_timer(waited, ctx);
         }
+        if self.variant.quirk == Quirk::AllTimed && self.applied < self.commit {
+            ctx.reset_timer(Timer::Apply, Duration::ZERO);
+        }
         if self.variant.save_commit {
             self.saved.commit = self.commit;
         }
@@ -312,8 +315,10 @@ impl Node for VariantServer {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<Message, Timer>) {
-        if matches!(timer, Timer::Retry { .. }) {
-            return;
+        match timer {
+            Timer::Retry { .. } => return,
+            Timer::Apply => return self.run(ctx, Self::apply),
+            _ => {}
         }
         ctx.set_timer(Timer::Tick, TICK);
         self.run(ctx, |server, out| {

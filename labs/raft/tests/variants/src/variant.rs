@@ -222,7 +222,7 @@ pub enum Quirk {
     ChoosesTimeout,
     /// A follower has the paper's election timer: it resets it on every contact, and campaigns when it fires.
     ResetsTimer,
-    /// The previous three together.
+    /// The previous three together. Its follower never ticks while it has a leader, so it applies entries on a timer of their own.
     AllTimed,
 }
 

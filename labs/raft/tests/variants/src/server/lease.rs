@@ -130,7 +130,7 @@ impl Node for WaitingServer {
                 server.embargo = false;
                 server.commit_entries_of_majority(out);
             }),
-            Timer::Tick | Timer::Retry { .. } => {
+            Timer::Tick | Timer::Apply | Timer::Retry { .. } => {
                 self.server.on_timer(timer, ctx);
                 self.follow_role(ctx);
                 self.ask(ctx);
