@@ -175,6 +175,11 @@ pub(super) fn follower_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
     let mut knowing = servers.past(number - 1).filter(|other| other.commit_index() >= index).peekable();
     let reason = if knowing.peek().is_none() {
         format!("{server} took index {index} as committed, which no leader had committed (§5.3)")
+    } else if index > after.last_index() {
+        format!(
+            "{server} took index {index} as committed, but its log ends at index {} (§5.3)",
+            after.last_index()
+        )
     } else {
         let (own, theirs) = (term_at(after, index)?, knowing.find_map(|other| term_at(other, index))?);
         if own == theirs {
@@ -185,6 +190,16 @@ pub(super) fn follower_commits(servers: &Servers<'_, '_>, number: usize) -> Opti
         )
     };
     let Some(sender) = servers.sender(number) else { return Some(Breach::at(number, reason)) };
+    // A heartbeat that has only a term and a commit index leaves its receiver nothing to check.
+    let message = sender.envelope.message.value();
+    if values::named(&message, &["commit"]) == Some(index)
+        && values::named(&message, &["prev", "index", "last"]).is_none()
+    {
+        return Some(Breach::at(
+            sender.number,
+            format!("{reason}, as {} told it in this step", sender.address),
+        ));
+    }
     Some(
         false_commit(servers, &sender).unwrap_or_else(|| Breach::at(number, reason).or_sender(sender.number)),
     )
