@@ -118,7 +118,7 @@ impl Model {
         let links: BTreeSet<_> =
             self.deliveries().filter(|(step, _)| cycle.contains(step)).map(|(_, id)| self.link(id)).collect();
         let judged = links.into_iter().filter_map(|link| {
-            let [from, _, kind] = link;
+            let [.., kind] = link;
             let of_kind = || self.deliveries().filter(|(_, id)| self.message(*id).kind == kind);
             let since = |fails: &dyn Fn(usize) -> bool| {
                 let on_link = || of_kind().filter(|(_, id)| self.link(*id) == link);
@@ -129,8 +129,14 @@ impl Model {
             let is_request = of_kind().any(|(_, id)| {
                 self.file().steps.iter().any(|step| step.event.timer().is_some() && step.sent.contains(&id))
             });
+            // A follower may forward a client's message.
+            let is_clients = |id: MessageId| {
+                let mut copies =
+                    self.file().messages.iter().filter(|other| other.value == self.message(id).value);
+                copies.any(|copy| self.is_client_address(&copy.from))
+            };
             let is_idle = |step| is_silent(step) && is_unchanged(step);
-            let (evidence, (step, id)) = if self.is_client_address(from) {
+            let (evidence, (step, id)) = if of_kind().any(|(_, id)| is_clients(id)) {
                 (Evidence::OfClient, since(&is_idle)?)
             } else if let Some(first) = since(&is_silent).filter(|_| {
                 is_request
