@@ -392,7 +392,7 @@ mod tests {
         let mut has: Vec<&str> =
             schema["properties"].as_object().unwrap().keys().map(String::as_str).collect();
         has.sort_unstable();
-        let mut known = [&KNOWN[..], &["code", "links", "test", "wrong"]].concat();
+        let mut known = [&KNOWN[..], &["clocks", "code", "links", "test", "wrong"]].concat();
         known.sort_unstable();
         assert_eq!(known, has);
     }

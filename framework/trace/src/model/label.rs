@@ -3,6 +3,7 @@
 use std::fmt::{self, Write};
 
 use super::Model;
+use super::line::Line;
 use crate::file::{Happening, Timer};
 use crate::values::{Entry, ValueId, Values};
 
@@ -313,7 +314,7 @@ impl Model {
         let Some(happened) = self.step(step) else { return "start".to_owned() };
         let label = self.brief_event(&happened.event, max);
         match self.time(step).filter(|time| self.time(step - 1).as_ref() != Some(time)) {
-            Some(time) => crate::text::fit(&format!("{time}: {label}"), max),
+            Some(time) => Line::plain(format!("{time}: {label}")).fit(max, "…").text(),
             None => label,
         }
     }
