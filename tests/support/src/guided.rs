@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use format::{Judgement, StageRecord};
 use framework::Address;
-use framework::testing::Guidance;
+use framework::testing::{Guidance, Predicate};
 use rustix::time::{ClockId, clock_gettime};
 use search::{Allocation, Faults, Query, Random, Report, State, Strategy};
 
@@ -31,6 +31,7 @@ pub struct Drawn {
     guidance: Guidance,
     steps: u64,
     faults: Faults,
+    prunes: Vec<Predicate>,
 }
 
 impl Drawn {
@@ -48,6 +49,7 @@ impl Drawn {
             guidance,
             steps: steps.max(1),
             faults: Faults::default(),
+            prunes: Vec::new(),
         }
     }
 
@@ -55,6 +57,13 @@ impl Drawn {
     #[must_use]
     pub fn crashes(mut self, count: u16) -> Self {
         self.faults.crashes(count).restarts(count);
+        self
+    }
+
+    /// Ends walks at the states in which a predicate holds.
+    #[must_use]
+    pub fn prune(mut self, prune: Predicate) -> Self {
+        self.prunes.push(prune);
         self
     }
 
@@ -97,6 +106,7 @@ impl SearchTest {
             (query.seed, query.guidance) = (random.below(u32::MAX as usize) as u64, drawn.guidance.clone());
             generators.extend((turn.round == 0).then_some(random));
             query.settings.faults = drawn.faults.clone();
+            query.settings.prunes.extend(drawn.prunes.iter().cloned());
             query.settings.minimize &= hunt.is_none() && !self.context.verdict_only;
             turn.apply(&mut query);
             query.settings.max_states = Some(turn.states.min(drawn.steps));
