@@ -17,7 +17,7 @@ use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{
     Group, changes_happen_once, durable_state_is_current, durable_state_survives, handover_stops_commands,
-    lease_guidance, lease_reads_are_current, matching_entries_stay, new_voters_have_caught_up,
+    lease_guidance, lease_reads_are_current, lease_rules, matching_entries_stay, new_voters_have_caught_up,
     pre_votes_keep_the_term, snapshot_is_persisted, some_leader, term_above,
 };
 use crate::server::RaftServer;
@@ -168,7 +168,7 @@ impl Lab for Raft {
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
         let members = (1..=options.servers.unwrap_or(3)).map(Address::server);
         if has_leases(options) == Ok(true) {
-            return Group::<LeaseServer>::of(system).with_members(members).rules();
+            return lease_rules::<Leased>(&Group::of(system).with_members(members));
         }
         Group::<RaftServer>::of(system).with_members(members).rules()
     }

@@ -57,6 +57,7 @@ pub struct LeaseClient<C> {
     client: C,
 }
 
+#[expect(clippy::allow_attributes, reason = "the lint fires for some solutions only")]
 #[allow(irrefutable_let_patterns, reason = "the skeleton has no other variants")]
 impl<C: Node<Message = Message, Timer = Timer>> Node for LeaseClient<C> {
     type Message = LeaseMessage;

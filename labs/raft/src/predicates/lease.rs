@@ -2,7 +2,7 @@
 
 use clientserver::KvCommand;
 use framework::testing::predicate::{Breach, Execution, Rule, with_first_options};
-use framework::testing::{Effect, Event, Guidance, Outcome, Predicate, StepPredicate};
+use framework::testing::{Effect, Guidance, Outcome, Predicate, StepPredicate};
 use framework::{Address, Client, Context, Node};
 
 use crate::design::Design;
@@ -47,37 +47,33 @@ pub fn some_leader_reads_alone<D: Design + Default>() -> Predicate {
     })
 }
 
-/// A leader that would answer a read without a round trip knows of every commit. This is a rule of the lab: it
-/// fails even if the missing entries write nothing.
+/// A leader that would answer a read without a round trip knows of every commit. This is a rule of the lab: it fails even if the
+/// further entries write nothing.
 ///
-/// It is a property of steps, because a paused leader may still believe in a lease that is overdue. A server that has just
-/// handled anything but an expiry has no overdue lease, so a read could arrive at the same instant.
+/// A paused leader may still believe in a lease that is overdue, and is not judged. This is a property of steps because a violation
+/// ends with the lease, and walks check those of states only now and then.
 pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
-    StepPredicate::new("a leader that reads alone knows of every commit", |step| {
-        if matches!(step.event, Event::Fire { timer, .. } if timer.length.is_lease() || timer.is_choice()) {
-            return Outcome::holds();
+    const NAME: &str = "a leader that reads alone knows of every commit";
+    let is_current = Predicate::new(NAME, |view| {
+        let leaders = view.nodes::<D::Server>().filter(|(_, node)| node.role() == Role::Leader);
+        for (leader, node) in leaders {
+            let ahead = view.nodes::<D::Server>().find(|(_, other)| other.commit_index() > node.commit_index());
+            if let Some((server, other)) = ahead.filter(|_| reads_alone::<D>(leader, node)) {
+                let reason = format!(
+                    "{leader}, leader of term {}, would answer a read now with commit_index {}, but {server} in term {} knows index {} \
+                     to be committed",
+                    node.current_term(),
+                    node.commit_index(),
+                    other.current_term(),
+                    other.commit_index()
+                );
+                return Outcome::fails(reason).blaming(leader, "").blaming(server, "commit_index");
+            }
         }
-        let leader = step.event.node();
-        let Some(node) = step.after.node::<D::Server>(leader).filter(|node| node.role() == Role::Leader)
-        else {
-            return Outcome::holds();
-        };
-        let mut others = step.after.nodes::<D::Server>().filter(|(server, _)| *server != leader);
-        let ahead = others.find(|(_, other)| other.commit_index() > node.commit_index());
-        let Some((server, other)) = ahead.filter(|_| reads_alone::<D>(leader, node)) else {
-            return Outcome::holds();
-        };
-        Outcome::fails(format!(
-            "{leader}, leader of term {}, would answer a read now with commit_index {}, but {server} in term {} knows index {} to be \
-             committed",
-            node.current_term(),
-            node.commit_index(),
-            other.current_term(),
-            other.commit_index()
-        ))
-        .blaming(leader, "")
-        .blaming(server, "commit_index")
+        Outcome::holds()
     })
+    .while_leases_hold();
+    StepPredicate::new(NAME, move |step| is_current.check(step.after))
 }
 
 /// Returns the [guidance](Group::guidance) of a group, in which a leader with a lease differs from one without.
@@ -87,7 +83,8 @@ pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance
         |node: &D::Server, shape| {
             // A leader has voted for itself.
             let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));
-            describe_shape(node, shape.fact(has_lease));
+            // A candidate beside a lease is the first step of most violations.
+            describe_shape(node, shape.fact(has_lease).fact(node.role() == Role::Candidate));
         },
     )
 }
