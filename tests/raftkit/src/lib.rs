@@ -1,4 +1,4 @@
-//! The common parts of the suites of the Raft lab, `tests/part1.rs` to `tests/part8.rs`: groups of servers of any
+//! The common parts of the suites of the Raft lab, `tests/part1.rs` to `tests/part9.rs`: groups of servers of any
 //! design, the network of a stage of a search, and leaders in runs.
 //!
 //! It reads servers only through [`Inspect`](raft::Inspect), and knows no message or timer of any solution. It is

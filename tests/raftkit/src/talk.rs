@@ -4,7 +4,7 @@ use std::ops::{Deref, DerefMut};
 
 use framework::Address;
 use raft::{Design, server_addresses};
-use runner::Settings;
+use runner::{Run, Settings};
 use testkit::{Failed, RunTest};
 
 use crate::{Elected, Setup, agree, elect};
@@ -39,8 +39,16 @@ impl<D: Design + Default> Talk<D> {
     ) -> Result<Self, Failed> {
         let count = setup.group.addresses().count();
         let servers = server_addresses(u16::try_from(count).expect("a few servers"));
-        let run = setup.run(test, settings)?;
-        storekit::Talk::new(run, &servers, clients, || D::default().client(&servers)).map(Self)
+        Self::of(setup.run(test, settings)?, &servers, clients)
+    }
+
+    /// Adds `clients` clients that the test controls to a run of these servers.
+    ///
+    /// # Errors
+    ///
+    /// When the run has such clients already.
+    pub fn of(run: Run, servers: &[Address], clients: u16) -> Result<Self, Failed> {
+        storekit::Talk::new(run, servers, clients, || D::default().client(servers)).map(Self)
     }
 
     /// Waits until one of these leads the others in a term after `after`.

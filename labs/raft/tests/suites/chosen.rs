@@ -5,7 +5,7 @@ use std::env;
 
 use framework::Address;
 use raft::{Design, Options, Reconfigurable};
-use raft_variants::{ALL, CURT, Flaw, QUIRKY, TIMED, Variant};
+use raft_variants::{ALL, CURT, Flaw, QUIRKY, TIMED, Variant, WaitsOut};
 
 use crate::nulls::Null;
 
@@ -18,6 +18,9 @@ const QUIRKS: [&str; 3] = ["counts-late-votes", "refuses-repeats", "match-may-sh
 /// The parts to which the quirks belong.
 const QUIRKY_PARTS: [&str; 4] = ["part1", "part2", "part3", "part4"];
 
+/// The designs on which part 9 runs, with the leases of [`WaitsOut`].
+const WITH_LEASES: [&str; 3] = ["naive", "etcd-like", "batching"];
+
 /// The correct designs, by name.
 fn right() -> impl Iterator<Item = (&'static str, Variant)> {
     ALL.into_iter().chain(QUIRKS.into_iter().zip(QUIRKY)).chain([("curt", CURT)]).chain(TIMED)
@@ -26,19 +29,20 @@ fn right() -> impl Iterator<Item = (&'static str, Variant)> {
 /// The names of the correct designs on which the suite of a part runs.
 pub(crate) fn right_in(part: &'static str) -> impl Iterator<Item = &'static str> {
     right().map(|(name, _)| name).filter(move |name| match *name {
+        name if part == "part9" => WITH_LEASES.contains(&name),
         "curt" => part == "part8",
         name => !QUIRKS.contains(&name) || QUIRKY_PARTS.contains(&part),
     })
 }
 
-/// The solutions that are worthless in every part, by name.
+/// The solutions that are worthless in parts 1 to 8, by name.
 const WORTHLESS: [&str; 7] =
     ["does-nothing", "always-grants", "never-grants", "panics", "one-server", "silent", "pretends"];
 
 /// Solutions that are only worthless in these parts.
 const WORTHLESS_HERE: [(&str, &[&str]); 4] = [
     // A correct solution of part 4, without anything for later parts.
-    ("naive+IgnoresOptions", &["part5", "part6", "part7", "part8"]),
+    ("naive+IgnoresOptions", &["part5", "part6", "part7", "part8", "part9"]),
     ("naive+ReadsLocally", &["part6"]),
     ("etcd-like+SaysOk", &["part8"]),
     ("streaming+PretendsToChange", &["part8"]),
@@ -47,7 +51,7 @@ const WORTHLESS_HERE: [(&str, &[&str]); 4] = [
 /// The names of the worthless solutions on which the suite of a part runs.
 pub(crate) fn worthless_in(part: &'static str) -> impl Iterator<Item = &'static str> {
     let here = WORTHLESS_HERE.into_iter().filter(move |(_, parts)| parts.contains(&part));
-    WORTHLESS.into_iter().chain(here.map(|(name, _)| name))
+    WORTHLESS.into_iter().filter(move |_| part != "part9").chain(here.map(|(name, _)| name))
 }
 
 /// All designs, by name.
@@ -98,6 +102,31 @@ impl Design for OtherDesign {
 }
 
 impl Reconfigurable for OtherDesign {
+    type Admin = <Variant as Reconfigurable>::Admin;
+
+    fn admin(&self, servers: &[Address]) -> Self::Admin {
+        self.0.admin(servers)
+    }
+}
+
+/// The variant that the environment names, with leases.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct OtherLeases(OtherDesign);
+
+impl Design for OtherLeases {
+    type Server = <WaitsOut as Design>::Server;
+    type Client = <WaitsOut as Design>::Client;
+
+    fn server(&self, own: Address, members: &[Address], options: &Options) -> Self::Server {
+        WaitsOut(self.0.0).server(own, members, options)
+    }
+
+    fn client(&self, servers: &[Address]) -> Self::Client {
+        self.0.client(servers)
+    }
+}
+
+impl Reconfigurable for OtherLeases {
     type Admin = <Variant as Reconfigurable>::Admin;
 
     fn admin(&self, servers: &[Address]) -> Self::Admin {

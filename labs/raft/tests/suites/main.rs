@@ -48,6 +48,9 @@ mod part7;
 #[path = "../../../../tests/part8.rs"]
 #[expect(dead_code, reason = "the suite has a `main` of its own")]
 mod part8;
+#[path = "../../../../tests/part9.rs"]
+#[expect(dead_code, reason = "the suite has a `main` of its own")]
+mod part9;
 mod record;
 mod seeds;
 mod tables;
@@ -56,10 +59,10 @@ use std::env;
 use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Trial};
-use raft::{Handout, Reconfigurable};
+use raft::{Handout, Leased, Reconfigurable};
 use testkit::Part;
 
-use crate::chosen::{DESIGN, OtherDesign, Worthless};
+use crate::chosen::{DESIGN, OtherDesign, OtherLeases, Worthless};
 use crate::judge::Only;
 
 /// The variable with the part that a process runs.
@@ -69,7 +72,7 @@ const PART: &str = "RAFT_SUITES_PART";
 const REFERENCE: &str = "reference";
 
 /// All parts, by their `[[test]]` targets.
-const PARTS: [&str; 8] = ["part1", "part2", "part3", "part4", "part5", "part6", "part7", "part8"];
+const PARTS: [&str; 9] = ["part1", "part2", "part3", "part4", "part5", "part6", "part7", "part8", "part9"];
 
 fn main() -> ExitCode {
     if let (Ok(design), Ok(part)) = (env::var(DESIGN), env::var(PART)) {
@@ -77,6 +80,9 @@ fn main() -> ExitCode {
             part_of::<Worthless>(&part)
         } else if design == REFERENCE {
             reference(&part)
+        } else if part == "part9" {
+            // A design with a flaw has no leases.
+            if design.contains('+') { part9::part::<OtherDesign>() } else { part9::part::<OtherLeases>() }
         } else {
             part_of::<OtherDesign>(&part)
         });
@@ -168,5 +174,5 @@ impl Sample {
 
 /// The suite of a part for the reference, from which the tables are made.
 fn reference(part: &str) -> Part {
-    part_of::<Handout>(part)
+    if part == "part9" { part9::part::<Leased>() } else { part_of::<Handout>(part) }
 }

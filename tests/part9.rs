@@ -1,0 +1,125 @@
+//! The graded tests of part 9 of the Raft lab: a leader answers reads from a lease, without a round trip.
+//!
+//! A server without leases is trivially safe, so every test first demands that a leader obtains one. Designs are free in how
+//! they keep a lease and a later leader apart.
+
+use std::process::ExitCode;
+
+use raft::{CLOCK_DRIFT, Leased, Options, Reconfigurable};
+use raftkit::{Setup, WITHOUT_SCENARIO};
+use testkit::{Failed, Part, Test};
+
+#[path = "part9/runs.rs"]
+mod runs;
+#[path = "part9/searches.rs"]
+mod searches;
+
+use searches::{Faults, guided};
+
+fn main() -> ExitCode {
+    testkit::main(part::<Leased>())
+}
+
+/// The options that all servers of this part have.
+fn options() -> Options {
+    Options { noop: true, read_index: true, ..Options::default() }
+}
+
+/// As [`Setup::changing`], with clocks that drift.
+fn drifting<D: Reconfigurable + Default>(
+    (members, servers): (u16, u16),
+    options: &Options,
+    workloads: Vec<clientserver::KvWorkload>,
+    admins: &[&[&str]],
+) -> Result<Setup<D>, Failed> {
+    let mut setup = Setup::changing(members, servers, options, workloads, admins)?;
+    setup.system.set_drift(CLOCK_DRIFT);
+    Ok(setup)
+}
+
+/// The suite, for any design.
+pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
+    let part = Part::new("part9", "raft", "Part 9 (optional): reads from a lease")
+        .hint("section 6.4.1 of Ongaro's dissertation, and labs/raft/docs/part9.md");
+    part.section("Runs")
+        .test(
+            Test::run(
+                1,
+                "no_round_trip",
+                "A leader answers reads without a round trip, and keeps its lease while it is idle",
+                runs::no_round_trip::<D>,
+            )
+            .points(6),
+        )
+        .test(
+            Test::run(
+                2,
+                "lease_returns",
+                "There is a lease again after a failover, a restart of all servers, a transfer and a membership change",
+                runs::lease_returns::<D>,
+            )
+            .points(4),
+        )
+        .test(
+            Test::run(
+                3,
+                "paused_leader",
+                "A leader that was paused beyond its lease does not return old values",
+                runs::paused_leader::<D>,
+            )
+            .points(4),
+        )
+        .test(
+            Test::run(
+                4,
+                "late_transfer",
+                "A transfer that takes effect long after it began makes no read stale",
+                runs::late_transfer::<D>,
+            )
+            .points(3),
+        )
+        .test(
+            Test::unreliable(
+                5,
+                "mixed_reads",
+                "Reads and writes are linearizable while clocks drift and servers pause, crash and are cut off",
+                runs::mixed::<D>,
+            )
+            .points(3),
+        )
+        .section(WITHOUT_SCENARIO)
+        .test(
+            Test::search(
+                6,
+                "guided_clocks",
+                "Leases are safe under any drift within the bound, any pause and any delay",
+                |search| guided::<D>(search, Faults::Clocks),
+            )
+            .points(7)
+            .states(150_000),
+        )
+        .test(
+            Test::search(7, "guided_restarts", "Leases are safe while servers crash and restart", |search| {
+                guided::<D>(search, Faults::Restarts)
+            })
+            .points(5)
+            .states(150_000),
+        )
+        .test(
+            Test::search(
+                8,
+                "guided_transfers",
+                "Leases are safe while transfers succeed, fail or are delayed",
+                |search| guided::<D>(search, Faults::Transfers),
+            )
+            .points(4)
+            .states(150_000),
+        )
+        .test(
+            Test::search(9, "guided_changes", "Leases are safe while the members change", |search| {
+                guided::<D>(search, Faults::Changes)
+            })
+            .points(4)
+            .states(250_000),
+        )
+}
