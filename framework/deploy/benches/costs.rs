@@ -1,7 +1,7 @@
 //! The costs of running nodes as processes: the longest pause of a leader with a large store, the processor time that recording
-//! takes, and the speed of a replay.
+//! takes, the speed of a replay, and the latency of reads.
 //!
-//! `cargo bench -p deploy` prints all three, `-- pauses`, `-- recording` or `-- replay` one of them, and `-- --quick` takes less time.
+//! `cargo bench -p deploy` prints all four, `-- pauses`, `-- recording`, `-- replay` or `-- reads` one of them, and `-- --quick` takes less time.
 //! Compare within a run only. Processor times need Linux.
 #![expect(clippy::print_stdout, reason = "a benchmark prints")]
 #![expect(clippy::unwrap_used, reason = "a benchmark may")]
@@ -16,7 +16,7 @@ use clientserver::{AmoApplication, KvCommand, KvParser, KvStore};
 use deploy::{Clients, Cluster, Header, LogWriter, replay};
 use framework::testing::{AnyNode, ClientWorker, Lab, LabOptions, Local, Payload, Stimulus, Workload};
 use framework::{Address, Application};
-use raft::{Design, Handout, InstallSnapshot, Message, Raft, Snapshot, server_addresses};
+use raft::{Design, Handout, InstallSnapshot, Leased, Message, Raft, Snapshot, server_addresses};
 use tempfile::TempDir;
 
 /// The number of servers.
@@ -42,6 +42,9 @@ fn main() -> ExitCode {
     if is_asked("replay") {
         replays(if quick { 5_000 } else { 50_000 });
     }
+    if is_asked("reads") {
+        reads(if quick { 5 } else { 20 });
+    }
     ExitCode::SUCCESS
 }
 
@@ -54,11 +57,16 @@ struct Arena {
 impl Arena {
     /// Makes a cluster of servers as they are meant to run, which make a snapshot after this many entries.
     fn create(snapshot_every: u64) -> Self {
+        Self::with_reads("read-index", snapshot_every)
+    }
+
+    /// The same with the option that decides how reads are answered.
+    fn with_reads(reads: &str, snapshot_every: u64) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let own = Raft.options().into_iter().map(|own| (own.name.to_owned(), own.default.to_owned()));
         let mut options = LabOptions { servers: Some(SERVERS), own: own.collect(), ..LabOptions::default() };
         let every = snapshot_every.to_string();
-        for (name, value) in [("pipelining", "true"), ("read-index", "true"), ("snapshot-every", &every)] {
+        for (name, value) in [("pipelining", "true"), (reads, "true"), ("snapshot-every", &every)] {
             options.own.insert(name.to_owned(), value.to_owned());
         }
         let program = env::current_exe().unwrap();
@@ -240,4 +248,32 @@ fn replays(writes: usize) {
         "replay: {:.0} events for a second of processor time (median of 5; asked: at least 50,000)",
         rates[2]
     );
+}
+
+/// Prints the latency of one client's reads with a round trip between the servers and with a lease, in turns.
+fn reads(turns: usize) {
+    let [confirmed, leased] = ["read-index", "lease"].map(|reads| Arena::with_reads(reads, 5_000).start());
+    let mut latencies = [Vec::new(), Vec::new()];
+    for _ in 0..turns {
+        latencies[0].extend(read_latencies(&confirmed, &Handout));
+        latencies[1].extend(read_latencies(&leased, &Leased));
+    }
+    let [confirmed, leased] = latencies.map(|mut latencies| {
+        latencies.sort();
+        (latencies[latencies.len() / 2], latencies[latencies.len() * 99 / 100])
+    });
+    println!(
+        "reads, median and 99th percentile: {confirmed:.0?} with --read-index, {leased:.0?} with --lease; ratio of the medians {:.2}",
+        leased.0.div_duration_f64(confirmed.0)
+    );
+}
+
+fn read_latencies(arena: &Arena, design: &impl Design) -> Vec<Duration> {
+    let workload = Workload::parse(KvParser, ["GET:k"]).unwrap().repeated(500);
+    let worker = ClientWorker::new(design.client(&server_addresses(SERVERS)), workload);
+    let mut clients = arena.cluster.clients(vec![Box::new(worker)]).unwrap();
+    clients.run_until(Clients::are_done).unwrap();
+    // The first read waits for the connections.
+    let operations = clients.operations().list().iter().skip(1);
+    operations.filter_map(|read| Some(read.returned_at()? - read.invoked_at)).collect()
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use framework::testing::{Event, System};
+use framework::testing::{Event, Predicate, System};
 use framework::{Address, Context, Drift, Node};
 use runner::{Action, Nemesis, Run, Settings};
 use serde::{Deserialize, Serialize};
@@ -106,6 +106,17 @@ fn runs_with_drift_pauses_and_stopped_timers_are_paths() {
         run.run_for(ms(400)).unwrap();
         assert!(assert_is_path(&run) > 300);
     }
+}
+
+#[test]
+fn beliefs_are_not_judged_while_a_lease_is_overdue() {
+    let belief = Predicate::holds("never", |_| false).while_leases_hold();
+    let mut run = Run::new(&holders(), Settings::simulated(1)).unwrap();
+    run.act(&Action::Pause(SERVERS[0])).unwrap();
+    run.run_for(ms(50)).unwrap();
+    assert!(!run.check(&belief).unwrap().is_ok());
+    run.run_for(ms(100)).unwrap();
+    assert!(run.check(&belief).unwrap().is_ok());
 }
 
 #[test]
