@@ -312,3 +312,22 @@ fn head(from: (usize, usize), to: (usize, usize)) -> String {
         base.1 - across_y
     )
 }
+
+#[cfg(test)]
+mod tests {
+    use trace::{Model, sample};
+
+    use crate::export::{Format, export};
+
+    #[test]
+    fn leases_and_waits_are_bars() {
+        for format in [Format::Svg, Format::Html] {
+            let bars = |trace| {
+                let drawn = export(&Model::new(trace), "t", format).unwrap();
+                ["lease", "overdue", "wait"]
+                    .map(|class| drawn.matches(&format!("<rect class=\"{class}\"")).count())
+            };
+            assert_eq!((bars(sample::timed()), bars(sample::violated())), ([1; 3], [0; 3]));
+        }
+    }
+}

@@ -142,10 +142,12 @@ pub(super) struct Reached {
     pub(super) in_time: BTreeSet<Tuple>,
 }
 
+/// Fields, and timers with their ages, oldest first.
+type Local = (Fields, Vec<(Timer, u8)>);
+
 #[derive(Clone, PartialEq, Eq, Hash)]
 struct World {
-    /// Timers with their ages, oldest first.
-    nodes: Vec<Option<(Fields, Vec<(Timer, u8)>)>>,
+    nodes: Vec<Option<Local>>,
     /// Sender, receiver and message; sorted.
     network: Vec<(u8, u8, u8)>,
     crashes: u8,
@@ -236,7 +238,7 @@ impl World {
     }
 
     fn tuple(&self) -> Tuple {
-        let local = |(fields, timers): &(Fields, Vec<(Timer, u8)>)| {
+        let local = |(fields, timers): &Local| {
             let mut timers: Vec<Timer> = timers.iter().map(|(timer, _)| *timer).collect();
             timers.sort_unstable();
             (*fields, timers)

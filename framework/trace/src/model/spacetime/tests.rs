@@ -117,3 +117,15 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn leases_and_waits_are_bars_beside_their_lanes() {
+    let model = Model::new(sample::timed());
+    let (layout, marks) = (Layout::apart(&model, 80, true, &BTreeSet::new()), Marks::default());
+    let diagram = Diagram::rows(&model, &layout, &marks);
+    let at = |step, x: usize| diagram.row(step).text().chars().nth(x).unwrap();
+    let (lease, wait) = (layout.x(0).unwrap() - 1, layout.x(1).unwrap() + 1);
+    assert_eq!([at(0, lease), at(2, lease), at(0, wait), at(2, wait)], ['L', 'L', ' ', 'W']);
+    assert_eq!(bar(&model.clocks().unwrap().spans[0], 5, true).0, '!');
+    assert!(diagram.row(5).text().contains("1s: ") && !diagram.row(4).text().contains("s: "));
+}
