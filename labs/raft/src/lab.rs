@@ -238,11 +238,14 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
     let mut invariants = [group.invariants(), invariants].concat();
     if changes {
         invariants.extend(group.membership_invariants());
-        let commands = commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?;
-        invariants.push(changes_happen_once(&group, commands));
     }
     let steps = options.own::<bool>("steps")?;
     let mut step_invariants = if steps { step_invariants(&group, changes) } else { Vec::new() };
+    // It assumes that `--admin` lists all commands, which a running cluster need not respect.
+    if steps && changes {
+        let commands = commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?;
+        invariants.push(changes_happen_once(&group, commands));
+    }
     if steps && changes && members_stay(&admin) && !asked.pipelining {
         step_invariants.push(handover_stops_commands::<D::Server>());
     }
