@@ -239,7 +239,7 @@ struct Grade {
     /// The number of submissions to grade in parallel
     #[arg(long, default_value_t = 1)]
     jobs: usize,
-    /// Only these suites: `3` for `part3`, or its name
+    /// Only these suites: `3` for `part3`, or its name. The default is all that are not optional
     #[arg(long, value_name = "SUITE,…", value_delimiter = ',')]
     suites: Vec<String>,
     /// Only tests whose names contain one of these words
@@ -310,7 +310,7 @@ struct NewLab {
 struct Gradescope {
     #[command(flatten)]
     selected: Selected,
-    /// Only these suites: `3` for `part3`, or its name
+    /// Only these suites: `3` for `part3`, or its name. The default is all that are not optional
     #[arg(long, value_name = "SUITE,…", value_delimiter = ',')]
     suites: Vec<String>,
     /// The file to write

@@ -232,6 +232,8 @@ pub(crate) struct Suite {
     pub(crate) folder: String,
     /// Its source: `tests/part3.rs`.
     pub(crate) source: String,
+    /// Whether it is graded only if it is named.
+    pub(crate) is_optional: bool,
 }
 
 /// The suites of a workspace: test targets whose source lies in `tests/`, sorted by name.
@@ -241,12 +243,18 @@ pub(crate) fn suites(tree: &Tree) -> Result<Vec<Suite>> {
         let manifest = parse(tree, &format!("{folder}/Cargo.toml"))?;
         let package = manifest["package"]["name"].as_str().unwrap_or(&folder).to_owned();
         let Some(targets) = manifest.get("test").and_then(Item::as_array_of_tables) else { continue };
+        let optional = ["metadata", "lab", "optional-suites"]
+            .into_iter()
+            .try_fold(&manifest["package"], |item, key| item.get(key))
+            .and_then(Item::as_array);
         for target in targets {
             let Some(name) = target.get("name").and_then(Item::as_str) else { continue };
+            let is_optional =
+                optional.is_some_and(|all| all.iter().any(|suite| suite.as_str() == Some(name)));
             let Some(source) = target_source(&folder, target, "tests") else { continue };
             if source.starts_with("tests/") && folder.starts_with("labs/") {
                 let (name, package, folder) = (name.to_owned(), package.clone(), folder.clone());
-                suites.push(Suite { name, package, folder, source });
+                suites.push(Suite { name, package, folder, source, is_optional });
             }
         }
     }

@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Result, bail};
 use format::{Handout, lab_of};
 
+use crate::console::note;
 use crate::generate;
 use crate::grade::intake::Course;
 use crate::grade::options::Options;
@@ -114,7 +115,7 @@ fn hidden(folder: &Path, handout: &Handout, backend: &Backend) -> Result<Tree> {
     Ok(hidden)
 }
 
-/// Returns the suites that are named; all if no name is given.
+/// Returns the suites that are named; if no name is given, the required ones, or all if there are none.
 fn chosen(all: Vec<Suite>, names: &[String]) -> Result<Vec<Suite>> {
     if let Some(unknown) = names.iter().find(|name| !all.iter().any(|suite| suite.name == **name)) {
         let known: Vec<&str> = all.iter().map(|suite| suite.name.as_str()).collect();
@@ -123,5 +124,30 @@ fn chosen(all: Vec<Suite>, names: &[String]) -> Result<Vec<Suite>> {
     if all.is_empty() {
         bail!("the handout has no suites to grade with");
     }
-    Ok(all.into_iter().filter(|suite| names.is_empty() || names.contains(&suite.name)).collect())
+    if names.is_empty() && all.iter().all(|suite| suite.is_optional) {
+        return Ok(all);
+    }
+    let is_chosen = |suite: &Suite| names.contains(&suite.name) || names.is_empty() && !suite.is_optional;
+    let (chosen, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_chosen);
+    for suite in others.iter().filter(|_| names.is_empty()) {
+        note(format!("`{}` is optional, and is graded only if `--suites` names it", suite.name));
+    }
+    Ok(chosen)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_optional_suite_is_graded_only_if_it_is_named() {
+        let source = generate::read_source(Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap()).unwrap();
+        let all = manifest::suites(&source).unwrap();
+        let left_out = |names: &[String]| -> Vec<String> {
+            let graded = chosen(all.clone(), names).unwrap();
+            all.iter().filter(|suite| !graded.contains(suite)).map(|suite| suite.name.clone()).collect()
+        };
+        assert_eq!(left_out(&[]), ["part9"]);
+        assert!(left_out(&Vec::from_iter(all.iter().map(|suite| suite.name.clone()))).is_empty());
+    }
 }

@@ -40,7 +40,7 @@ pub(crate) struct Options {
     /// The folder of results.
     pub(crate) out: PathBuf,
     pub(crate) jobs: usize,
-    /// The suites to run; all if empty.
+    /// The suites to run; all but the optional ones if empty.
     pub(crate) suites: Vec<String>,
     /// Words of which the name of a test must contain one; all tests if empty.
     pub(crate) only: Vec<String>,
