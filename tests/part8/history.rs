@@ -441,9 +441,7 @@ fn diverge<D: Reconfigurable + Default>(
     let majority = [S1, S2, S3];
     let led = script.elect("server1 is leader", S1, &majority, &start)?;
     let ready = if plan.learners.is_empty() {
-        let own = about(S1, "an entry of its term is committed", |node: &D::Server| {
-            node.entry(node.commit_index()).is_some_and(|entry| entry.term == node.current_term())
-        });
+        let own = commits_in_its_term::<D::Server>(S1);
         script.reach("server1 knows which entries are committed", only(&majority, &[S1]), own, &led)?
     } else {
         script.learners_added(S1, &majority, plan.learners, &led)?
@@ -455,8 +453,18 @@ fn diverge<D: Reconfigurable + Default>(
     let other = script.elect("server2 is leader", S2, &[S2, S3, S4], &without_pending(&split))?;
     let other = script.all_follow(S2, plan.with_second, &other)?;
     let with_admin = [plan.with_second, &[A2]].concat();
+    // Each round of replication is a stage, since the states of several rounds multiply.
+    let own = commits_in_its_term::<D::Server>(S2);
+    let other = script.reach(
+        "server2 knows which entries are committed",
+        only(plan.with_second, &[S2]),
+        own,
+        &other,
+    )?;
+    let begun = has::<D::Server>(S2, &joint(plan.old, second));
+    let begun = script.reach("server2 begins another change", only(&with_admin, &[S2, A2]), begun, &other)?;
     let moved = knows::<D::Server>(S2, &settled(second));
-    let moved = script.reach("server2 makes another change", only(&with_admin, &[S2, A2]), moved, &other)?;
+    let moved = script.reach("server2 finishes it", only(&with_admin, &[S2, A2]), moved, &begun)?;
     let with_client = [plan.with_second, &[C2]].concat();
     let wrote = script.reach(
         "server2's group executes a command",
@@ -481,6 +489,12 @@ fn diverge<D: Reconfigurable + Default>(
         client_done(C1),
         &wrote,
     )
+}
+
+fn commits_in_its_term<N: Node + Inspect>(server: Address) -> Predicate {
+    about(server, "an entry of its term is committed", |node: &N| {
+        node.entry(node.commit_index()).is_some_and(|entry| entry.term == node.current_term())
+    })
 }
 
 /// server1 does not lead in a term after `term`.
