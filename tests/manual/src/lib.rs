@@ -10,9 +10,6 @@ mod model {}
 #[doc = include_str!("../../../docs/clocks.md")]
 mod clocks {}
 
-#[doc = include_str!("../../../docs/healing.md")]
-mod healing {}
-
 #[doc = include_str!("../../../docs/simulation.md")]
 mod simulation {}
 
