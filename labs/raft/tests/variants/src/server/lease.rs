@@ -13,8 +13,8 @@ use raft::{Configuration, Design, EntryView, Inspect, Options, Role, SnapshotVie
 use serde::{Deserialize, Serialize};
 
 use super::super::message::{Message, Timer};
+use super::super::{Variant, VariantClient};
 use super::{Phase, VariantServer};
-use crate::{Variant, VariantClient};
 
 /// More than two ticks.
 const LEASE: Duration = Duration::from_millis(225);
