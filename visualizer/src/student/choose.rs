@@ -55,8 +55,7 @@ fn choose(here: &Path, wanted: Option<&str>) -> Result<Vec<String>, String> {
                     .map_err(|error| format!("cannot write `{path}`: {error}"))?;
             }
             let is_unpaid = chosen == Choice::IDEAL && !choice.ideal_earns_points();
-            let note =
-                if is_unpaid { "; in this course it is still graded on your lab 3" } else { "" };
+            let note = if is_unpaid { "; in this course it is still graded on your lab 3" } else { "" };
             lines.push(format!("{lab} is built on {chosen}{note}"));
         }
     }

@@ -6,7 +6,7 @@ extern crate etcd_raft as raft;
 extern crate etcd_store as clientserver;
 
 #[path = "../../../raft/tests/variants/src/lib.rs"]
-#[expect(unreachable_pub, unused_imports, dead_code, reason = "the root of a library")]
+#[expect(unreachable_pub, unused_imports, reason = "the root of a library")]
 mod designs;
 mod flaws;
 mod limits;
