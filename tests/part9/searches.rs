@@ -11,7 +11,7 @@ use testkit::{Drawn, Failed, Reached, SearchTest};
 use super::runs::await_lease;
 use super::{drifting, options};
 
-/// What a test adds to drift, pauses and an unreliable network.
+/// The faults that a test adds to drift, pauses and an unreliable network.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Faults {
     Clocks,

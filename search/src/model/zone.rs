@@ -1,4 +1,4 @@
-//! What a sequence of events implies about real time: a zone over the pending leases and waits.
+//! The timings that a sequence of events allows: a zone over the pending leases and waits.
 //!
 //! The times of events obey three kinds of difference constraints: events are in order, a wait fires no sooner than its length after it
 //! was set, and a lease was set no longer than its length before an event that it [binds](framework::model::TimerQueue::binding_leases).
@@ -37,7 +37,7 @@ pub(crate) fn refusal(has_zone: bool, local: &Local) -> Option<String> {
     }
 }
 
-/// What an event demands of time. Timers are named by their places among the [timed](framework::model::TimerQueue::timed) ones of its node.
+/// The timing constraints of an event. Timers are named by their places among the [timed](framework::model::TimerQueue::timed) ones of its node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Guard {
     /// The leases that are not overdue, as a bit set.

@@ -106,7 +106,7 @@ fn keywords(model: &Model, number: usize, effects: &[Site]) -> String {
         Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => wrong.keywords,
         Some(Culprit::Stalled(_)) => "send reply return".to_owned(),
         Some(Culprit::Reply(_)) => format!("send: {topic} reply response"),
-        // What was persisted and is lost all the same was saved or restored wrongly.
+        // What was persisted and is still lost was saved or restored wrongly.
         _ if verdict.reason.contains("restart")
             && effects.iter().any(|site| site.kind == SiteKind::Persist) =>
         {

@@ -48,7 +48,7 @@ impl Model {
         all.iter().filter(move |span| span.set <= number && span.ended.is_none_or(|ended| number <= ended))
     }
 
-    /// What has become of a lease or a wait by a step: `server1's lease Expire (900ms), set by event 1, still holds after 1s`.
+    /// Describes the status of a lease or a wait at a step: `server1's lease Expire (900ms), set by event 1, still holds after 1s`.
     pub fn span_text(&self, span: &Span, step: usize) -> String {
         let number = self.number(step);
         let last = span.ended.map_or(number, |ended| ended.min(number));

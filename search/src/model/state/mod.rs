@@ -47,7 +47,7 @@ pub struct State {
     links: Links,
     /// The same with their order and repetitions, if links consume messages; else empty.
     outboxes: Vec<Arc<Outbox<Address, Payload>>>,
-    /// What the way here implies about leases and waits, if the system states a drift.
+    /// The constraints of the path so far on leases and waits, if the system states a drift.
     pub(crate) zone: Option<Arc<Zone>>,
     dropped: Arc<Vec<Envelope>>,
     history: Option<Arc<Link>>,

@@ -128,7 +128,7 @@ pub(super) struct Voter {
     /// `None` unless it waits for promises.
     votes: Option<Vec<Address>>,
     pub(super) holds: bool,
-    /// Its own address, if it has forgotten to whom.
+    /// Its own address, if it has forgotten the candidate.
     promised: Option<Address>,
 }
 
