@@ -5,6 +5,9 @@
 #[expect(dead_code, unreachable_pub, reason = "it is a module of a library")]
 mod paxos;
 
+// For that module: a handout keeps only the dependencies that the package's own files name.
+use serde as _;
+
 fn main() -> std::process::ExitCode {
     let demo = child::Demo {
         name: "paxos demo",
