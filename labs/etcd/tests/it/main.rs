@@ -7,6 +7,8 @@ extern crate etcd_store as clientserver;
 
 #[path = "../../../raft/tests/variants/src/lib.rs"]
 #[expect(unreachable_pub, unused_imports, reason = "the root of a library")]
+#[expect(clippy::allow_attributes, reason = "an expectation of dead code is never fulfilled on a module")]
+#[allow(dead_code, reason = "the store reads without leases")]
 mod designs;
 mod flaws;
 mod limits;

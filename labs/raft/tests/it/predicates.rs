@@ -601,7 +601,7 @@ fn snapshots_agree() {
     let three = Configuration::of([1, 2, 3].map(server));
     let knows = Fake { snapshot: Some((2, 2, Some(three))), ..after(2, 2) };
     holds(&predicate, &World::new(&[knows.clone(), Fake { discarded: 3, ..knows.clone() }]));
-    insta::assert_snapshot!(fails(&predicate, &World::new(&[knows, after(2, 2)])), @"the snapshot of server1 ends at index 2 with configuration {server1, server2, server3}, but up to there server2 has committed configuration none [server1.snapshot, server2.log]");
+    insta::assert_snapshot!(fails(&predicate, &World::new(&[knows, after(2, 2)])), @"the snapshot of server1 ends at index 2 with configuration {server1, server2, server3}, but up to there server2 has committed configuration none [server1.snapshot, server2.snapshot]");
 }
 
 #[test]
