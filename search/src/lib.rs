@@ -69,7 +69,7 @@
 //! - [`can_always_finish`], [`livelock()`], [`profile()`] and [`Missed`]: analyses of the visited states.
 //! - How it works: `docs/engine.md`, then the modules from `query` down to `model`.
 
-// From the top down. `settings` and `results` are the vocabulary of all layers.
+// From the top down. `settings`, `config` and `results` are the vocabulary of all layers.
 mod query;
 
 mod analysis;
@@ -82,8 +82,8 @@ mod storage;
 
 mod model;
 
-mod assumption;
 mod compat;
+mod config;
 mod results;
 mod settings;
 
@@ -109,10 +109,10 @@ pub use query::{DEFAULT_STATES, Query, Strategy};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;
 
-pub use analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
 pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
 pub use analysis::temporal::Liveness;
 pub use analysis::trap::{CanFinish, FinishAnswer, Probe, Trap};
+pub use results::missed::{GoalPart, Held, Missed, NearMiss, Obstacles};
 
 pub use strategy::exhaustive::Reduction;
 pub use strategy::guided::Reach;

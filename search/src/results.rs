@@ -1,5 +1,7 @@
 //! The outcome of a search: its verdict, its trace, its numbers, and its coverage.
 
+pub(crate) mod missed;
+
 use std::fmt;
 use std::time::Duration;
 
@@ -7,9 +9,9 @@ pub use framework::testing::HandlerFault;
 use framework::testing::{Event, Outcome};
 use serde::{Deserialize, Serialize};
 
-use crate::analysis::missed::report::Missed;
 use crate::model::state::State;
 use crate::model::unserialized::UNDECODABLE;
+use crate::results::missed::Missed;
 
 /// The verdict of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]

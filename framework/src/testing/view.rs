@@ -38,11 +38,22 @@ pub trait Source {
         let _ = i;
         true
     }
+    /// Whether the `init` of node `i` waits for a choice.
+    fn is_initializing(&self, i: usize) -> bool {
+        let _ = i;
+        false
+    }
     /// Calls `visit` with every message in the network until it breaks, in no particular order.
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>);
     /// Whether some pending lease is certain to be overdue; always false where time is not modelled.
     fn has_overdue_lease(&self) -> bool {
         false
+    }
+    /// The bytes of the history variable with this [id](super::AnyHistory::id), where a search keeps them for predicates.
+    #[doc(hidden)]
+    fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
+        let _ = id;
+        None
     }
     /// The index of an address, in one virtual call instead of one for each node.
     #[doc(hidden)]
@@ -73,6 +84,12 @@ pub trait Locals {
     fn has_overdue_lease(&self) -> bool {
         false
     }
+    /// See [`Source::history_variable`].
+    #[doc(hidden)]
+    fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
+        let _ = id;
+        None
+    }
 }
 
 impl<L: Locals> Source for L {
@@ -96,8 +113,14 @@ impl<L: Locals> Source for L {
         let local = self.local(i);
         local.up && !matches!(local.suspended(), Some(Stimulus::Init | Stimulus::Restart))
     }
+    fn is_initializing(&self, i: usize) -> bool {
+        matches!(self.local(i).suspended(), Some(Stimulus::Init))
+    }
     fn has_overdue_lease(&self) -> bool {
         Locals::has_overdue_lease(self)
+    }
+    fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
+        Locals::history_variable(self, id)
     }
     fn messages(&self, visit: &mut dyn FnMut(&Envelope) -> ControlFlow<()>) {
         // A handler that waits for a choice has had no effect yet, so its message must not be missing either.
@@ -184,6 +207,12 @@ impl<'a> View<'a> {
         self.source.has_overdue_lease()
     }
 
+    /// A history variable belongs to no node either.
+    pub(crate) fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
+        self.reading_network();
+        self.source.history_variable(id)
+    }
+
     fn reading_network(&self) {
         self.read.set(ReadSet { network: true, ..self.read.get() });
     }
@@ -204,6 +233,14 @@ impl<'a> View<'a> {
         self.index(address).is_some_and(|i| {
             self.reading(i);
             self.source.is_up(i)
+        })
+    }
+
+    /// Whether the `init` of the node at `address` waits for a [choice](crate::Context::choose). Until then it counts as down.
+    pub fn is_initializing(&self, address: Address) -> bool {
+        self.index(address).is_some_and(|i| {
+            self.reading(i);
+            self.source.is_initializing(i)
         })
     }
 

@@ -1,8 +1,6 @@
 //! Questions about a whole state space, answered after a breadth-first search has stored it.
 
-pub(crate) mod explored;
 pub(crate) mod livelock;
-pub(crate) mod missed;
 pub(crate) mod predecessors;
 pub(crate) mod profile;
 pub(crate) mod temporal;

@@ -8,11 +8,12 @@ use std::sync::{Mutex, PoisonError};
 
 use framework::testing::Predicate;
 
-use crate::analysis::explored::Visit;
+use crate::config::Config;
 use crate::settings::Settings;
 use crate::storage::space::ComponentId;
 use crate::storage::visited::{StateIndex, record_of, shard_of};
 use crate::strategy::bfs::Bfs;
+use crate::strategy::bfs::explored::Visit;
 use crate::strategy::properties::{Changed, Finding, Properties, Role};
 
 /// The reason for a missing answer.
@@ -161,7 +162,7 @@ pub(crate) fn for_each_where(
     visit: impl Fn(Visit<'_>) + Sync,
 ) -> Result<(), Problem> {
     let space = &bfs.engine.space;
-    let settings = Settings { goals: predicates.to_vec(), ..Settings::default() };
+    let settings = Config::new(&Settings { goals: predicates.to_vec(), ..Settings::default() }, &[], &[]);
     let properties = Properties::new(&settings, space, &bfs.engine.starts[0]);
     let panics: Mutex<Vec<(u64, String, String)>> = Mutex::new(Vec::new());
     bfs.for_each_shard(

@@ -15,7 +15,7 @@ use framework::testing::{Event, Payload, Step, View};
 use im::ordset::DiffItem;
 use supervisor::Stopwatch;
 
-use crate::assumption;
+use crate::config::Config;
 use crate::counterexample::stand_in::{added, stand_in};
 use crate::model::deadlock;
 use crate::model::observe::Follower;
@@ -30,6 +30,8 @@ use framework::testing::guard;
 pub struct Target<'a> {
     aim: Aim<'a>,
     settings: &'a Settings,
+    /// The same with the search's assumptions, which a shorter trace must respect too.
+    config: Option<&'a Config>,
     alive: Option<&'a Alive>,
     /// The violated monitor at the start of the trace.
     monitor_at_start: OnceCell<Option<Follower<'a>>>,
@@ -70,7 +72,12 @@ impl<'a> Target<'a> {
             _ => Aim::Nothing,
         };
         let (monitor_at_start, steps_left) = (OnceCell::new(), Cell::new(STEPS_MAX));
-        Self { aim, settings, alive: None, monitor_at_start, steps_left }
+        Self { aim, settings, config: None, alive: None, monitor_at_start, steps_left }
+    }
+
+    /// Returns the target for a verdict of the engine.
+    pub(crate) fn of(verdict: &'a Verdict, config: &'a Config) -> Self {
+        Self { config: Some(config), ..Self::new(verdict, config) }
     }
 
     /// Limits the number of steps that are tried.
@@ -92,6 +99,7 @@ impl<'a> Target<'a> {
                 .invariants
                 .iter()
                 .any(|p| p.name() == name && guard::catch(|| p.check(&state.view()).is_ok()) == Ok(false)),
+            Aim::Goal(_) if state.initializing().next().is_some() => false,
             Aim::Goal(name) => settings
                 .goals
                 .iter()
@@ -196,7 +204,7 @@ impl<'a> Target<'a> {
             }
             let event = &*event;
             match step {
-                Ok(next) if assumption::violated(self.settings, &next.view()).is_some() => {}
+                Ok(next) if self.config.is_some_and(|config| config.excluding(&next.view()).is_some()) => {}
                 Ok(next) => {
                     way.events.push(event.clone());
                     let added = if replay.stand_ins { added(&state, event, &next) } else { Vec::new() };
@@ -255,7 +263,7 @@ struct Replay<'r> {
 ///
 /// Both try events in combinations that the search may not have met, and in some of them a handler may not return. So
 /// this runs on a separate thread; if that gets stuck, the result is the shortest trace found until then.
-pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Settings) -> Trace {
+pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Config) -> Trace {
     if matches!(Target::new(verdict, settings).aim, Aim::Nothing) {
         return trace;
     }
@@ -264,7 +272,7 @@ pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Settings) -> T
         move |alive: &Alive| {
             explain_now(
                 trace,
-                &Target { alive: Some(alive), ..Target::new(&verdict, &settings) },
+                &Target { alive: Some(alive), ..Target::of(&verdict, &settings) },
                 Replay::default(),
             )
         }
@@ -277,10 +285,10 @@ pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Settings) -> T
 pub(crate) fn ending_in(
     trace: Trace,
     shows: &dyn Fn(&State) -> bool,
-    settings: &Settings,
+    settings: &Config,
     alive: &Alive,
 ) -> Trace {
-    let target = Target::new(&Verdict::Exhausted, settings);
+    let target = Target::of(&Verdict::Exhausted, settings);
     explain_now(
         trace,
         &Target { alive: Some(alive), ..target },

@@ -8,6 +8,7 @@ mod stand_in;
 
 use framework::testing::{Outcome, Step};
 
+use crate::config::Config;
 use crate::model::deadlock;
 use crate::model::observe::Follower;
 use crate::results::{Trace, Verdict};
@@ -19,6 +20,12 @@ use framework::testing::guard;
 /// Shortening may change the last state, and with it the reason and the fields to blame. The returned verdict has those
 /// that hold at the end of the returned trace.
 pub fn shorten(verdict: Verdict, trace: Trace, settings: &Settings) -> (Verdict, Trace) {
+    let config = Config::new(settings, std::slice::from_ref(&trace.start), &[]);
+    shorten_with(verdict, trace, &config)
+}
+
+/// Does the work of [`shorten`].
+pub(crate) fn shorten_with(verdict: Verdict, trace: Trace, settings: &Config) -> (Verdict, Trace) {
     let trace = minimize::explain(trace, &verdict, settings);
     let verdict = match verdict {
         Verdict::Violated { invariant, outcome } => {

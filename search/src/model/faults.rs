@@ -1,10 +1,12 @@
 //! The nodes that may crash and restart in a search, and the limits for both.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 
 use framework::Address;
 use framework::testing::AnyNode;
+
+use crate::config::Ignored;
 
 /// The numbers of crashes and restarts that a search may use, counted from its start, and the nodes that may crash. By
 /// default, nothing crashes.
@@ -24,34 +26,9 @@ pub struct Faults {
     crashes: u16,
     restarts: u16,
     nodes: BTreeMap<Address, bool>,
-    /// Kept here because a new field of `Settings` would break programs that list its fields.
+    /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
+    /// takes only settings. Nothing but the conversion into a configuration reads it.
     pub(crate) ignored: Ignored,
-}
-
-/// The failures that [`keep_going`](fn@crate::keep_going) has already reported.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ignored {
-    panics: BTreeSet<String>,
-    pub(crate) liveness: bool,
-}
-
-impl Ignored {
-    /// Adds a panic by its text. Returns whether its location is new.
-    pub(crate) fn add_panic(&mut self, text: &str) -> bool {
-        self.panics.insert(Self::location(text).to_owned())
-    }
-
-    pub(crate) fn has_panics(&self) -> bool {
-        !self.panics.is_empty()
-    }
-
-    pub(crate) fn has_panic(&self, text: &str) -> bool {
-        self.panics.contains(Self::location(text))
-    }
-
-    fn location(text: &str) -> &str {
-        text.rsplit_once(", at ").map_or(text, |(_, location)| location)
-    }
 }
 
 // Checkpoints store this text.

@@ -3,9 +3,11 @@
 pub(crate) mod deadlock;
 pub(crate) mod digest;
 pub(crate) mod faults;
+pub(crate) mod fields;
 pub(crate) mod handler;
 pub(crate) mod observe;
 pub(crate) mod order;
+pub(crate) mod pool;
 pub(crate) mod state;
 pub(crate) mod unserialized;
 pub(crate) mod zone;

@@ -159,6 +159,11 @@ pub(crate) fn check(monitor: &Monitor, residual: &[u8], view: &View<'_>) -> Resu
         .unwrap_or_else(|panic| Err(panic.text))
 }
 
+/// Returns the bytes of the history variable that a residual holds.
+pub(crate) fn history_in(residual: &[u8]) -> Vec<u8> {
+    Knowledge::read(residual).residual
+}
+
 /// Returns whether one of some monitors has a history variable, and so must see every event.
 pub(crate) fn has_history(monitors: &[Monitor]) -> bool {
     monitors.iter().any(|monitor| monitor.history().is_some())

@@ -6,7 +6,7 @@ use framework::testing::{DecodeError, Local, Payload, ignored_fields, reshaped_f
 
 use crate::model::state::State;
 
-/// The words by which a finding about a type differs from the path of a skipped field.
+/// The words by which the text of a report tells a finding about a type from the path of a skipped field.
 pub(crate) const UNDECODABLE: &str = "cannot be decoded from its bytes";
 
 /// The size in bytes up to which a value is printed to look for skipped fields.
@@ -15,7 +15,9 @@ const PRINTED_MAX: usize = 1 << 16;
 /// Skipped fields, as `Server.cache`, and types that cannot be decoded.
 #[derive(Default)]
 pub(crate) struct Unserialized {
-    found: BTreeSet<String>,
+    skipped: BTreeSet<String>,
+    /// A sentence for each type.
+    pub(crate) undecodable: BTreeSet<String>,
     /// The types and variants of the payloads that were printed.
     printed: BTreeSet<(&'static str, String)>,
 }
@@ -53,21 +55,21 @@ impl Unserialized {
         let text = |error: &DecodeError| {
             format!("`{}` {UNDECODABLE}; look for {}", payload.type_name(), error.attributes())
         };
-        self.found.extend(payload.undecodable().map(text));
+        self.undecodable.extend(payload.undecodable().map(text));
     }
 
     fn add_fields(&mut self, owner: &str, fields: Vec<String>) {
-        self.found.extend(fields.into_iter().map(|field| format!("{owner}.{field}")));
+        self.skipped.extend(fields.into_iter().map(|field| format!("{owner}.{field}")));
     }
 
-    pub(crate) fn into_list(self) -> Vec<String> {
-        self.found.into_iter().collect()
+    pub(crate) fn list(&self) -> Vec<String> {
+        self.skipped.union(&self.undecodable).cloned().collect()
     }
 }
 
 /// Returns [what is not serialized](Unserialized) in a state.
 pub(crate) fn of_state(state: &State) -> Vec<String> {
-    Unserialized::of(state).into_list()
+    Unserialized::of(state).list()
 }
 
 /// Describes why a node does not decode from its own bytes.

@@ -1,7 +1,9 @@
 //! Continues after a failure: searches again without it, until no new one is found.
 
+use std::convert::Infallible;
 use std::time::Instant;
 
+use crate::config::Ignored;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
 
@@ -29,20 +31,36 @@ pub struct Findings {
 /// A step that is not taken may be the only way forward, so liveness is not checked after a panic either.
 /// [`max_time`](Settings::max_time) covers all searches together; the other limits apply to each.
 pub fn keep_going(settings: &Settings, mut search: impl FnMut(&Settings) -> Results) -> Findings {
-    let (begun, mut left, mut failures) = (Instant::now(), settings.clone(), Vec::new());
+    let Ok(findings) = repeat::<Infallible>(settings, |settings, ignored| {
+        let mut settings = settings.clone();
+        settings.faults.ignored = ignored.clone();
+        Ok(search(&settings))
+    });
+    findings
+}
+
+/// Does the work of [`keep_going`], with a search that may fail.
+pub(super) fn repeat<E>(
+    settings: &Settings,
+    mut search: impl FnMut(&Settings, &Ignored) -> Result<Results, E>,
+) -> Result<Findings, E> {
+    let begun = Instant::now();
+    let mut left = settings.clone();
+    let mut ignored = settings.faults.ignored.clone();
+    let mut failures = Vec::new();
     loop {
-        let results = search(&left);
-        if !ignore(&mut left, &results.verdict) {
-            return Findings { failures, rest: results };
+        let results = search(&left, &ignored)?;
+        if !ignore(&mut left, &mut ignored, &results.verdict) {
+            return Ok(Findings { failures, rest: results });
         }
         failures.push(results);
         left.max_time = settings.max_time.map(|time| time.saturating_sub(begun.elapsed()));
     }
 }
 
-/// Makes the settings ignore a failure. Returns whether they changed.
-fn ignore(settings: &mut Settings, verdict: &Verdict) -> bool {
-    let Settings { invariants, step_invariants, monitors, stuck, faults, .. } = settings;
+/// Makes later searches ignore a failure. Returns whether they did not already.
+fn ignore(settings: &mut Settings, ignored: &mut Ignored, verdict: &Verdict) -> bool {
+    let Settings { invariants, step_invariants, monitors, stuck, .. } = settings;
     match verdict {
         Verdict::Violated { invariant: name, .. } => {
             let before = invariants.len() + step_invariants.len() + monitors.len();
@@ -52,12 +70,12 @@ fn ignore(settings: &mut Settings, verdict: &Verdict) -> bool {
             invariants.len() + step_invariants.len() + monitors.len() < before
         }
         Verdict::HandlerPanicked(fault) => {
-            (*stuck, faults.ignored.liveness) = (None, true);
-            faults.ignored.add_panic(&fault.problem)
+            (*stuck, ignored.liveness) = (None, true);
+            ignored.add_panic(&fault.problem)
         }
         Verdict::Stuck { .. } | Verdict::Livelock { .. } => {
             *stuck = None;
-            !std::mem::replace(&mut faults.ignored.liveness, true)
+            !std::mem::replace(&mut ignored.liveness, true)
         }
         _ => false,
     }

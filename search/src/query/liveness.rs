@@ -6,22 +6,32 @@ use framework::testing::Predicate;
 use trace::numbers::counted;
 
 use super::omission::Omission;
-use super::report::Report;
-use super::run::{Run, only};
+use super::report::{QueryError, Report};
+use super::run::Run;
+use super::start::Search;
 use super::{Liveness, Query};
 use crate::analysis::livelock::livelock;
 use crate::analysis::temporal::{self, Checked};
 use crate::analysis::trap::{CanFinish, can_always_finish_within};
-use crate::results::Verdict;
+use crate::results::{Results, Verdict};
 use crate::settings::Settings;
 
 impl Run<'_> {
-    pub(super) fn check_liveness(&self, report: &mut Report) {
+    pub(super) fn check_liveness(&self, report: &mut Report) -> Result<(), QueryError> {
+        self.check_each(report);
+        Ok(())
+    }
+
+    fn again(&self, settings: &Settings, search: Search<'_>) -> Results {
+        self.search(settings, &mut Vec::new(), &mut |starts, config| Ok(search(starts, &config)))
+            .expect("it has no files")
+    }
+
+    fn check_each(&self, report: &mut Report) {
         if self.query.needs_graph() {
             return self.check_graph(report);
         }
-        // The main search may have answered the first.
-        for property in &self.query.liveness[report.can_finish.len()..] {
+        for property in &self.query.liveness {
             if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
                 return;
             }
@@ -44,7 +54,8 @@ impl Run<'_> {
             return;
         }
         let mut answers = Vec::new();
-        let found = self.again(&self.settings, &mut |starts, settings| {
+        let found = self.again(&self.settings, &mut |starts, _| {
+            let settings = &crate::config::Config::new(&self.settings, starts, &self.query.assumptions);
             let Checked { results, can_finish, notes, vacuous } =
                 temporal::check(starts, settings, liveness, *losses);
             answers = can_finish;
@@ -96,7 +107,7 @@ impl Run<'_> {
         // The main search has checked these, and the states of monitors would multiply those of the system.
         let (invariants, step_invariants, monitors) = Default::default();
         let settings = Settings { invariants, step_invariants, monitors, ..self.settings.clone() };
-        let found = self.again(&settings, &mut |starts, settings| livelock(only(starts), settings, goal));
+        let found = self.again(&settings, &mut |starts, settings| livelock(&starts[0], settings, goal));
         let goal = goal.name();
         match found.verdict {
             Verdict::Exhausted | Verdict::GoalFound { .. } => {

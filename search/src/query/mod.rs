@@ -13,6 +13,7 @@ pub(crate) mod report;
 mod run;
 pub(crate) mod start;
 mod text;
+mod vacuity;
 
 use std::fmt;
 use std::str::FromStr;
@@ -121,7 +122,7 @@ pub struct Query {
     pub assumptions: Vec<Predicate>,
     /// The names of the required properties that this query cannot check.
     unchecked: Vec<String>,
-    /// Whether a skipped field or a vacuous invariant prevents a pass.
+    /// Whether a skipped field, or a property that is vacuous or was not checked, prevents a pass.
     pub strict: bool,
 
     /// The number of random walks.

@@ -2,16 +2,12 @@
 
 use std::fmt;
 
-use framework::testing::{Delivery, Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
+use framework::testing::Delivery;
 use trace::numbers::counted;
 
 use super::Query;
-use crate::assumption;
-use crate::model::order;
-use crate::model::state::State;
-use crate::model::unserialized::UNDECODABLE;
+use super::report::Details;
 use crate::results::{Budget, Results, Verdict};
-use crate::settings::Settings;
 
 /// Something about which a pass says nothing.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,7 +29,8 @@ pub enum Omission {
     SkippedField(String),
     /// A sentence on a type that cannot be decoded. Its values are searched as they are, and cannot be deployed.
     Undecodable(String),
-    /// An invariant or monitor that applied to no node, or to none that ever changed; a leads-to whose trigger never holds.
+    /// A property that applied to no node; an invariant that applied to none that ever changed; a history variable that asks for a type
+    /// which the system lacks; a leads-to whose trigger never holds.
     Vacuous(String),
     /// The states that violate the assumption with this name.
     Assumed(String),
@@ -46,7 +43,7 @@ pub enum Omission {
 impl Omission {
     /// Returns whether it points to a mistake in the model, and so fails a [strict](Query::strict) query.
     pub fn is_suspicious(&self) -> bool {
-        matches!(self, Self::SkippedField(_) | Self::Vacuous(_))
+        matches!(self, Self::SkippedField(_) | Self::Vacuous(_) | Self::Unchecked(_))
     }
 
     /// Returns the line of a report for some omissions, unless there are none.
@@ -67,7 +64,7 @@ impl Omission {
     fn listed(&self) -> Option<(&'static str, &str)> {
         match self {
             Self::Pruned(name) => Some(("states after", name)),
-            Self::Vacuous(name) => Some(("invariants that applied to nothing:", name)),
+            Self::Vacuous(name) => Some(("properties that applied to nothing:", name)),
             _ => None,
         }
     }
@@ -85,19 +82,19 @@ impl fmt::Display for Omission {
             Self::Crashes(count) => write!(f, "crashes beyond {count}"),
             Self::SkippedField(field) => write!(f, "the field `{field}`, which serde skips"),
             Self::Undecodable(sentence) => write!(f, "decoding ({sentence})"),
-            Self::Vacuous(name) => write!(f, "the invariant `{name}`, which applied to nothing"),
+            Self::Vacuous(name) => write!(f, "the property `{name}`, which applied to nothing"),
             Self::Assumed(name) => write!(f, "states that violate the assumption `{name}`"),
             Self::Losses(0) => f.write_str("lost messages, for liveness"),
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
             Self::Unchecked(name) => {
-                write!(f, "the property `{name}`, which needs a plain breadth-first search")
+                write!(f, "the property `{name}`, which needs a plain breadth-first search without prunes")
             }
         }
     }
 }
 
-/// Lists the omissions of a search. `inapplicable` is the result of [`inapplicable`].
-pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> Vec<Omission> {
+/// Lists the omissions of a query's main search.
+pub(super) fn of(query: &Query, results: &Results, details: &Details) -> Vec<Omission> {
     let Results { verdict, stats, coverage, .. } = results;
     let mut omissions = Vec::from_iter(match verdict {
         Verdict::BudgetSpent(_) if query.strategy.samples() => Some(Omission::Sampled),
@@ -105,8 +102,7 @@ pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> V
         Verdict::BudgetSpent(_) => Some(Omission::States(stats.states)),
         _ => None,
     });
-    let cutting = coverage.prunes.iter().filter(|(_, states)| *states > 0);
-    let cutting = cutting.filter(|(prune, _)| assumption::name_of(prune).is_none());
+    let cutting = coverage.prunes.iter().skip(query.assumptions.len()).filter(|(_, states)| *states > 0);
     omissions.extend(cutting.map(|(prune, _)| Omission::Pruned(prune.clone())));
     omissions.extend(query.assumptions.iter().map(|it| Omission::Assumed(it.name().to_owned())));
     omissions.extend(query.unchecked.iter().cloned().map(Omission::Unchecked));
@@ -116,47 +112,12 @@ pub(super) fn of(query: &Query, results: &Results, inapplicable: &[String]) -> V
     omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
     omissions.push(Omission::Crashes(query.settings.faults.max_crashes()));
     omissions.extend(coverage.ignored_fields.iter().cloned().map(|entry| {
-        if entry.contains(UNDECODABLE) { Omission::Undecodable(entry) } else { Omission::SkippedField(entry) }
-    }));
-    omissions.extend(coverage.vacuous_invariants.iter().chain(inapplicable).cloned().map(Omission::Vacuous));
-    order::sort_by(&mut omissions, Ord::cmp);
-    omissions.dedup();
-    omissions
-}
-
-/// Returns the names of the properties that apply to no node of the system, typically because they name another type.
-///
-/// Reading a node of the right type is recorded even while it is down, and a predicate that reads nothing is constant. So one
-/// evaluation decides this, however small the search. That does not hold for a step invariant that looks at the event first, so
-/// only those of one node are judged.
-pub(super) fn inapplicable(settings: &Settings, start: &State) -> Vec<String> {
-    let reads_nothing = |check: &dyn Fn(&View<'_>)| {
-        let view = start.view();
-        guard::catch(|| check(&view)).is_ok() && view.read_set() == ReadSet::default()
-    };
-    let of_states = settings.invariants.iter().filter(|invariant| {
-        let (view, nodes) = (start.view(), start.addresses());
-        match invariant.parts() {
-            // It reads a single node of its type, too.
-            Parts::EachPair(check) if nodes.iter().all(|node| view.is_up(*node)) => {
-                let mut pairs = (0..nodes.len()).flat_map(|i| (0..i).map(move |j| (nodes[j], nodes[i])));
-                pairs.all(|(a, b)| guard::catch(|| check(&view, a, b).is_none()) == Ok(true))
-            }
-            _ => reads_nothing(&|view| drop(invariant.check(view))),
+        if details.undecodable.contains(&entry) {
+            Omission::Undecodable(entry)
+        } else {
+            Omission::SkippedField(entry)
         }
-    });
-    let of_steps = settings.step_invariants.iter().filter(|invariant| {
-        let at = |node| {
-            let event = &Event::Restart { node };
-            reads_nothing(&|view| drop(invariant.check(&Step { before: view, event, after: view })))
-        };
-        invariant.is_of_node() && start.addresses().iter().copied().all(at)
-    });
-    let workers = || start.locals.iter().filter_map(|local| local.node.as_worker());
-    let monitors = settings
-        .monitors
-        .iter()
-        .filter(|monitor| monitor.history().is_none() && !workers().any(|worker| monitor.observes(worker)));
-    let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
-    names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
+    }));
+    omissions.extend(coverage.vacuous_invariants.iter().cloned().map(Omission::Vacuous));
+    omissions
 }

@@ -1,15 +1,18 @@
 //! The answer to a query.
 
+use std::collections::BTreeSet;
+
 use trace::TraceFile;
 use trace::file::{Finding, Origin};
 
 use super::Query;
 use super::omission::Omission;
 use super::refusal::Refusal;
-use crate::analysis::missed::report::Missed;
 use crate::analysis::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
+use crate::model::order;
 use crate::model::state::State;
+use crate::results::missed::Missed;
 use crate::results::{Results, Trace};
 use crate::storage::disk::DiskError;
 use crate::storage::peers::{Lost, Share};
@@ -66,6 +69,9 @@ pub struct Report {
     pub missed: Option<Missed>,
     /// The answer to each [`Liveness::CanFinish`](crate::Liveness::CanFinish), with the name of its goal.
     pub can_finish: Vec<(String, CanFinish)>,
+    /// The reasons why checks of deadlock or liveness have no answer although no limit ended them: an assumption or a prune cuts runs
+    /// short.
+    pub undecided: Vec<String>,
     /// The omissions of the search; empty if it found a failure.
     pub omissions: Vec<Omission>,
     /// Defaults that took effect, and properties that were confirmed.
@@ -88,12 +94,21 @@ pub struct Details {
     pub reach: Option<Reach>,
     /// The state in which the first healing run reached its goal.
     pub recovered: Option<State>,
+    /// See [`Searched::undecodable`](crate::Searched).
+    pub(super) undecodable: BTreeSet<String>,
 }
 
 impl Report {
     /// Returns the searches that found a failure, in order.
     pub fn failures(&self) -> impl Iterator<Item = &Results> {
         self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())
+    }
+
+    /// Adds omissions, and keeps the list sorted.
+    pub(super) fn omit(&mut self, omissions: impl IntoIterator<Item = Omission>) {
+        self.omissions.extend(omissions);
+        order::sort_by(&mut self.omissions, Ord::cmp);
+        self.omissions.dedup();
     }
 
     /// Returns whether dominated states were dropped.

@@ -1,21 +1,23 @@
 //! Runs a query: the main search, then a search for each goal, then the liveness checks.
 
+use framework::testing::guard;
 use trace::numbers::counted;
 
-use super::keep_going::keep_going;
+use super::omission::Omission;
 use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
-use super::{DEFAULT_STATES, Liveness, Query, Strategy, omission};
-use crate::analysis::trap::{CanFinish, FinishAnswer, can_always_finish_within};
-use crate::assumption;
+use super::{DEFAULT_STATES, Query, Strategy, keep_going, omission, vacuity};
+use crate::analysis::trap::{CanFinish, FinishAnswer};
+use crate::config::{Config, Ignored};
 use crate::model::state::State;
-use crate::results::{Budget, Results, Verdict};
+use crate::model::unserialized::Unserialized;
+use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::strategy::engine::memory::Scope;
-use crate::strategy::exhaustive::{BreadthFirst, Searched};
-use crate::strategy::guided::{Guided, guided};
-use crate::strategy::walk::{RandomDfs, random_dfs};
+use crate::strategy::exhaustive::{Exhaustive, Searched};
+use crate::strategy::guided::{self, Guided};
+use crate::strategy::walk::{self, RandomDfs};
 
 impl Query {
     /// Answers the query.
@@ -37,7 +39,6 @@ impl Query {
         if self.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
         }
-        self.assumptions.iter().rev().for_each(|it| assumption::apply(&mut settings, it));
         let run = Run { query: self, start, settings };
         let mut report = run.main_search()?;
         if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
@@ -45,7 +46,7 @@ impl Query {
         }
         if report.earlier.is_empty() {
             run.reach_goals(&mut report)?;
-            run.check_liveness(&mut report);
+            run.check_liveness(&mut report)?;
         }
         report.conclusion = self.conclude(&report);
         if report.conclusion == Conclusion::Failed {
@@ -58,41 +59,73 @@ impl Query {
     fn search(
         &self,
         starts: &[State],
-        settings: &Settings,
+        config: &Config,
         disk: Option<&Disk>,
     ) -> Result<(Results, Details), QueryError> {
-        Ok(match self.strategy {
+        let of_walks = || {
+            let unserialized = guard::catch(|| Unserialized::of(&starts[0])).unwrap_or_default();
+            Details { undecodable: unserialized.undecodable, ..Details::default() }
+        };
+        // Printing a node may end the process; a report that has done it shows that it does not.
+        let is_printed = |results: &Results| !results.coverage.ignored_fields.is_empty();
+        let (results, reach, recovered) = match self.strategy {
             Strategy::Bfs => {
-                let search = BreadthFirst::new(settings).reduce(self.reduce).max_handler_calls(self.calls());
-                let Searched { results, reduction, shares, out_of_work } = match (&self.peers, disk) {
-                    (Some(peers), _) => search.run_with(starts, peers)?,
-                    (None, Some(disk)) => search.run_on_disk(starts, disk)?,
-                    (None, None) => search.run(starts),
-                };
-                (results, Details { reduction, shares, out_of_work, ..Details::default() })
+                let search =
+                    Exhaustive { settings: config, reduce: self.reduce, max_handler_calls: self.calls() };
+                let Searched { results, reduction, shares, out_of_work, undecodable } =
+                    match (&self.peers, disk) {
+                        (Some(peers), _) => search.run_with(starts, peers)?,
+                        (None, Some(disk)) => search.run_on_disk(starts, disk)?,
+                        (None, None) => search.run(starts),
+                    };
+                let details = Details { reduction, shares, out_of_work, undecodable, ..Details::default() };
+                return Ok((results, details));
             }
             Strategy::Random => {
                 let random = RandomDfs { seed: self.seed, probes: self.probes };
-                (random_dfs(only(starts), settings, random), Details::default())
+                (walk::search(only(starts), config, random), None, None)
             }
             Strategy::Guided | Strategy::Auto => {
                 let Guided { results, reach, recovered } =
-                    guided(only(starts), settings, &self.guidance, self.seed);
-                (results, Details { reach: Some(reach), recovered, ..Details::default() })
+                    guided::search(only(starts), config, &self.guidance, self.seed);
+                (results, Some(reach), recovered)
             }
-        })
+        };
+        let details = if is_printed(&results) { of_walks() } else { Details::default() };
+        Ok((results, Details { reach, recovered, ..details }))
     }
 
-    /// Returns the reason why the query makes no sense for these states.
-    fn objection(&self, starts: &[State], settings: &Settings) -> Option<String> {
-        if self.losses.is_some_and(|_| !starts[0].links().may_lose()) {
-            return Some(format!(
-                "{} links lose no messages; choose other links, or allow no losses",
-                starts[0].links()
-            ));
+    /// Returns the results of a query that makes no sense for these states.
+    fn objection(&self, starts: &[State], config: &Config) -> Option<Results> {
+        let refuse = |reason| Some(Verdict::Refused { reason }.into());
+        let links = starts[0].links();
+        if self.losses.is_some() && !links.may_lose() {
+            return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
         }
-        let name = starts.iter().find_map(|start| assumption::violated(settings, &start.view()))?;
-        Some(format!("the assumption `{name}` does not hold at the start, so it excludes every execution"))
+        if self.assumptions.is_empty() {
+            return None;
+        }
+        // Searches evaluate prunes, and so assumptions, only in the states that a step reaches.
+        for start in State::with_crashes_in_init(starts, config) {
+            for assumption in &self.assumptions {
+                let name = assumption.name();
+                match guard::catch(|| assumption.check(&start.view()).is_ok()) {
+                    Ok(true) => {}
+                    Ok(false) => {
+                        return refuse(format!(
+                            "the assumption `{name}` does not hold at the start, so it excludes every execution"
+                        ));
+                    }
+                    Err(panic) => {
+                        let verdict =
+                            Verdict::PredicatePanicked { predicate: name.to_owned(), panic: panic.text };
+                        let trace = Trace { start, events: Vec::new(), found_len: 0 }.with_crashes_in_init();
+                        return Some(Results { trace: Some(trace), ..verdict.into() });
+                    }
+                }
+            }
+        }
+        None
     }
 
     pub(super) fn calls(&self) -> u64 {
@@ -100,7 +133,7 @@ impl Query {
     }
 
     /// Returns whether a search without a finding went as far as the query demands.
-    fn is_enough(&self, verdict: &Verdict) -> bool {
+    pub(super) fn is_enough(&self, verdict: &Verdict) -> bool {
         match verdict {
             Verdict::Exhausted => true,
             Verdict::BudgetSpent(budget) => self.accept_bound && *budget != Budget::Memory,
@@ -124,7 +157,7 @@ impl Query {
             Conclusion::GoalNotFound
         } else if answers().any(|found| matches!(found.answer, FinishAnswer::Trap(_))) {
             Conclusion::Trapped
-        } else if !is_decided || answers().any(is_open) {
+        } else if !is_decided || !report.undecided.is_empty() || answers().any(is_open) {
             Conclusion::Undecided
         } else if self.strict && report.omissions.iter().any(|omission| omission.is_suspicious()) {
             Conclusion::Vacuous
@@ -144,53 +177,44 @@ pub(super) struct Run<'a> {
 impl Run<'_> {
     fn main_search(&self) -> Result<Report, QueryError> {
         let query = self.query;
-        let (mut notes, mut inapplicable, mut can_finish) = (Vec::new(), Vec::new(), Vec::new());
-        let mut details = Ok(Details::default());
-        let mut once = |settings: &Settings| {
-            let search = &mut |starts: &[State], settings: &Settings| {
-                if let Some(reason) = query.objection(starts, settings) {
-                    return Verdict::Refused { reason }.into();
+        let mut notes = Vec::new();
+        let mut details = Details::default();
+        let mut vacuous = Vec::new();
+        let mut once = |settings: &Settings, ignored: &Ignored| {
+            self.search(settings, &mut notes, &mut |starts, config| {
+                if let Some(results) = query.objection(starts, &config) {
+                    return Ok(results);
                 }
-                let results = match query.liveness.first() {
-                    // Its search visits the same states and checks the same invariants.
-                    Some(Liveness::CanFinish(goal)) if settings.stuck.is_none() && !query.needs_graph() => {
-                        let found = can_always_finish_within(starts, settings, goal, query.calls());
-                        can_finish.push((goal.name().to_owned(), found.clone()));
-                        found.search
-                    }
-                    _ => split(query.search(starts, settings, query.disk.as_ref()), &mut details),
-                };
+                let config = Config { ignored: ignored.clone(), ..config };
+                let results;
+                (results, details) = query.search(starts, &config, query.disk.as_ref())?;
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
-                    inapplicable = omission::inapplicable(
-                        if query.assumptions.is_empty() { settings } else { &query.settings },
-                        &starts[0],
-                    );
+                    vacuous = vacuity::of_safety(settings, &starts[0]);
                 }
-                results
-            };
-            self.start.search(settings, search, &mut notes)
+                Ok(results)
+            })
         };
         let (earlier, results) = if query.keep_going {
-            let findings = keep_going(&self.settings, once);
+            let findings = keep_going::repeat(&self.settings, once)?;
             (findings.failures, findings.rest)
         } else {
-            (Vec::new(), once(&self.settings))
+            (Vec::new(), once(&self.settings, &self.settings.faults.ignored)?)
         };
-        if results.verdict.is_failure() {
-            can_finish.clear();
-        }
-        Ok(Report {
+        let mut report = Report {
             conclusion: Conclusion::Undecided,
-            omissions: omission::of(query, &results, &inapplicable),
+            omissions: omission::of(query, &results, &details),
             missed: results.missed.clone(),
             missed_goals: Vec::new(),
-            details: details?,
+            can_finish: Vec::new(),
+            undecided: Vec::new(),
+            details,
             results,
             earlier,
-            can_finish,
             notes,
-        })
+        };
+        report.omit(vacuous.into_iter().map(Omission::Vacuous));
+        Ok(report)
     }
 
     /// Searches for each goal, within the limits of the main search.
@@ -205,18 +229,21 @@ impl Run<'_> {
         }
         for (number, goal) in (1..).zip(&query.reachable) {
             let folder = |disk: &Disk| Disk::new(disk.folder.join(format!("goal-{number}"))).or_resume();
-            let (disk, mut details) = (query.disk.as_ref().map(folder), Ok(Details::default()));
-            let goal =
-                query.assumptions.iter().fold(goal.clone(), |goal, it| assumption::restricted(&goal, it));
-            let found = self.again(&self.settings.clone().goal(goal.clone()), &mut |starts, settings| {
-                split(query.search(starts, settings, disk.as_ref()), &mut details)
-            });
-            details?;
+            let disk = query.disk.as_ref().map(folder);
+            let mut is_vacuous = false;
+            let settings = self.settings.clone().goal(goal.clone());
+            let found = self.search(&settings, &mut Vec::new(), &mut |starts, config| {
+                let (results, _) = query.search(starts, &config, disk.as_ref())?;
+                is_vacuous = matches!(results.verdict, Verdict::GoalFound { .. })
+                    && vacuity::applies_to_nothing(goal, &starts[0]);
+                Ok(results)
+            })?;
             if let Verdict::GoalFound { .. } = found.verdict {
                 let is_least = !report.is_reduced() && !query.strategy.samples();
                 let first =
                     if is_least { format!(", first at depth {}", found.stats.depth) } else { String::new() };
                 report.notes.push(format!("goal reached: {}{first}", goal.name()));
+                report.omit(is_vacuous.then(|| Omission::Vacuous(goal.name().to_owned())));
             } else if query.is_enough(&found.verdict) {
                 report.missed_goals.push(goal.name().to_owned());
                 report.missed = report.missed.take().or(found.missed);
@@ -228,26 +255,27 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Runs a search after the main one.
-    pub(super) fn again(&self, settings: &Settings, search: super::start::Search<'_>) -> Results {
-        self.start.search(settings, search, &mut Vec::new())
+    /// Runs one search from the query's start. This is where its settings become the engine's configuration.
+    pub(super) fn search(
+        &self,
+        settings: &Settings,
+        notes: &mut Vec<String>,
+        search: &mut dyn FnMut(&[State], Config) -> Result<Results, QueryError>,
+    ) -> Result<Results, QueryError> {
+        let mut error = None;
+        let mut configured = |starts: &[State], settings: &Settings| {
+            search(starts, Config::new(settings, starts, &self.query.assumptions)).unwrap_or_else(|failure| {
+                // A start needs results. It has nothing to confirm in these.
+                error = Some(failure);
+                Verdict::Canceled.into()
+            })
+        };
+        let results = self.start.search(settings, &mut configured, notes);
+        error.map_or(Ok(results), Err)
     }
 }
 
-/// Returns the results of a search, and stores its details or its error.
-fn split(
-    searched: Result<(Results, Details), QueryError>,
-    rest: &mut Result<Details, QueryError>,
-) -> Results {
-    let (results, details) = match searched {
-        Ok((results, details)) => (results, Ok(details)),
-        Err(error) => (Verdict::Canceled.into(), Err(error)),
-    };
-    *rest = details;
-    results
-}
-
-pub(super) fn only(starts: &[State]) -> &State {
+fn only(starts: &[State]) -> &State {
     assert_eq!(starts.len(), 1, "this search starts from one state");
     &starts[0]
 }

@@ -28,7 +28,11 @@ impl Report {
             Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),
             Conclusion::Trapped => "trap: a goal is unreachable from some states".to_owned(),
             Conclusion::Vacuous => {
-                "not a pass in strict mode: a field is skipped, or an invariant is vacuous".to_owned()
+                "not a pass in strict mode: a field is skipped, or a property is vacuous or was not checked"
+                    .to_owned()
+            }
+            Conclusion::Undecided if !self.undecided.is_empty() => {
+                format!("not decided: {}", self.undecided[0])
             }
             Conclusion::Passed if matches!(verdict, Verdict::BudgetSpent(_)) => {
                 "passed within its bound: no failure in the visited states".to_owned()

@@ -4,9 +4,11 @@
 //! [`guided`] sample executions. All of them run on an [`engine`], and evaluate predicates through [`properties`].
 
 pub(crate) mod bfs;
+pub(crate) mod checkpoint;
 pub(crate) mod engine;
 pub(crate) mod exhaustive;
 pub(crate) mod guided;
+pub(crate) mod missed;
 pub(crate) mod properties;
 pub(crate) mod reduce;
 pub(crate) mod walk;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::context::Durable;
+use crate::linearizability::monitor::Monitor;
 use crate::model::event::Event;
 use crate::node::Data;
 use crate::testing::view::View;
@@ -148,6 +149,14 @@ struct Named<F: ?Sized> {
     parts: Parts,
     /// The two predicates of which it is the conjunction, if it is one.
     both: Option<(Predicate, Predicate)>,
+    /// A monitor for each history variable that it reads.
+    histories: Vec<Monitor>,
+}
+
+impl<F: ?Sized> Named<F> {
+    fn new(name: impl Into<String>, check: Box<F>, parts: Parts) -> Self {
+        Self { name: name.into(), check, parts, both: None, histories: Vec::new() }
+    }
 }
 
 type NodeCheck = dyn Fn(&View<'_>, Address) -> Option<Outcome> + Send + Sync;
@@ -203,7 +212,7 @@ impl Predicate {
         name: impl Into<String>,
         check: impl Fn(&View<'_>) -> Outcome + Send + Sync + 'static,
     ) -> Self {
-        Self(Arc::new(Named { name: name.into(), check: Box::new(check), parts: Parts::Whole, both: None }))
+        Self(Arc::new(Named::new(name, Box::new(check), Parts::Whole)))
     }
 
     /// A property of every `N` by itself. A search checks it much faster than the same property of whole states.
@@ -249,12 +258,7 @@ impl Predicate {
                 .find(|outcome| !outcome.is_ok())
                 .unwrap_or_else(Outcome::holds)
         };
-        Self(Arc::new(Named {
-            name: name.into(),
-            check: Box::new(whole),
-            parts: Parts::EachPair(parts),
-            both: None,
-        }))
+        Self(Arc::new(Named::new(name, Box::new(whole), Parts::EachPair(parts))))
     }
 
     fn from_nodes(
@@ -269,12 +273,7 @@ impl Predicate {
                 .find(|outcome| !outcome.is_ok())
                 .unwrap_or_else(Outcome::holds)
         };
-        Self(Arc::new(Named {
-            name: name.into(),
-            check: Box::new(whole),
-            parts: Parts::EachNode(parts),
-            both: None,
-        }))
+        Self(Arc::new(Named::new(name, Box::new(whole), Parts::EachNode(parts))))
     }
 
     /// Its structure.
@@ -309,7 +308,19 @@ impl Predicate {
         let inner = self.clone();
         let check = Box::new(move |view: &View<'_>| inner.check(view));
         let (parts, both) = (self.0.parts.clone(), self.0.both.clone());
-        Self(Arc::new(Named { name: name.into(), check, parts, both }))
+        Self(Arc::new(Named { name: name.into(), check, parts, both, histories: self.0.histories.clone() }))
+    }
+
+    /// A monitor for each [history variable](crate::testing::HistoryVariable::predicate) that it reads.
+    #[doc(hidden)]
+    pub fn histories(&self) -> &[Monitor] {
+        &self.0.histories
+    }
+
+    /// Notes the history variables that a new predicate reads.
+    pub(crate) fn reading(mut self, histories: Vec<Monitor>) -> Self {
+        Arc::get_mut(&mut self.0).expect("a new predicate is not shared").histories = histories;
+        self
     }
 
     /// Evaluates it.
@@ -328,6 +339,7 @@ impl Predicate {
             outcome if outcome.holds || !view.has_overdue_lease() => outcome,
             _ => Outcome::holds(),
         })
+        .reading(self.histories().to_vec())
     }
 
     /// Holds where this predicate fails.
@@ -342,6 +354,7 @@ impl Predicate {
             };
             Outcome { holds: !outcome.holds, reason, blame: outcome.blame, progress: None }
         })
+        .reading(self.histories().to_vec())
     }
 
     /// Holds where both hold. The other is not evaluated where this one fails.
@@ -354,7 +367,8 @@ impl Predicate {
             let first = a.explained(view);
             if first.holds { b.explained(view) } else { first }
         };
-        Self(Arc::new(Named { name, check: Box::new(check), parts: Parts::Whole, both }))
+        let histories = [self.histories(), other.histories()].concat();
+        Self(Arc::new(Named { name, check: Box::new(check), parts: Parts::Whole, both, histories }))
     }
 
     /// The two predicates of which it is the conjunction.
@@ -383,6 +397,7 @@ impl Predicate {
             first.blame.extend(second.blame);
             first
         })
+        .reading([self.histories(), other.histories()].concat())
     }
 
     /// Holds where this one fails or the other holds.
@@ -422,8 +437,7 @@ impl StepPredicate {
         name: impl Into<String>,
         check: impl Fn(&Step<'_>) -> Outcome + Send + Sync + 'static,
     ) -> Self {
-        let (name, check) = (name.into(), Box::new(check));
-        Self { named: Arc::new(Named { name, check, parts: Parts::Whole, both: None }), of_node: false }
+        Self { named: Arc::new(Named::new(name, Box::new(check), Parts::Whole)), of_node: false }
     }
 
     /// A property of the effect of an event on the `N` at which it happens: the node before, the node after, and the

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use framework::testing::{Event, Outcome, Predicate};
 
 use crate::analysis::predecessors::{Numbers, Predecessors, Problem, for_each_where};
+use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
@@ -43,6 +44,7 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
     // Runs end where they reach the goal.
     let mut settings = settings.stuck_unless(goal.clone());
     settings.prunes.insert(0, goal.clone());
+    let settings = Config::new(&settings, starts, &[]);
     let starts = &State::with_crashes_in_init(starts, &settings);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,

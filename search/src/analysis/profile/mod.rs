@@ -1,16 +1,15 @@
 //! Measures how many of a system's states are due to each field, timer and message.
 
 mod count;
-mod fields;
 mod parts;
 mod repeats;
-pub(crate) mod varied;
 
 use std::fmt;
 
 use count::States;
 use parts::{Candidate, Catalog};
 
+use crate::config::Config;
 use crate::model::order;
 use crate::model::state::State;
 use crate::results::Results;
@@ -136,7 +135,8 @@ pub fn profile(start: &State, settings: &Settings) -> Profile {
         ..settings.clone()
     };
     let starts = std::slice::from_ref(start);
-    let engine = match Engine::new(starts, &settings) {
+    let config = Config::new(&settings, starts, &[]);
+    let engine = match Engine::new(starts, &config) {
         Ok(engine) => engine,
         Err(search) => {
             return Profile { states: 0, rows: Vec::new(), repeats: Vec::new(), search: *search };

@@ -8,7 +8,7 @@ use framework::testing::{Local, PendingTimer, Value};
 
 use super::ProfileItem;
 use super::count::{Classes, States};
-use super::fields::{for_each_field, measure, remove, text};
+use crate::model::fields::{for_each_field, measure, remove, text};
 use crate::model::order;
 use crate::model::state::State;
 use crate::storage::space::Space;

@@ -8,7 +8,6 @@ use hashbrown::HashTable;
 use supervisor::Progress;
 
 use super::steps::{Halt, Move, Place, Step, Stepper};
-use crate::assumption;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
 use crate::storage::space::{ComponentId, Fault, GROWTH_BYTES};
@@ -174,7 +173,7 @@ impl<'s> Graph<'s> {
     fn classify(&mut self, state: u32) -> Result<Status, Ending> {
         let mut status = Status::Expanded;
         for (number, prune) in self.stepper.engine.settings.prunes.iter().enumerate() {
-            let excludes = assumption::name_of(prune.name()).is_some();
+            let excludes = number < self.stepper.engine.settings.assumptions.len();
             if (excludes || self.parents[state as usize] != NONE) && self.check(prune, state)?.is_ok() {
                 self.stepper.engine.pruned[number] += 1;
                 status = if excludes { return Ok(Status::Excluded) } else { Status::Open };

@@ -14,6 +14,7 @@ use self::graph::{Edge, Graph, NONE, Status, events};
 use self::steps::{Move, Stepper};
 use crate::analysis::predecessors::Predecessors;
 use crate::analysis::trap::{FinishAnswer, Trap};
+use crate::config::Config;
 use crate::model::deadlock;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
@@ -60,13 +61,19 @@ pub(crate) struct Checked {
 /// Checks [`Settings::stuck`] and some properties, with up to `losses` lost messages. It ignores invariants, monitors and goals.
 pub(crate) fn check(
     starts: &[State],
-    settings: &Settings,
+    settings: &Config,
     properties: &[Liveness],
     losses: Option<u16>,
 ) -> Checked {
     let (invariants, step_invariants, monitors, goals) = Default::default();
-    let settings =
-        Settings { invariants, step_invariants, monitors, goals, symmetry: false, ..settings.clone() };
+    let settings = settings.with(Settings {
+        invariants,
+        step_invariants,
+        monitors,
+        goals,
+        symmetry: false,
+        ..Settings::clone(settings)
+    });
     let starts = &State::with_crashes_in_init(starts, &settings);
     let engine = match Engine::new(starts, &settings) {
         Ok(engine) => engine,

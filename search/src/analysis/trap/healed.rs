@@ -6,10 +6,11 @@ use std::time::Instant;
 use framework::testing::Predicate;
 
 use super::Probe;
+use crate::config::Config;
+use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::Verdict;
 use crate::settings::Settings;
-use crate::strategy::engine::pool::Running;
 use crate::strategy::walk::fair::FairRun;
 use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
@@ -20,7 +21,7 @@ use crate::strategy::walk::{Search, lock, prepare};
 pub(super) fn probe(states: &[State], settings: &Settings, goal: &Predicate, events_max: usize) -> Probe {
     let Settings { handler_time, cancel, supervision, max_memory, .. } = settings.clone();
     let settings = Settings { handler_time, cancel, supervision, max_memory, ..Settings::default() };
-    let settings = settings.goal(goal.clone()).restarts(u16::MAX).threads(1);
+    let settings = Config::new(&settings.goal(goal.clone()).restarts(u16::MAX).threads(1), states, &[]);
     let mut probe = Probe { sampled: states.len(), reached: 0, at_rest: 0, events_max };
     for (state, seed) in states.iter().zip(0..) {
         let Ok((plan, start)) = prepare(state, &settings, seed) else { continue };

@@ -6,6 +6,7 @@ mod healed;
 use framework::testing::Predicate;
 use graph::Graph;
 
+use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
@@ -94,7 +95,8 @@ pub fn can_always_finish_within(
         ..settings.clone()
     };
     let undecided = |reason: String| FinishAnswer::NotDecided { reason, probe: None };
-    let starts = &State::with_crashes_in_init(starts, settings);
+    let searched = Config::new(&searched, starts, &[]);
+    let starts = &State::with_crashes_in_init(starts, &searched);
     let mut engine = match Engine::new(starts, &searched) {
         Ok(engine) => engine,
         Err(search) => {

@@ -6,20 +6,20 @@
 
 use std::sync::Arc;
 
+use framework::Address;
 use framework::model::{Input, Transition, guard};
 use framework::testing::{Delivery, Event, Interrupted};
 
 use super::State;
-use crate::assumption;
+use crate::config::Config;
 use crate::results::Trace;
-use crate::settings::Settings;
 
 /// The greatest number of states after crashes in `init` that a search starts from.
 pub(crate) const INIT_CRASHES_MAX: usize = 10_000;
 
 impl State {
     /// Returns `starts`, then the states after all crashes in `init` that the settings allow. Stops beyond [`INIT_CRASHES_MAX`].
-    pub(crate) fn with_crashes_in_init(starts: &[Self], settings: &Settings) -> Vec<Self> {
+    pub(crate) fn with_crashes_in_init(starts: &[Self], settings: &Config) -> Vec<Self> {
         let (mut all, budget) = (starts.to_vec(), settings.faults.max_crashes().into());
         let budget = settings.max_depth.map_or(budget, |depth| depth.min(budget));
         let Some(initial) = starts.iter().find(|start| budget > 0 && start.depth == 0 && start.is_starting())
@@ -36,7 +36,7 @@ impl State {
                 else {
                     continue;
                 };
-                if assumption::violated(settings, &after.view()).is_some() {
+                if settings.excluding(&after.view()).is_some() {
                     continue;
                 }
                 all.push(Self { origin: Some(Arc::clone(&origin)), ..after.clone() });
@@ -47,7 +47,7 @@ impl State {
     }
 
     /// Returns the crashes that may make a difference in the `init` of a node.
-    pub(crate) fn init_crashes(&self, settings: &Settings) -> Vec<Event> {
+    pub(crate) fn init_crashes(&self, settings: &Config) -> Vec<Event> {
         let mut crashes = Vec::new();
         for (&node, local) in self.addresses.iter().zip(&self.locals) {
             if local.up && local.durable.is_some() && settings.faults.may_crash(node, local.node.as_ref()) {
@@ -64,6 +64,11 @@ impl State {
     /// Returns whether nothing has happened but `init`s and crashes in them.
     pub(crate) fn is_starting(&self) -> bool {
         !self.is_recorded && self.depth == self.interrupted_inits
+    }
+
+    /// Returns the nodes whose `init` waits for a choice.
+    pub(crate) fn initializing(&self) -> impl Iterator<Item = Address> {
+        self.addresses.iter().copied().filter(|node| self.view().is_initializing(*node))
     }
 
     /// Returns the number of crashes that a search has used when it starts here.

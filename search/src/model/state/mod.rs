@@ -3,6 +3,7 @@
 //! This is the obvious form, with one object per node. The engine has a more compact form for millions of states
 //! (`space`).
 
+pub(crate) mod all_up;
 pub(crate) mod init_crashes;
 mod network;
 mod time;

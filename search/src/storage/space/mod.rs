@@ -16,6 +16,7 @@ mod outboxes;
 mod resolve;
 mod steps;
 mod symmetry;
+pub(crate) mod varied;
 mod zones;
 
 use std::collections::BTreeSet;
@@ -33,11 +34,11 @@ use hashbrown::HashTable;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::model::faults::{Faults, Ignored, Used};
+use crate::config::{Config, Ignored};
+use crate::model::faults::{Faults, Used};
 use crate::model::observe;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
-use crate::settings::Settings;
 pub(crate) use components::{
     ComponentId, Components, FaultyEvents, Layout, Source as MessageSource, Successor, count_ones, hash_in,
     row_start,
@@ -220,7 +221,7 @@ pub(crate) enum SpaceError {
 
 impl Space {
     /// Creates the tables for searches that start from states of one system.
-    pub(crate) fn new(start: &State, settings: &Settings) -> Result<Self, SpaceError> {
+    pub(crate) fn new(start: &State, settings: &Config) -> Result<Self, SpaceError> {
         let faults = &settings.faults;
         let addresses = Arc::clone(&start.addresses);
         if addresses.len() > NODES_MAX {
@@ -271,7 +272,7 @@ impl Space {
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),
             sees_all,
             choosing: start.locals.iter().any(|local| local.node.may_choose()).then(|| start.clone()),
-            ignored: faults.ignored.clone(),
+            ignored: settings.ignored.clone(),
             layouts: Vec::new(),
             sources: Vec::new(),
             problems: AHashMap::new(),
@@ -709,7 +710,7 @@ impl Space {
     }
 
     /// Returns [what is not serialized](Unserialized) in the states so far. Skipped fields are looked for in a sample of the locals.
-    pub(crate) fn unserialized(&self, start: &State) -> Vec<String> {
+    pub(crate) fn unserialized(&self, start: &State) -> Unserialized {
         let mut found = Unserialized::of(start);
         for (from, node) in self.nodes.iter().enumerate() {
             for (id, LocalEntry { local, bytes, .. }) in node.locals.iter().enumerate() {
@@ -726,7 +727,7 @@ impl Space {
             let sent = (0..=self.len()).flat_map(|to| self.messages.between(from, to));
             sent.for_each(|envelope| found.add_payload(&envelope.message));
         }
-        found.into_list()
+        found
     }
 
     /// Returns the approximate bytes in use.
@@ -805,6 +806,9 @@ pub(crate) struct StateRef<'a> {
 impl Locals for StateRef<'_> {
     fn has_overdue_lease(&self) -> bool {
         self.space.zone(self.ids).is_some_and(|zone| zone.has_overdue_lease())
+    }
+    fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
+        self.space.history_variable(self.ids, id)
     }
     fn consumes_messages(&self) -> bool {
         self.space.links.consume()

@@ -141,6 +141,14 @@ impl Space {
         )
     }
 
+    /// Returns the bytes of a history variable in a state, if a monitor has it.
+    pub(super) fn history_variable(&self, ids: &[ComponentId], id: usize) -> Option<Vec<u8>> {
+        let mut tables = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+        let (table, residual) =
+            tables.find(|(table, _)| table.monitor.history().is_some_and(|it| it.id() == id))?;
+        Some(observe::history_in(table.residuals.get(*residual as usize)?))
+    }
+
     /// Returns the node whose message an event delivers, if a monitor looks at that node.
     pub(crate) fn observed_sender(&self, event: EventId) -> Option<usize> {
         Some(self.base_group(event)).filter(|sender| self.is_observed(*sender))

@@ -10,9 +10,9 @@ use super::{ComponentId, EventId, GROUPS_MAX, Layout, LocalId, RESTART_BIT, Spac
 use crate::model::digest;
 use crate::model::handler::{Effect, REPEATS, Subject};
 use crate::model::order;
+use crate::model::pool::{Pool, Trial, not_returned};
 use crate::model::zone;
 use crate::results::{HandlerFault, Verdict};
-use crate::strategy::engine::pool::{Pool, Trial, not_returned};
 
 /// The number of a node's first handler calls that are [repeated](REPEATS).
 const FIRST_CALLS: u64 = 8;

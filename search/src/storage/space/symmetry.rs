@@ -19,9 +19,9 @@ use super::components::for_each_bit;
 use super::resolve::WorkedOut;
 use super::{ComponentId, EventId, LocalId, OwnEvent, Space, Transition};
 use crate::model::order;
+use crate::model::pool::Pool;
 use crate::model::state::{Sent, State};
 use crate::settings::Settings;
-use crate::strategy::engine::pool::Pool;
 use framework::testing::guard;
 
 /// The greatest number of permutations: all those of five servers.

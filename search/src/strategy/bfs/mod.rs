@@ -9,6 +9,7 @@
 
 mod check;
 mod expand;
+pub(crate) mod explored;
 mod findings;
 mod recheck;
 mod resume;
@@ -26,10 +27,10 @@ use self::storage::Storage;
 use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
-use crate::storage::checkpoint::Files;
 use crate::storage::failure::{Fallible, IN_MEMORY};
 use crate::storage::peers::Peers;
 use crate::storage::visited::{LevelPart, SHARDS, Shard, StateIndex, mix};
+use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
 use crate::strategy::properties::{Changed, Finding, Role};
 

@@ -5,12 +5,12 @@ use ahash::AHashSet;
 use framework::testing::View;
 
 use super::{BLOCK, Bfs, Position};
-use crate::analysis::explored::Visit;
 use crate::model::deadlock;
-use crate::storage::checkpoint::is_crash_point;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, EventId, LocalId, Miss};
 use crate::storage::visited::record_of;
+use crate::strategy::bfs::explored::Visit;
+use crate::strategy::checkpoint::is_crash_point;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
 
 /// A change that invalidates a checkpoint.

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::recheck::Change;
 use super::{Bfs, Position};
 use crate::model::state::State;
-use crate::storage::checkpoint::Resumed;
 use crate::storage::failure::Fallible;
 use crate::storage::space::ComponentId;
 use crate::storage::visited::{LevelPart, Shard, ShardParts, StateIndex};
+use crate::strategy::checkpoint::Resumed;
 
 /// The progress of a search. The order of the fields is part of the file format.
 #[derive(Serialize, Deserialize)]

@@ -1,7 +1,6 @@
 //! State storage: the shards of the visited set, in memory, spilled to disk, or owned by other processes.
 
 use crate::results::Verdict;
-use crate::storage::checkpoint::Files;
 use crate::storage::failure::Fallible;
 use crate::storage::peers::Peers;
 use crate::storage::space::{ComponentId, Space};
@@ -9,6 +8,7 @@ use crate::storage::visited::{
     LevelPart, Moved, NO_PREDECESSOR, SHARDS, Shard, StateIndex, candidate, mix, record_of, shard_of,
     shard_of_hash, state_index,
 };
+use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Engine, Path};
 
 /// The visited states of a search.

@@ -1,9 +1,9 @@
 //! The parts that all strategies share: the tables, the threads, the limits, and the final report.
 
 pub(crate) mod memory;
-pub(crate) mod pool;
 pub(crate) mod tally;
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use framework::testing::{Event, Outcome};
@@ -11,19 +11,19 @@ use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 use supervisor::{Activity, FatalInput};
 
-use crate::analysis::profile::varied::most_varied;
-use crate::counterexample::shorten;
+use crate::config::Config;
+use crate::counterexample::shorten_with;
+use crate::model::pool::Pool;
 use crate::model::state::State;
 use crate::model::state::init_crashes::INIT_CRASHES_MAX;
-use crate::model::unserialized;
+use crate::model::unserialized::{self, Unserialized};
 use crate::model::{deadlock, observe};
 use crate::results::{Budget, Coverage, HandlerFault, Results, Stats, Trace, Verdict};
-use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers};
+use crate::storage::space::varied::most_varied;
 use crate::storage::space::{ComponentId, EventId, Fault, FaultKind, Miss, Space, SpaceError};
 use crate::storage::visited::Shard;
 use crate::strategy::engine::memory::{Gauge, MEASURED_MIN};
-use crate::strategy::engine::pool::Pool;
 use crate::strategy::engine::tally::Tally;
 use crate::strategy::properties::Properties;
 use framework::testing::guard;
@@ -77,7 +77,7 @@ pub(crate) enum Ending {
 
 /// The parts of a search that do not depend on its strategy.
 pub(crate) struct Engine<'s> {
-    pub(crate) settings: &'s Settings,
+    pub(crate) settings: &'s Config,
     pub(crate) space: Space,
     pub(crate) pool: Pool,
     pub(crate) properties: Properties<'s>,
@@ -101,13 +101,15 @@ pub(crate) struct Engine<'s> {
     pub(crate) until_reducible: bool,
     /// The changes to the tables since the last checkpoint, if the search writes any.
     pub(crate) learned: Option<Vec<Learned>>,
+    /// The sentences on types that cannot be decoded, once the search has finished.
+    pub(crate) undecodable: BTreeSet<String>,
     /// The numbers of components and messages that were already compared with those of other processes.
     compared: Vec<usize>,
 }
 
 impl<'s> Engine<'s> {
     /// Prepares a search. Returns the results at once if the system cannot be searched.
-    pub(crate) fn new(starts: &[State], settings: &'s Settings) -> Result<Self, Box<Results>> {
+    pub(crate) fn new(starts: &[State], settings: &'s Config) -> Result<Self, Box<Results>> {
         assert!(!starts.is_empty(), "a search needs a state to start from");
         assert!(
             starts.iter().all(|start| start.is_of_same_system(&starts[0])),
@@ -157,6 +159,7 @@ impl<'s> Engine<'s> {
             max_handler_calls: u64::MAX,
             until_reducible: false,
             learned: None,
+            undecodable: BTreeSet::new(),
             compared: Vec::new(),
             settings,
         })
@@ -289,11 +292,17 @@ impl<'s> Engine<'s> {
         self.stats.messages = self.space.messages.len() as u64;
         let exhausted = verdict == Verdict::Exhausted;
         let is_too_large = matches!(verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory));
-        let report = || Coverage {
-            most_varied: if is_too_large { most_varied(&self.space) } else { None },
-            ..self.coverage(&starts[0])
+        let mut unserialized = Unserialized::default();
+        let report = || {
+            unserialized = self.space.unserialized(&starts[0]);
+            Coverage {
+                most_varied: if is_too_large { most_varied(&self.space) } else { None },
+                ignored_fields: unserialized.list(),
+                ..self.coverage(&starts[0])
+            }
         };
         let coverage = Coverage { exhausted, complete_depth, ..reported(self.settings, report) };
+        self.undecodable = unserialized.undecodable;
         let events = |path: &Path| -> Vec<Event> {
             path.1.iter().map(|(node, event)| self.space.event(*node, *event)).collect()
         };
@@ -414,7 +423,6 @@ impl<'s> Engine<'s> {
             symmetry: self.symmetry(),
             faults: space.faults_text(),
             prunes: self.settings.pruned(&self.pruned),
-            ignored_fields: space.unserialized(start),
             growth: (0..space.len())
                 .filter_map(|i| Some(format!("{}.{}", space.addresses[i], space.nodes[i].growth()?)))
                 .collect(),
@@ -426,7 +434,7 @@ impl<'s> Engine<'s> {
 }
 
 /// Returns a coverage report, or an empty one with the reason. Reports print messages and nodes, which runs student code.
-pub(crate) fn reported(settings: &Settings, report: impl FnOnce() -> Coverage) -> Coverage {
+pub(crate) fn reported(settings: &Config, report: impl FnOnce() -> Coverage) -> Coverage {
     let supervision = settings.supervision;
     let report = match supervision.fate_of(Activity::Report, COVERAGE) {
         Some(fatal) => Err(format!("a `Debug` or `Serialize` fails: {}", fatal.problem)),
@@ -447,7 +455,7 @@ pub(crate) fn ignored(start: &State) -> Vec<String> {
 }
 
 /// Returns the verdict on a predicate that panicked, or that is known to end the process.
-pub(crate) fn predicate_failed(settings: &Settings, predicate: String, panic: String) -> Verdict {
+pub(crate) fn predicate_failed(settings: &Config, predicate: String, panic: String) -> Verdict {
     let fatal = |fatal: &FatalInput| fatal.activity == Activity::Predicate && fatal.problem == panic;
     if settings.supervision.fatal.iter().any(fatal) {
         Verdict::PredicateDied { predicate, problem: panic }
@@ -461,10 +469,10 @@ pub(crate) fn predicate_failed(settings: &Settings, predicate: String, panic: St
 pub(crate) fn explained(
     trace: Option<Trace>,
     verdict: Verdict,
-    settings: &Settings,
+    settings: &Config,
 ) -> (Option<Trace>, Verdict) {
     let Some(trace) = trace else { return (None, verdict) };
-    let (verdict, trace) = shorten(verdict, trace.with_crashes_in_init(), settings);
+    let (verdict, trace) = shorten_with(verdict, trace.with_crashes_in_init(), settings);
     (Some(trace), verdict)
 }
 

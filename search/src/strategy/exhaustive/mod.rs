@@ -2,22 +2,24 @@
 
 pub(crate) mod plan;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::Serialize;
 
-use crate::analysis::missed;
+use crate::config::Config;
 use crate::counterexample::minimize::Target;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
-use crate::storage::checkpoint::Files;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
 use crate::storage::peers::{Lost, Peers, Share};
 use crate::strategy::bfs::Bfs;
+use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
+use crate::strategy::missed;
 use crate::strategy::reduce::{self, Reduced, Stop};
 
 /// A breadth-first search with options beyond its [`Settings`].
@@ -36,6 +38,14 @@ pub struct BreadthFirst<'s> {
     max_handler_calls: u64,
 }
 
+/// A [`BreadthFirst`] search, as the engine runs it.
+#[derive(Clone, Copy)]
+pub(crate) struct Exhaustive<'c> {
+    pub(crate) settings: &'c Config,
+    pub(crate) reduce: bool,
+    pub(crate) max_handler_calls: u64,
+}
+
 /// The outcome of a [`BreadthFirst`] search.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -48,6 +58,8 @@ pub struct Searched {
     pub shares: Vec<Share>,
     /// Whether [`BreadthFirst::max_handler_calls`] ended the search.
     pub out_of_work: bool,
+    /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
+    pub(crate) undecodable: BTreeSet<String>,
 }
 
 /// The report of [`BreadthFirst::reduce`].
@@ -85,7 +97,13 @@ impl fmt::Display for Reduction {
 
 impl Searched {
     fn of(results: Results) -> Self {
-        Self { results, reduction: None, shares: Vec::new(), out_of_work: false }
+        Self {
+            results,
+            reduction: None,
+            shares: Vec::new(),
+            out_of_work: false,
+            undecodable: BTreeSet::new(),
+        }
     }
 }
 
@@ -119,7 +137,7 @@ impl<'s> BreadthFirst<'s> {
     ///
     /// As [`bfs_from`](crate::bfs_from).
     pub fn run(self, starts: &[State]) -> Searched {
-        self.search(starts, Peers::none(), None).expect(IN_MEMORY)
+        self.configured(starts, |search| search.run(starts))
     }
 
     /// Searches with other processes, as [`bfs_with`](crate::bfs_with).
@@ -128,10 +146,7 @@ impl<'s> BreadthFirst<'s> {
     ///
     /// When one of them exits, or computes something else.
     pub fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
-        self.search(starts, peers, None).map_err(|failure| match failure {
-            Failure::Lost(lost) => lost,
-            Failure::Disk(_) => unreachable!("the search has no files"),
-        })
+        self.configured(starts, |search| search.run_with(starts, peers))
     }
 
     /// Searches with checkpoints, as [`bfs_on_disk`](crate::bfs_on_disk). A reduced search does not spill: its states must fit into memory.
@@ -140,6 +155,28 @@ impl<'s> BreadthFirst<'s> {
     ///
     /// When the files cannot be used, or the search in the folder is not this one.
     pub fn run_on_disk(self, starts: &[State], disk: &Disk) -> Result<Searched, DiskError> {
+        self.configured(starts, |search| search.run_on_disk(starts, disk))
+    }
+
+    fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
+        let settings = &Config::new(self.settings, starts, &[]);
+        run(Exhaustive { settings, reduce: self.reduce, max_handler_calls: self.max_handler_calls })
+    }
+}
+
+impl Exhaustive<'_> {
+    pub(crate) fn run(self, starts: &[State]) -> Searched {
+        self.search(starts, Peers::none(), None).expect(IN_MEMORY)
+    }
+
+    pub(crate) fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
+        self.search(starts, peers, None).map_err(|failure| match failure {
+            Failure::Lost(lost) => lost,
+            Failure::Disk(_) => unreachable!("the search has no files"),
+        })
+    }
+
+    pub(crate) fn run_on_disk(self, starts: &[State], disk: &Disk) -> Result<Searched, DiskError> {
         // A system that cannot be searched leaves no files: the next search would have to be told to delete them.
         if let Err(results) = Engine::new(starts, self.settings) {
             return Ok(Searched::of(*results));
@@ -172,7 +209,7 @@ impl<'s> BreadthFirst<'s> {
         let (begun, mut known) = (std::time::Instant::now(), None);
         loop {
             let symmetry = self.settings.symmetry && plan.difference.is_none();
-            let settings = Settings { symmetry, ..self.settings.clone() };
+            let settings = self.settings.with(Settings { symmetry, ..Settings::clone(self.settings) });
             let mut engine = match Engine::new(starts, &settings) {
                 Ok(engine) => engine,
                 Err(results) => return Ok(Searched::of(*results)),
@@ -236,7 +273,7 @@ impl<'s> BreadthFirst<'s> {
             Mode::Unreduced(reason) => Some(reason.clone()),
         };
         let reduction = reason.map(|reason| Reduction::Off { reason });
-        Ok(Some(Searched { reduction, shares, ..Searched::of(results) }))
+        Ok(Some(Searched { reduction, shares, undecodable: bfs.engine.undecodable, ..Searched::of(results) }))
     }
 }
 
@@ -270,7 +307,8 @@ fn reduced(
     {
         results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
     }
-    Ok(Some(Searched { reduction: Some(Reduction::On { tuples }), shares, ..Searched::of(results) }))
+    let reduction = Some(Reduction::On { tuples });
+    Ok(Some(Searched { reduction, shares, undecodable: search.engine.undecodable, ..Searched::of(results) }))
 }
 
 /// Keeps the failure of an attempt that is given up, if a replay confirms it.
@@ -279,7 +317,7 @@ fn remember(engine: &mut Engine<'_>, ending: Ending, starts: &[State], known: &m
         return;
     }
     let results = engine.finish(ending, starts);
-    let target = Target::new(&results.verdict, engine.settings);
+    let target = Target::of(&results.verdict, engine.settings);
     let recurs =
         results.trace.as_ref().is_some_and(|trace| target.is_reached_by(&trace.start, &trace.events));
     if results.verdict.is_failure() && recurs {

@@ -9,11 +9,12 @@ use framework::testing::{Event, Guidance, Healing};
 
 use super::cursor::Cursor;
 use super::healing::{self, Stall, Taken};
+use crate::config::Config;
 use crate::counterexample::minimize::{self, Alive};
+use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
 use crate::settings::Settings;
-use crate::strategy::engine::pool::Running;
 use crate::strategy::walk::plan::{Way, sizes};
 use crate::strategy::walk::prepare;
 use crate::strategy::walk::sampler::Care;
@@ -27,10 +28,13 @@ const HASTE: u32 = 8;
 const SHOWN: usize = 24;
 
 /// Minimizes the trace of a stall, and appends what happens after healing.
-pub(super) fn explain(results: &mut Results, settings: &Settings, guidance: &Guidance, trial: Trial) {
+pub(super) fn explain(results: &mut Results, settings: &Config, guidance: &Guidance, trial: Trial) {
     let (Some(trace), Some(property)) = (results.trace.clone(), guidance.healing().cloned()) else { return };
-    let Settings { faults, minimize, cancel, supervision, handler_time, max_memory, .. } = settings.clone();
-    let bare = Settings { faults, minimize, cancel, supervision, max_memory, ..Settings::default() };
+    let Settings { faults, minimize, cancel, supervision, handler_time, max_memory, .. } =
+        Settings::clone(settings);
+    let prunes = settings.prunes[..settings.assumptions.len()].to_vec();
+    let bare = Settings { faults, prunes, minimize, cancel, supervision, max_memory, ..Settings::default() };
+    let bare = settings.with(bare);
     let work = move |alive: &Alive| minimized(trace, &bare, &property, &trial, alive);
     if let Ok(Some((verdict, trace))) = minimize::watched(Vec::new(), handler_time, work) {
         (results.verdict, results.trace) = (verdict, Some(trace));
@@ -39,7 +43,7 @@ pub(super) fn explain(results: &mut Results, settings: &Settings, guidance: &Gui
 
 fn minimized(
     trace: Trace,
-    settings: &Settings,
+    settings: &Config,
     property: &Healing,
     trial: &Trial,
     alive: &Alive,

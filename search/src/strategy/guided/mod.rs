@@ -20,10 +20,11 @@ use framework::testing::Guidance;
 use serde::Serialize;
 use trace::numbers::{counted, grouped};
 
+use crate::config::Config;
+use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::{Budget, Results};
 use crate::settings::Settings;
-use crate::strategy::engine::pool::Running;
 use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
 use crate::strategy::walk::walker::Walker;
@@ -102,6 +103,11 @@ impl fmt::Display for Reach {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
+    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), guidance, seed)
+}
+
+/// Does the work of [`guided`].
+pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed: u64) -> Guided {
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, seed) {
         Ok(prepared) => prepared,

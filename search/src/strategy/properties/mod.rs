@@ -12,16 +12,16 @@ use std::sync::{Mutex, PoisonError};
 
 use ahash::AHashSet;
 use framework::Address;
-use framework::testing::{Event, Outcome, Parts, Predicate, ReadSet, Source as _, Step, View};
+use framework::testing::{Event, Outcome, Parts, Predicate, ReadSet, Source, Step, View};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::memory::WholeMemory;
 use supervisor::{Activity, Supervision};
 
 use self::memory::{ANSWERS_MAX, Known, NodeMemory, PairMemory, StepMemory, key_of};
-use crate::assumption;
+use crate::config::Config;
 use crate::model::digest;
-use crate::settings::Settings;
+use crate::model::state::all_up::AllUp;
 use crate::storage::space::{ComponentId, EventId, LocalId, Space, Symmetry};
 use framework::testing::guard::{self, Panic};
 
@@ -103,7 +103,7 @@ pub(crate) struct Evaluator {
 
 /// The predicates of a search, and the parts of a state that each is known to read.
 pub(crate) struct Properties<'s> {
-    pub(crate) settings: &'s Settings,
+    pub(crate) settings: &'s Config,
     nodes: usize,
     /// For each node, whether invariants over one node apply to it; the same for each two nodes. They may apply until
     /// it is known that they do not.
@@ -127,7 +127,7 @@ pub(crate) struct Properties<'s> {
 pub(crate) type Answer = Result<bool, (String, String)>;
 
 impl<'s> Properties<'s> {
-    pub(crate) fn new(settings: &'s Settings, space: &Space, start: &[ComponentId]) -> Self {
+    pub(crate) fn new(settings: &'s Config, space: &Space, start: &[ComponentId]) -> Self {
         let count = settings.invariants.len() + settings.goals.len() + settings.prunes.len();
         let nodes = space.len();
         let state = space.state_ref(start);
@@ -243,7 +243,7 @@ impl<'s> Properties<'s> {
     pub(crate) fn is_vacuous(&self, invariant: usize, space: &Space, start: &[ComponentId]) -> bool {
         let varies = |i: usize| space.nodes[i].locals.len() > 1;
         let read = self.reads[invariant].unwrap_or_default();
-        is_vacuous(&self.settings.invariants[invariant], &View::new(&space.state_ref(start)), read, varies)
+        is_vacuous(&self.settings.invariants[invariant], &space.state_ref(start), read, varies)
     }
 
     /// Returns the full outcome of an invariant, for the report.
@@ -261,14 +261,16 @@ fn joined(read: Option<ReadSet>, more: Option<ReadSet>) -> Option<ReadSet> {
     }
 }
 
-/// Returns whether an invariant only looked at parts of states that were the same in all of them. `view` shows one of the
+/// Returns whether an invariant only looked at parts of states that were the same in all of them. `state` is one of the
 /// states, and `read` is all that the invariant read, if it is about whole states.
 pub(crate) fn is_vacuous(
     invariant: &Predicate,
-    view: &View<'_>,
+    state: &dyn Source,
     read: ReadSet,
     varies: impl Fn(usize) -> bool,
 ) -> bool {
+    let all_up = AllUp(state);
+    let view = &View::new(&all_up);
     // Whether a part applies to a node depends on its type only; one that panics applies.
     let about = |part: &dyn Fn() -> Option<Outcome>| guard::catch(part).map_or(true, |part| part.is_some());
     let addresses: Vec<Address> = view.addresses().collect();
@@ -344,7 +346,7 @@ impl Evaluator {
         }
         let settings = properties.settings;
         if let Some(monitor) = space.violated_monitor(ids)
-            && assumption::violated(settings, &View::new(&space.state_ref(ids))).is_none()
+            && settings.excluding(&View::new(&space.state_ref(ids))).is_none()
         {
             let before = settings.invariants.len() + settings.step_invariants.len();
             let panics = |(monitor, reason)| Finding::Panics(monitor, reason);

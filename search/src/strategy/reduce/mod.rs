@@ -33,10 +33,10 @@ use crate::model::state::State;
 use crate::model::{observe, order};
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
-use crate::storage::checkpoint::Files;
 use crate::storage::peers::{Lost, Peers, Share};
 use crate::storage::space::{FaultKind, Miss};
 use crate::storage::visited::{SHARD_MAX, SHARDS, mix};
+use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
 
 /// The states of a shard that one round expands.

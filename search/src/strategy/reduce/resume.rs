@@ -7,8 +7,8 @@ use super::effects::{Effects, successor, with_crashes};
 use super::round::{Hit, Worker};
 use super::stop::Stop;
 use super::{Reduced, Visited};
-use crate::storage::checkpoint::is_crash_point;
 use crate::storage::space::{Miss, Space};
+use crate::strategy::checkpoint::is_crash_point;
 use crate::strategy::properties::{Changed, Finding, Role};
 
 impl Reduced<'_> {

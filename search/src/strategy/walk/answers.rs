@@ -111,7 +111,7 @@ impl Answers {
 
     /// Returns the first goal or prune that holds or panics, if there is one.
     pub(crate) fn goal_or_prune(&mut self, plan: &Plan, world: &World<'_>, role: Role) -> Option<Finding> {
-        let Settings { goals, prunes, .. } = &plan.settings;
+        let Settings { goals, prunes, .. } = &*plan.settings;
         let prunes = prunes.iter().filter(|_| role == Role::Reached);
         goals.iter().chain(prunes).enumerate().find_map(|(number, predicate)| {
             match self.holds(&plan.settings, number, predicate, world) {

@@ -30,14 +30,15 @@ use supervisor::Progress;
 use self::plan::{Plan, Way};
 use self::walked::{End, Found, Sum, Walked};
 use self::walker::Walker;
-use crate::analysis::missed::report::{Missed, Obstacles};
+use crate::config::Config;
 use crate::model::handler::Subject;
 use crate::model::observe::Follower;
+use crate::model::pool::{Pool, Running, not_returned};
 use crate::model::state::State;
+use crate::results::missed::{Missed, Obstacles};
 use crate::results::{Budget, Coverage, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::{FaultKind, growth};
-use crate::strategy::engine::pool::{Pool, Running, not_returned};
 use crate::strategy::engine::{
     VACUITY_STATES, at_once, default_threads, explained, failed, ignored, reported,
 };
@@ -73,6 +74,11 @@ pub struct RandomDfs {
 ///
 /// Source: DSLabs `Search.dfs` (its `RandomDFS`), with a seed.
 pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Results {
+    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), random)
+}
+
+/// Does the work of [`random_dfs`].
+pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> Results {
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, random.seed) {
         Ok(prepared) => prepared,
@@ -87,7 +93,7 @@ pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Resu
 /// Makes the plan, and checks the state from which all probes start.
 pub(crate) fn prepare(
     start: &State,
-    settings: &Settings,
+    settings: &Config,
     seed: u64,
 ) -> Result<(Arc<Plan>, Walked), Box<Results>> {
     plan::sizes(start).map_err(|error| failed(start, &error))?;
@@ -283,7 +289,7 @@ fn coverage(plan: &Plan, all: &Walked) -> Coverage {
     let Plan { settings, start, rules, .. } = plan;
     let vacuous = settings.invariants.iter().zip(&all.read).filter(|(invariant, read)| {
         let varies = |i: usize| all.varied[i];
-        all.states >= VACUITY_STATES && is_vacuous(invariant, &start.view(), **read, varies)
+        all.states >= VACUITY_STATES && is_vacuous(invariant, start, **read, varies)
     });
     let largest = start.addresses().iter().zip(&all.largest);
     let growth = largest.filter_map(|(address, largest)| {

@@ -9,9 +9,9 @@ use super::answers::Questions;
 use super::rules::Rules;
 use super::sampler::Care;
 use super::table::Move;
+use crate::config::Config;
 use crate::model::observe::{self, Follower};
 use crate::model::state::State;
-use crate::settings::Settings;
 use crate::storage::space::SpaceError;
 
 /// The greatest number of events of a walk in a search without a greatest depth: the longer a walk is, the more of its
@@ -22,7 +22,7 @@ const EVENTS_MAX: u32 = 1_000;
 const SHORT: u32 = 32;
 
 pub(crate) struct Plan {
-    pub(crate) settings: Settings,
+    pub(crate) settings: Config,
     pub(crate) max_memory: u64,
     pub(crate) seed: u64,
     pub(crate) start: State,
@@ -51,7 +51,7 @@ pub(crate) struct Plan {
 impl Plan {
     pub(crate) fn new(
         start: &State,
-        settings: &Settings,
+        settings: &Config,
         seed: u64,
         followers: &[Follower<'_>],
     ) -> Result<Arc<Self>, SpaceError> {

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use framework::Address;
 use framework::testing::Links;
 
+use crate::config::Config;
 use crate::model::faults::Used;
 use crate::model::state::State;
-use crate::settings::Settings;
 
 /// The rules.
 pub(crate) struct Rules {
@@ -26,13 +26,13 @@ pub(crate) struct Rules {
 }
 
 impl Rules {
-    pub(crate) fn new(start: &State, settings: &Settings) -> Self {
+    pub(crate) fn new(start: &State, settings: &Config) -> Self {
         let (addresses, delivery) = (Arc::clone(&start.addresses), &settings.delivery);
         let delivers = |from: &Address| addresses.iter().map(|to| delivery.may_deliver(*from, *to)).collect();
         let nodes = addresses.iter().zip(&start.locals);
         Self {
             links: start.links(),
-            liveness: !settings.faults.ignored.liveness,
+            liveness: !settings.ignored.liveness,
             delivers: addresses.iter().map(delivers).collect(),
             fires: addresses.iter().map(|address| delivery.may_fire(*address)).collect(),
             crashes: nodes.map(|(a, local)| settings.faults.may_crash(*a, local.node.as_ref())).collect(),

@@ -190,7 +190,7 @@ impl Walker<'_> {
     fn judge(&self, attempt: Attempt) -> Result<Option<Called>, End> {
         match attempt {
             Ok(called) => called.map(Some).map_err(|error| self.unsound(&error)),
-            Err(panic) if self.plan.settings.faults.ignored.has_panic(&panic.text) => Ok(None),
+            Err(panic) if self.plan.settings.ignored.has_panic(&panic.text) => Ok(None),
             Err(panic) => Err(self.fault(FaultKind::Panicked, panic.text)),
         }
     }

@@ -7,7 +7,6 @@ use framework::linearizability::MonitorStep;
 use framework::testing::{Local, Outcome, Step, View, guard};
 
 use super::{Stop, Walker};
-use crate::assumption;
 use crate::model::{deadlock, observe};
 use crate::results::Verdict;
 use crate::strategy::engine::predicate_failed;
@@ -117,7 +116,7 @@ impl Walker<'_> {
                 Ok(None) => {}
                 Ok(Some((true, residual))) => Rc::make_mut(&mut self.world.residuals)[number] = residual,
                 // The walk ends here, at the assumption's prune.
-                _ if assumption::violated(&self.plan.settings, &View::new(&scene)).is_some() => break,
+                _ if self.plan.settings.excluding(&View::new(&scene)).is_some() => break,
                 Ok(Some(_)) => return Err(self.violated(monitor.name())),
                 Err(reason) => return Err(self.panicked(monitor.name().to_owned(), reason)),
             }

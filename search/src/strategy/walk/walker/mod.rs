@@ -18,10 +18,10 @@ use super::sampler::{Care, Sampler};
 use super::table::{self, Move, Sort};
 use super::walked::{End, Walked};
 use super::world::{Snapshot, World};
+use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::model::zone;
 use crate::storage::space::FaultKind;
-use crate::strategy::engine::pool::Running;
 
 /// The share of the memory of a search that one walk may use, as a divisor. It must not depend on the number of threads.
 const MEMORY_SHARE: u64 = 64;
@@ -178,8 +178,8 @@ impl<'p> Walker<'p> {
         let (was_checked, timers) =
             (self.world.facts(node).checked, self.world.local(node).timers.timers().len());
         let is_watched = self.plan.observed[node] || !settings.step_invariants.is_empty();
-        let before = (is_watched || interrupt || settings.faults.ignored.has_panics())
-            .then(|| self.world.freeze(node));
+        let before =
+            (is_watched || interrupt || settings.ignored.has_panics()).then(|| self.world.freeze(node));
 
         let guard = self.world.guard(step);
         let Some(called) = self.call(step, interrupt)? else {

@@ -3,7 +3,7 @@
 use framework::testing::Outcome;
 use trace::numbers::{counted, grouped};
 
-use crate::analysis::missed::report::{GoalPart, Held, Missed, NearMiss, Obstacles};
+use crate::results::missed::{GoalPart, Held, Missed, NearMiss, Obstacles};
 
 /// The greatest number of names that are listed for one kind of obstacle.
 const NAMED_MAX: usize = 4;

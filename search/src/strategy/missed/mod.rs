@@ -1,20 +1,19 @@
 //! Explains why a goal was missed: the nearest state, the parts that do not hold there, and the obstacles.
 
 mod obstacles;
-pub(crate) mod report;
 mod score;
 mod words;
 
 use framework::testing::View;
 use score::{Distance, Goal, Scorer};
 
-use crate::analysis::explored::Visit;
-use crate::analysis::missed::report::{GoalPart, Missed, NearMiss, Obstacles};
 use crate::model::state::State;
+use crate::results::missed::{GoalPart, Missed, NearMiss, Obstacles};
 use crate::results::{Coverage, Verdict};
 use crate::storage::failure::Fallible;
 use crate::storage::visited::StateIndex;
 use crate::strategy::bfs::Bfs;
+use crate::strategy::bfs::explored::Visit;
 use crate::strategy::engine::Engine;
 use crate::strategy::engine::tally::Tally;
 use framework::testing::guard;

@@ -6,7 +6,7 @@ use ahash::AHashSet;
 use framework::testing::Value;
 use trace::numbers::grouped;
 
-use super::fields::{for_each_field, measure, text};
+use crate::model::fields::{for_each_field, measure, text};
 use crate::storage::space::Space;
 
 /// The greatest number of contents of a node that are examined; of more, a part is, evenly chosen.

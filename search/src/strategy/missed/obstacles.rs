@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use framework::testing::{Delivery, Event, NextCommand};
 
-use crate::analysis::missed::report::{Held, Obstacles};
 use crate::model::order;
 use crate::model::state::State;
 use crate::results::Coverage;
+use crate::results::missed::{Held, Obstacles};
 use crate::strategy::engine::tally::Tally;
 use framework::testing::guard;
 

@@ -6,7 +6,7 @@ use framework::testing::Value;
 const NESTING_MAX: usize = 3;
 
 /// Returns the size of an integer or a collection, or `None` for anything else and for a negative number.
-pub(super) fn measure(value: &Value) -> Option<u64> {
+pub(crate) fn measure(value: &Value) -> Option<u64> {
     match value {
         Value::Int(number) => u64::try_from(*number).ok(),
         Value::List(items) => Some(items.len() as u64),
@@ -18,7 +18,7 @@ pub(super) fn measure(value: &Value) -> Option<u64> {
 }
 
 /// Calls `visit` with every field and every field of a field that is a struct.
-pub(super) fn for_each_field(value: &Value, path: &str, depth: usize, visit: &mut dyn FnMut(&str, &Value)) {
+pub(crate) fn for_each_field(value: &Value, path: &str, depth: usize, visit: &mut dyn FnMut(&str, &Value)) {
     match value {
         Value::Some(inner) => for_each_field(inner, path, depth, visit),
         Value::Record { fields, .. } => {
@@ -35,7 +35,7 @@ pub(super) fn for_each_field(value: &Value, path: &str, depth: usize, visit: &mu
 }
 
 /// Takes the field at a path out of a value.
-pub(super) fn remove(value: &mut Value, path: &str) {
+pub(crate) fn remove(value: &mut Value, path: &str) {
     match value {
         Value::Some(inner) => remove(inner, path),
         Value::Record { fields, .. } => match path.split_once('.') {
@@ -53,6 +53,6 @@ pub(super) fn remove(value: &mut Value, path: &str) {
 }
 
 /// Returns the text of a value. Two texts are equal exactly if the values are.
-pub(super) fn text(value: &Value) -> String {
+pub(crate) fn text(value: &Value) -> String {
     format!("{value:?}")
 }

@@ -1,0 +1,117 @@
+//! The configuration of the engine. Every entry point converts the public [`Settings`] into one.
+
+use std::collections::BTreeSet;
+use std::ops::Deref;
+
+use framework::Address;
+use framework::testing::{Outcome, Predicate, StepPredicate, View, guard};
+
+use crate::model::state::State;
+use crate::settings::Settings;
+
+/// The settings in effect, with the options for which that frozen type has no field.
+#[derive(Clone, Debug)]
+pub(crate) struct Config {
+    /// Its invariants and goals ignore the states that they must not judge.
+    pub(crate) settings: Settings,
+    /// Prune `i` of the settings is the negation of assumption `i`.
+    pub(crate) assumptions: Vec<Predicate>,
+    pub(crate) ignored: Ignored,
+}
+
+impl Config {
+    /// Returns the configuration of a search from `starts`. States that violate an assumption are neither expanded nor checked, and
+    /// are no goals. Neither are those in which an `init` waits for a choice: predicates see its node as down, so that a property of
+    /// all nodes may hold vacuously.
+    pub(crate) fn new(settings: &Settings, starts: &[State], assumptions: &[Predicate]) -> Self {
+        let mut settings = settings.clone();
+        for assumption in assumptions {
+            settings.invariants.iter_mut().for_each(|it| *it = restricted(it, assumption, true));
+            settings.step_invariants.iter_mut().for_each(|it| *it = restricted_step(it, assumption));
+            settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, assumption, false));
+        }
+        // Checkpoints store these names.
+        let exclusion = |it: &Predicate| it.not().named(format!("violates the assumption: {}", it.name()));
+        settings.prunes.splice(..0, assumptions.iter().map(exclusion));
+
+        let choosing: BTreeSet<Address> = starts.iter().flat_map(State::initializing).collect();
+        if !choosing.is_empty() {
+            let started = Predicate::holds("every `init` has ended", move |view| {
+                !choosing.iter().any(|node| view.is_initializing(*node))
+            });
+            settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, &started, false));
+        }
+        Self { ignored: settings.faults.ignored.clone(), assumptions: assumptions.to_vec(), settings }
+    }
+
+    /// Returns a copy with other settings. They must keep the prunes of the assumptions.
+    pub(crate) fn with(&self, settings: Settings) -> Self {
+        Self { settings, ..self.clone() }
+    }
+
+    /// Returns the name of the first assumption that a state violates. One that panics is reported where prunes are evaluated.
+    pub(crate) fn excluding(&self, view: &View<'_>) -> Option<&str> {
+        let fails = |assumption: &&Predicate| guard::catch(|| assumption.check(view).is_ok()) == Ok(false);
+        self.assumptions.iter().find(fails).map(Predicate::name)
+    }
+}
+
+impl Deref for Config {
+    type Target = Settings;
+
+    fn deref(&self) -> &Settings {
+        &self.settings
+    }
+}
+
+/// The failures that a search which keeps going has already reported.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Ignored {
+    panics: BTreeSet<String>,
+    pub(crate) liveness: bool,
+}
+
+impl Ignored {
+    /// Adds a panic by its text. Returns whether its location is new.
+    pub(crate) fn add_panic(&mut self, text: &str) -> bool {
+        self.panics.insert(Self::location(text).to_owned())
+    }
+
+    pub(crate) fn has_panics(&self) -> bool {
+        !self.panics.is_empty()
+    }
+
+    pub(crate) fn has_panic(&self, text: &str) -> bool {
+        self.panics.contains(Self::location(text))
+    }
+
+    fn location(text: &str) -> &str {
+        text.rsplit_once(", at ").map_or(text, |(_, location)| location)
+    }
+}
+
+/// Returns a predicate that has the value `harmless` wherever `condition` fails.
+fn restricted(predicate: &Predicate, condition: &Predicate, harmless: bool) -> Predicate {
+    let (inner, condition) = (predicate.clone(), condition.clone());
+    Predicate::new(predicate.name(), move |view| unless(&condition, view, harmless, &|| inner.check(view)))
+}
+
+/// Returns a property that holds for every step to a state in which `condition` fails.
+fn restricted_step(invariant: &StepPredicate, condition: &Predicate) -> StepPredicate {
+    let (inner, condition) = (invariant.clone(), condition.clone());
+    StepPredicate::new(invariant.name(), move |step| {
+        unless(&condition, step.after, true, &|| inner.check(step))
+    })
+}
+
+/// Returns the outcome of a property, or `harmless` if a condition fails. The condition is evaluated only if it matters, so that
+/// cached answers depend on no more nodes than before.
+fn unless(condition: &Predicate, view: &View<'_>, harmless: bool, property: &dyn Fn() -> Outcome) -> Outcome {
+    match guard::catch(property) {
+        Ok(outcome) if outcome.is_ok() == harmless => outcome,
+        _ if !condition.check(view).is_ok() => harmless.into(),
+        Ok(outcome) => outcome,
+        // Panics again, at its own location.
+        Err(_) => property(),
+    }
+}

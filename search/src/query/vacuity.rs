@@ -1,0 +1,54 @@
+//! Finds the properties that apply to no node of a system, typically because they name another type.
+//!
+//! Reading a node of the right type is recorded even while it is down, and a predicate that reads nothing is constant. So one
+//! evaluation decides this, however small the search. That does not hold for a step invariant that looks at the event first, so
+//! only those of one node are judged.
+
+use framework::testing::{Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
+
+use crate::model::state::State;
+use crate::model::state::all_up::AllUp;
+use crate::settings::Settings;
+
+/// Returns the names of such invariants and monitors.
+pub(super) fn of_safety(settings: &Settings, start: &State) -> Vec<String> {
+    let of_states = settings.invariants.iter().filter(|invariant| applies_to_nothing(invariant, start));
+    let of_steps = settings.step_invariants.iter().filter(|invariant| {
+        let at = |node| {
+            let event = &Event::Restart { node };
+            reads_nothing(start, &|view| drop(invariant.check(&Step { before: view, event, after: view })))
+        };
+        invariant.is_of_node() && start.addresses().iter().copied().all(at)
+    });
+    let nodes = || start.locals.iter().map(|local| local.node.as_ref());
+    let monitors = settings.monitors.iter().filter(|monitor| match monitor.history() {
+        Some(history) => history.is_foreign_to(&Vec::from_iter(nodes())),
+        None => !nodes().filter_map(|node| node.as_worker()).any(|worker| monitor.observes(worker)),
+    });
+    let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
+    names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
+}
+
+/// Returns whether a predicate is such a property, or a conjunction with such a part of every node.
+pub(super) fn applies_to_nothing(predicate: &Predicate, start: &State) -> bool {
+    let all_up = AllUp(start);
+    let view = View::new(&all_up);
+    let nodes = start.addresses();
+    let has_no_parts = |conjunct: &Predicate| match conjunct.parts() {
+        Parts::Whole => false,
+        Parts::EachNode(check) => {
+            nodes.iter().all(|node| guard::catch(|| check(&view, *node).is_none()) == Ok(true))
+        }
+        Parts::EachPair(check) => {
+            let mut pairs = (0..nodes.len()).flat_map(|i| (0..i).map(move |j| (nodes[j], nodes[i])));
+            pairs.all(|(a, b)| guard::catch(|| check(&view, a, b).is_none()) == Ok(true))
+        }
+    };
+    predicate.conjuncts().iter().any(has_no_parts)
+        || reads_nothing(start, &|view| drop(predicate.check(view)))
+}
+
+fn reads_nothing(start: &State, check: &dyn Fn(&View<'_>)) -> bool {
+    let view = start.view();
+    guard::catch(|| check(&view)).is_ok() && view.read_set() == ReadSet::default()
+}
