@@ -52,6 +52,11 @@ pub struct Applied {
     pub crash_points: usize,
     /// Whether a [`Transition::CrashIn`] has happened.
     pub is_interrupted: bool,
+    /// The number of messages that were sent before the last write. A crash between two later sends leaves the node as one after the
+    /// step does, and only keeps the remaining messages from being sent. Invariants cannot tell that from a delay, but liveness can.
+    pub sent_before_write: usize,
+    /// The values of the timers that the handler cancelled or reset, whether or not they were pending.
+    pub cancelled: Vec<Payload>,
 }
 
 /// The reason why a node does not accept an input now; see [`Local::admits`].
@@ -236,6 +241,10 @@ impl Local {
                     return Ok(Applied::default());
                 }
                 handled.crash()?;
+                // The copy that repeats `init` never had the leases and waits of the whole `init`.
+                if self.timers.timed().next().is_some() {
+                    handled.ended = u64::MAX;
+                }
                 *self = handled;
                 Ok(applied)
             }
@@ -272,7 +281,10 @@ impl Local {
                 }
                 Output::Send(to, message) => applied.sent.push((to, message.through_bytes()?)),
                 Output::SetTimer(timer) => self.timers.set(timer),
-                Output::CancelTimer(value) => self.cancel_timer(&value, &mut old_timers),
+                Output::CancelTimer(value) => {
+                    self.cancel_timer(&value, &mut old_timers);
+                    applied.cancelled.push(value);
+                }
                 Output::Persist(durable) => {
                     durable.encoded()?;
                     let changes = !self.has_saved(&durable)?;
@@ -286,6 +298,7 @@ impl Local {
                     }
                     if changes {
                         (saved, self.durable) = (true, Some(durable));
+                        applied.sent_before_write = applied.sent.len();
                     }
                 }
             }
