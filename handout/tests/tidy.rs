@@ -256,6 +256,39 @@ fn imports_make_no_large_cycles() {
     assert!(large.is_empty(), "these files import each other: {large:#?}");
 }
 
+/// The modules of the engine, from the top down, as `docs/engine.md` lists them.
+const ENGINE_LAYERS: [&[&str]; 7] = [
+    &["compat"],
+    &["query"],
+    &["analysis"],
+    &["strategy"],
+    &["counterexample"],
+    &["storage"],
+    &["model", "config", "results", "settings"],
+];
+
+#[test]
+fn imports_of_the_engine_point_downwards() {
+    let sources = root().join("search/src");
+    let mut found = Vec::new();
+    files(&sources, ".rs", &mut found);
+    let layer_of = |module: &str| ENGINE_LAYERS.iter().position(|layer| layer.contains(&module));
+    let mut upward = BTreeSet::new();
+    for file in found.iter().filter(|file| !file.ends_with("lib.rs")) {
+        let name = file.strip_prefix(&sources).unwrap().with_extension("");
+        let words = name.iter().map(|word| word.to_string_lossy().into_owned());
+        let own: Vec<String> = words.filter(|word| word != "mod").collect();
+        let layer = layer_of(&own[0]).unwrap_or_else(|| panic!("`{}` is in no layer", own[0]));
+        for path in paths(&fs::read_to_string(file).unwrap(), &own, Without::Downward) {
+            // The root's re-exports are in no layer, and would hide the direction.
+            if layer_of(&path[0]).is_none_or(|other| other < layer) {
+                upward.insert(format!("{} uses {}", name.display(), path.join("::")));
+            }
+        }
+    }
+    assert!(upward.is_empty(), "{upward:#?}");
+}
+
 #[test]
 fn cycles_are_found_through_every_form_of_import() {
     let dir = tempfile::tempdir().unwrap();
