@@ -16,6 +16,8 @@ pub(crate) struct Deadlines {
     /// The same deadlines by time, without those that are never reached.
     by_time: BTreeSet<(u64, u64)>,
     next_number: u64,
+    /// The place and the reading of the timer that has fired, until its handler has ended. It stays in the queue during a choice.
+    firing: Option<(usize, u64)>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -35,7 +37,11 @@ impl Deadlines {
 
     /// The reading at which the timer at a place is due.
     pub(crate) fn reading(&self, place: usize) -> u64 {
-        self.pending[place].reading
+        match self.firing {
+            Some((fired, reading)) if place == fired => reading,
+            Some((fired, _)) if place > fired => self.pending[place - 1].reading,
+            _ => self.pending[place].reading,
+        }
     }
 
     fn place(&self, number: u64) -> usize {
@@ -58,6 +64,7 @@ impl Deadlines {
             self.insert(self.pending[place]);
         }
         self.pending.remove(first);
+        self.firing = Some((first, gone.reading));
         timer
     }
 
@@ -71,6 +78,7 @@ impl Deadlines {
 
     /// Sets deadlines for new timers; `reading` returns the reading at which a timer is due.
     pub(crate) fn set(&mut self, queue: &TimerQueue, mut reading: impl FnMut(&PendingTimer, u64) -> u64) {
+        self.firing = None;
         for timer in &queue.timers()[self.pending.len()..] {
             let number = self.next_number;
             self.next_number += 1;
@@ -93,6 +101,7 @@ impl Deadlines {
 
     /// Removes all deadlines.
     pub(crate) fn clear(&mut self) {
+        self.firing = None;
         self.pending.clear();
         self.by_time.clear();
     }
