@@ -36,6 +36,16 @@ pub fn collect_calls<R>(run: impl FnOnce() -> R) -> (R, Calls) {
     (result, CALLS.replace(outer).unwrap_or_default())
 }
 
+/// Returns the number of calls collected so far.
+pub(crate) fn count() -> usize {
+    CALLS.with_borrow(|calls| calls.as_ref().map_or(0, Vec::len))
+}
+
+/// Forgets the calls after the first `count`, whose effects were rolled back.
+pub(crate) fn truncate(count: usize) {
+    CALLS.with_borrow_mut(|calls| calls.iter_mut().for_each(|calls| calls.truncate(count)));
+}
+
 #[inline]
 #[track_caller]
 pub(crate) fn note(call: Call) {

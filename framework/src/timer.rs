@@ -31,6 +31,7 @@ impl TimerLength {
     /// The length in the effect of [`Context::cancel_timer`](crate::Context::cancel_timer): setting a timer with it removes all
     /// pending timers of that value.
     pub const CANCEL: Self = Self { min: Duration::MAX, max: Duration::MAX, kind: Kind::Cancel };
+    pub(crate) const ANY: Self = Self { min: Duration::ZERO, max: Duration::MAX, kind: Kind::Timer };
     pub(crate) const ACTION: Self = Self { min: Duration::ZERO, max: Duration::MAX, kind: Kind::Action };
     /// Immediate, but not zero: by the rule for timers, no option then waits for another.
     pub(crate) const CHOICE: Self =

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use framework::testing::{
     AnyEffect, AnyNode, AnyResult, AnyWorker, ClientWorker, DecodeError, Effect, Effects, EncodeError,
-    NextCommand, Payload, PendingTimer, Value, Workload, WrongResult, decode, encode_into,
+    NextCommand, Payload, Value, Workload, WrongResult, decode, encode_into,
 };
 use framework::{Address, Client, Context, Durable, TimerLength};
 
@@ -78,11 +78,6 @@ struct InteractiveWorker<C: Client> {
 fn pause() -> Result<AnyEffect, EncodeError> {
     let length = TimerLength::from(Duration::ZERO..=Duration::MAX);
     Ok(AnyEffect::SetTimer { timer: Payload::new(NextCommand)?, length })
-}
-
-/// Whether a timer waits for the test.
-pub(crate) fn is_held(timer: &PendingTimer) -> bool {
-    timer.length.at_most() == Duration::MAX && timer.timer.get::<NextCommand>().is_some()
 }
 
 impl<C: Client> InteractiveWorker<C> {

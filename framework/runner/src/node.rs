@@ -49,11 +49,13 @@ pub(crate) enum Fate {
 
 impl Cell {
     pub(crate) fn new(address: Address, local: Local, now: u64, fate: Fate) -> Self {
+        let mut timers = Timers::new(address, now);
+        timers.is_interactive = fate == Fate::Interactive;
         Self {
             address,
             local: Some(local),
             sent: BTreeSet::new(),
-            timers: Timers::new(address, now),
+            timers,
             began: now,
             paused: None,
             crash_in_handler: None,

@@ -13,7 +13,7 @@ use framework::{Address, Client, Data, Node};
 use crate::chance::nanos;
 use crate::clock::ClockRate;
 use crate::failure::{Ending, Failure, FailureKind, RunError};
-use crate::interactive::{Interactive, is_held};
+use crate::interactive::Interactive;
 use crate::memo::Memo;
 use crate::network::Network;
 use crate::node::Fate;
@@ -491,7 +491,7 @@ impl Run {
         let ready = self.engine.read(|world| {
             let i = world.find_up(address)?;
             let local = world.nodes[i].local();
-            let held = local.timers.as_slice().iter().find(|timer| is_held(timer)).cloned();
+            let held = local.timers.as_slice().iter().find(|timer| timer.is_invocation()).cloned();
             held.map(|timer| (i, timer)).ok_or_else(|| {
                 let operations = world.operations.list();
                 let last = operations.iter().rev().find(|operation| operation.client == address);

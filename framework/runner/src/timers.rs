@@ -8,7 +8,6 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::chance::{Chance, Draw, Purpose, nanos};
 use crate::clock::{Clock, ClockRate};
 use crate::deadlines::{Deadlines, NEVER};
-use crate::interactive;
 
 /// Decides when the pending timers of a node fire, in an order that the model allows. Times are nanoseconds since the start of
 /// the run.
@@ -26,6 +25,8 @@ pub struct Timers {
     draws: u64,
     /// Whether the node has ever set a lease. If not, its queue is not scanned for one.
     uses_leases: bool,
+    /// Whether the node is a client that invokes a command only when the test says so.
+    pub(crate) is_interactive: bool,
 }
 
 /// An enabled action, with the reading at which it is due and its place in the queue.
@@ -47,6 +48,7 @@ impl Timers {
             retired: Vec::new(),
             draws: 0,
             uses_leases: false,
+            is_interactive: false,
         }
     }
 
@@ -109,8 +111,8 @@ impl Timers {
     fn set_since(&mut self, seed: u64, queue: &TimerQueue, began: u64, now: u64) {
         let (id, chance, reading) = (self.id, Chance::new(seed), self.clock.reading(now));
         self.deadlines.set(queue, |timer, number| {
-            if interactive::is_held(timer) {
-                return NEVER;
+            if timer.is_invocation() {
+                return if self.is_interactive { NEVER } else { reading };
             }
             match timer.length.timed().map(nanos) {
                 Some(length) if timer.length.is_lease() => {
@@ -133,6 +135,13 @@ impl Timers {
         let actions = self.actions.iter().map(|planned| (planned.reading, planned.place));
         let (reading, place) = actions.chain(self.deadlines.next()).min()?;
         Some((self.clock.time_of(reading), place)).filter(|(at, _)| *at != NEVER)
+    }
+
+    /// As [`next`](Self::next), while the node's timers are stopped.
+    pub(crate) fn next_unstoppable(&self, queue: &TimerQueue) -> Option<(u64, usize)> {
+        let place = queue.timers().iter().position(|timer| !Input::from(timer).is_stoppable())?;
+        let reading = Some(self.deadlines.reading(place)).filter(|reading| *reading != NEVER)?;
+        Some((self.clock.time_of(reading), place))
     }
 
     /// The place of a lease that is overdue. It has to [fire](Self::fire) before the node handles anything else.

@@ -364,20 +364,25 @@ impl World {
 
     /// The time of the run at which the next timer of a node fires.
     pub(crate) fn next_timer(&self, node: usize) -> Option<u64> {
+        self.next_due(node).map(|(at, _)| at.max(self.now))
+    }
+
+    /// The time at which the next timer of a node is due, and its place in the queue.
+    fn next_due(&self, node: usize) -> Option<(u64, usize)> {
         let cell = &self.nodes[node];
-        if cell.paused.is_some() || !self.network.may_fire(cell.address) {
-            return None;
+        if cell.paused.is_some() {
+            None
+        } else if self.network.may_fire(cell.address) {
+            cell.timers.next()
+        } else {
+            cell.timers.next_unstoppable(&cell.local.as_ref()?.timers)
         }
-        cell.timers.next().map(|(at, _)| at.max(self.now))
     }
 
     /// Fires the next timer of a node if it is due.
     pub(crate) fn fire(&mut self, node: usize) -> Option<Job> {
-        if self.next_timer(node)? > self.now {
-            return None;
-        }
+        let (_, place) = self.next_due(node).filter(|(at, _)| *at <= self.now)?;
         let cell = &mut self.nodes[node];
-        let (_, place) = cell.timers.next()?;
         let local = cell.local.as_ref().expect("no handler of this node is running");
         let timer = cell.timers.fire(&local.timers, place);
         tracing::trace!(at = ?Duration::from_nanos(self.now), node = %cell.address, ?timer, "timer_fired");

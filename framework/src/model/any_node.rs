@@ -9,7 +9,7 @@ use crate::encoding::{self, DecodeError, EncodeError};
 use crate::model::action::Action;
 use crate::node::Node;
 use crate::payload::Payload;
-use crate::testing::workload::AnyWorker;
+use crate::testing::workload::{AnyWorker, Pace};
 use crate::timer::TimerLength;
 use crate::value::{Value, variants};
 
@@ -114,6 +114,8 @@ pub trait AnyNode: Send + Sync {
     fn as_any(&self) -> &dyn Any;
     /// The node's worker side, if it is a client worker.
     fn as_worker(&self) -> Option<&dyn AnyWorker>;
+    /// Sets the pace of a client worker that has not started. Other nodes ignore it.
+    fn set_pace(&mut self, _pace: Pace) {}
     /// Returns [`Node::CHOOSES`].
     fn may_choose(&self) -> bool {
         false

@@ -59,7 +59,7 @@ pub struct Applied {
     pub cancelled: Vec<Payload>,
 }
 
-/// The reason why a node does not accept an input now; see [`Local::admits`].
+/// The reason why an event is not [enabled](super::enabled).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal<'a> {
@@ -73,6 +73,22 @@ pub enum Refusal<'a> {
     NotPending,
     /// This timer is certain to fire first.
     WaitsFor(&'a PendingTimer),
+    /// The node's timers are switched off.
+    TimersOff,
+    /// The budget that the action shares with other nodes is spent.
+    OverBudget,
+    /// The message is not in the network.
+    NotSent,
+    /// The message's link is switched off.
+    Disconnected,
+    /// An earlier message of the link must arrive first.
+    OutOfOrder,
+    /// The node may not crash, or no crash or restart is left.
+    NoFaultLeft,
+    /// The crash interrupts something that is not a handler.
+    NoHandler,
+    /// A lease is overdue by then, and has to expire first.
+    Untimely,
 }
 
 /// The effects of a handler whose node is not saved yet; see [`Local::handle_unsaved`].
@@ -158,8 +174,7 @@ impl Local {
         }
     }
 
-    /// Checks that the node accepts an input now. Links, [`Delivery`](super::Delivery) and [shared budgets](within_budget) may
-    /// still rule it out.
+    /// Checks that the node accepts an input now. This is the part of [`enabled`](super::enabled) that needs only the node.
     ///
     /// # Errors
     ///

@@ -3,7 +3,8 @@
 //! | rule | defined by |
 //! |---|---|
 //! | what a step or a crash does to its node | [`Local::apply`], for a [`Transition`] |
-//! | which inputs a node accepts | [`Local::admits`], [`TimerQueue::fireable`], [`within_budget`] |
+//! | which events are enabled, and why not | [`enabled`], given an [`Environment`]; [`TimerQueue::fireable`] lists the timers to ask about |
+//! | when a client invokes its next command | [`Pace`](crate::testing::Pace) |
 //! | which timer waits for which | [`blockers`] |
 //! | how long leases and waits last, and what an overdue lease rules out | [`Drift`], [`TimerQueue::overdue_lease`], [`TimerQueue::binding_leases`] |
 //! | which messages may arrive, and what a delivery removes | [`Links`]; [`Outbox`] applies it to the messages of one sender |
@@ -15,6 +16,7 @@ pub(crate) mod action;
 pub(crate) mod any_node;
 mod clocks;
 mod delivery;
+mod enabled;
 pub(crate) mod event;
 mod fault;
 pub mod guard;
@@ -30,6 +32,7 @@ pub use action::Action;
 pub use any_node::{AnyEffect, AnyNode, Effects};
 pub use clocks::Drift;
 pub use delivery::Delivery;
+pub use enabled::{Environment, enabled};
 pub use event::{Envelope, Event, Interrupted};
 pub use fault::HandlerFault;
 pub use links::Links;

@@ -10,7 +10,7 @@ use crate::model::clocks::Drift;
 use crate::model::links::Links;
 use crate::model::with_actions::{actions_of, with_action};
 use crate::node::Node;
-use crate::testing::workload::{ClientWorker, Workload};
+use crate::testing::workload::{ClientWorker, Pace, Workload};
 
 /// The reason why a node or an action cannot be added to a system.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -81,6 +81,11 @@ impl System {
         workload: Workload<C::Command, C::Response>,
     ) -> Result<(), SystemError> {
         self.add_any(address, Box::new(ClientWorker::new(client, workload)))
+    }
+
+    /// Sets when the clients that were added before invoke their commands.
+    pub fn set_pace(&mut self, pace: Pace) {
+        self.nodes.iter_mut().for_each(|(_, node)| node.set_pace(pace));
     }
 
     /// Adds a node of any type.

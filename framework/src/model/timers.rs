@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::payload::Payload;
+use crate::testing::workload::NextCommand;
 use crate::timer::{Kind, TimerLength};
 
 /// The timer rule: an earlier timer started no later, so it ends first if its maximum is at most the later one's minimum.
@@ -58,6 +59,17 @@ impl PendingTimer {
     /// Whether this is an action or an option.
     pub fn is_offer(&self) -> bool {
         self.is_action() || self.is_choice()
+    }
+
+    /// Whether this is the event at which a client invokes its next command; see [`Pace`](crate::testing::Pace).
+    #[inline]
+    pub fn is_invocation(&self) -> bool {
+        self.length == TimerLength::ANY && self.timer.get::<NextCommand>().is_some()
+    }
+
+    /// The [bounds](TimerLength::order) by which it is ordered. An invocation waits for no timer, and blocks none.
+    fn order(&self) -> (i128, i128) {
+        if self.is_invocation() { (i128::MIN, i128::MAX) } else { self.length.order() }
     }
 }
 
@@ -169,12 +181,12 @@ impl TimerQueue {
 
     /// The first timer that is certain to fire before the one at `place`, if there is one.
     pub fn blocker(&self, place: usize) -> Option<&PendingTimer> {
-        let (least, _) = self.timers().get(place)?.length.order();
-        self.timers[..place].iter().find(|earlier| precedes(earlier.length.order().1, least))
+        let (least, _) = self.timers().get(place)?.order();
+        self.timers[..place].iter().find(|earlier| precedes(earlier.order().1, least))
     }
 
     fn blockers(&self) -> impl Iterator<Item = Option<usize>> {
-        blockers(self.timers().iter().map(|pending| pending.length.order()))
+        blockers(self.timers().iter().map(PendingTimer::order))
     }
 }
 

@@ -9,7 +9,7 @@ use crate::encoding::{DecodeError, EncodeError};
 use crate::model::action::Action;
 use crate::model::any_node::{AnyNode, Effects};
 use crate::payload::Payload;
-use crate::testing::workload::AnyWorker;
+use crate::testing::workload::{AnyWorker, Pace};
 use crate::value::Value;
 
 struct WithActions {
@@ -70,6 +70,9 @@ impl AnyNode for WithActions {
     }
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         self.node.as_worker()
+    }
+    fn set_pace(&mut self, pace: Pace) {
+        self.node.set_pace(pace);
     }
     fn may_choose(&self) -> bool {
         self.node.may_choose()

@@ -51,7 +51,7 @@ pub use lab::{Bound, Exchange, Lab, LabOption, LabOptions, Requirements, Scenari
 pub use predicate::{Blame, Outcome, Parts, Predicate, Step, StepPredicate};
 pub use view::{Locals, ReadSet, Source, View};
 pub use workload::{
-    AnyResult, AnyWorker, ClientWorker, CommandParser, Expectation, NextCommand, Worker, Workload,
+    AnyResult, AnyWorker, ClientWorker, CommandParser, Expectation, NextCommand, Pace, Worker, Workload,
     WorkloadError, WrongResult,
 };
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::address::Address;
 use crate::node::Data;
 
-pub use worker::{AnyResult, AnyWorker, ClientWorker, NextCommand, Worker, WrongResult};
+pub use worker::{AnyResult, AnyWorker, ClientWorker, NextCommand, Pace, Worker, WrongResult};
 
 /// A command with its expected result, if the test has one.
 pub type Expectation<C, R> = (C, Option<R>);

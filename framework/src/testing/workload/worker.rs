@@ -8,17 +8,19 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use serde::{Deserialize, Serialize};
 
 use crate::address::Address;
+use crate::calls;
 use crate::client::Client;
-use crate::context::{Context, Durable};
+use crate::context::{Context, Durable, with_picks};
 use crate::encoding::{self, DecodeError, EncodeError};
 use crate::model::any_node::{AnyEffect, AnyNode, Effects, erase, expect_payload, kinds, speaks};
 use crate::node::{Data, Node};
 use crate::payload::Payload;
 use crate::testing::workload::Workload;
+use crate::timer::TimerLength;
 use crate::value::Value;
 
-/// A client with its workload. After every event it records the client's result, if there is one, and sends the next
-/// command, in the same step.
+/// A client with its workload. After every event it records the client's result, if there is one. Its [`Pace`] says
+/// whether the next command follows in the same step.
 ///
 /// Its identity is the client, the results, and how many commands were sent; the workload itself is fixed.
 ///
@@ -27,6 +29,7 @@ use crate::value::Value;
 pub struct ClientWorker<C: Client> {
     client: C,
     workload: Workload<C::Command, C::Response>,
+    pace: Pace,
     results: Vec<C::Response>,
     // Invariant: sent is results.len(), or one more while the client has an outstanding command.
     sent: usize,
@@ -45,14 +48,37 @@ impl Clone for Known {
     }
 }
 
-/// The timer of a worker whose workload has a pause between commands.
+/// When a client invokes a command: in the step that ends the previous one or starts the client, or in an event of its own.
+///
+/// That event is the timer [`NextCommand`]. A search lets it happen at any time, even while timers are off, and a run at once.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Pace {
+    /// Always in the same step. Searches then miss violations of linearizability; it serves to replay older traces.
+    Eager,
+    /// In its own event if the command is answered at once or chooses, or if the step sets a lease or a wait. Other commands cost no
+    /// event, but the client never handles a message or a timer before them.
+    #[default]
+    Adaptive,
+    /// Always in its own event.
+    Lazy,
+}
+
+/// The timer after which a worker invokes its next command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NextCommand;
 
 impl<C: Client> ClientWorker<C> {
     /// A worker that has not started.
     pub fn new(client: C, workload: Workload<C::Command, C::Response>) -> Self {
-        Self { client, workload, results: Vec::new(), sent: 0, right: Known::default() }
+        Self {
+            client,
+            workload,
+            pace: Pace::default(),
+            results: Vec::new(),
+            sent: 0,
+            right: Known::default(),
+        }
     }
 
     /// The client.
@@ -60,37 +86,67 @@ impl<C: Client> ClientWorker<C> {
         &self.client
     }
 
-    /// Records a result and sends commands until the client is busy or there is nothing to do now.
+    /// Records the result of the outstanding command, if it has one, and continues with the workload.
     fn work(&mut self, address: Address, mut effects: Vec<AnyEffect>) -> Effects {
-        loop {
-            if self.sent > self.results.len() {
-                let Some(response) = self.client.response() else { return Ok(effects) };
-                self.results.push(response);
-                if let (Some(length), Some(_)) =
-                    (self.workload.interval(), self.workload.command(address, self.sent))
-                {
-                    let timer = Payload::new(NextCommand)?;
-                    effects.push(AnyEffect::SetTimer { timer, length: length.into() });
-                    return Ok(effects);
+        while self.sent > self.results.len()
+            && let Some(response) = self.client.response()
+        {
+            self.results.push(response);
+            match self.workload.interval() {
+                None => self.begin_next(address, &mut effects)?,
+                Some(length) if self.workload.command(address, self.sent).is_some() => {
+                    effects.push(next_command(length.into())?);
                 }
-            }
-            if !self.send_next(address, &mut effects)? {
-                return Ok(effects);
+                Some(_) => {}
             }
         }
+        Ok(effects)
     }
 
-    /// Sends the next command, if there is one.
-    fn send_next(&mut self, address: Address, effects: &mut Vec<AnyEffect>) -> Result<bool, EncodeError> {
-        let Some((command, _)) = self.workload.command(address, self.sent) else { return Ok(false) };
+    /// Invokes the next command, if there is one, or leaves it to an event of its own.
+    fn begin_next(&mut self, address: Address, effects: &mut Vec<AnyEffect>) -> Result<(), EncodeError> {
+        let Some((command, _)) = self.workload.command(address, self.sent) else { return Ok(()) };
+        let invoked = match self.pace {
+            Pace::Eager => Some(self.invoke(address, command)?),
+            Pace::Adaptive if !starts_clock(effects) => self.invoke_if_timeless(address, command)?,
+            Pace::Adaptive | Pace::Lazy => None,
+        };
+        match invoked {
+            Some(invoked) => effects.extend(invoked),
+            None => effects.push(next_command(TimerLength::ANY)?),
+        }
+        Ok(())
+    }
+
+    fn invoke(&mut self, address: Address, command: C::Command) -> Effects {
         self.sent += 1;
         let mut ctx = Context::new(address);
         self.client.send_command(command, &mut ctx);
-        effects.extend(erase(address, ctx.into_effects())?);
-        Ok(true)
+        erase(address, ctx.into_effects())
     }
 
-    /// Runs a handler of the client, then continues with the workload.
+    /// Invokes a command, and rolls it back if the time of its invocation can matter. A choice is not tried, since the options that
+    /// are rolled back would be offered twice.
+    fn invoke_if_timeless(
+        &mut self,
+        address: Address,
+        command: C::Command,
+    ) -> Result<Option<Vec<AnyEffect>>, EncodeError> {
+        let client = self.client.clone();
+        let calls = calls::count();
+        let invoke = || self.invoke(address, command);
+        let effects = if C::CHOOSES { with_picks(Vec::new(), invoke).ok() } else { Some(invoke()) };
+        let effects =
+            effects.transpose()?.filter(|effects| !starts_clock(effects) && self.client.response().is_none());
+        if effects.is_none() {
+            self.client = client;
+            self.sent -= 1;
+            calls::truncate(calls);
+        }
+        Ok(effects)
+    }
+
+    /// Runs a handler of the client.
     fn with_client(
         &mut self,
         address: Address,
@@ -98,13 +154,26 @@ impl<C: Client> ClientWorker<C> {
     ) -> Effects {
         let mut ctx = Context::new(address);
         run(&mut self.client, &mut ctx);
-        let effects = erase(address, ctx.into_effects())?;
-        // Between a result and the next command, a rate-limited worker waits only for its own timer.
-        if self.sent == self.results.len() && self.sent > 0 && self.workload.interval().is_some() {
-            return Ok(effects);
+        erase(address, ctx.into_effects())
+    }
+
+    /// Begins the workload after the client's `init` or `recover`.
+    fn start(&mut self, address: Address, mut effects: Vec<AnyEffect>) -> Effects {
+        if self.sent == 0 {
+            self.begin_next(address, &mut effects)?;
         }
         self.work(address, effects)
     }
+}
+
+fn next_command(length: TimerLength) -> Result<AnyEffect, EncodeError> {
+    Ok(AnyEffect::SetTimer { timer: Payload::new(NextCommand)?, length })
+}
+
+fn starts_clock(effects: &[AnyEffect]) -> bool {
+    effects
+        .iter()
+        .any(|effect| matches!(effect, AnyEffect::SetTimer { length, .. } if length.timed().is_some()))
 }
 
 impl<C: Client> AnyNode for ClientWorker<C> {
@@ -114,7 +183,7 @@ impl<C: Client> AnyNode for ClientWorker<C> {
     fn rebuild(&self, bytes: &[u8]) -> Result<Box<dyn AnyNode>, DecodeError> {
         let (client, results, sent) = encoding::decode(bytes)?;
         let right = Known::default();
-        Ok(Box::new(Self { client, workload: self.workload.clone(), results, sent, right }))
+        Ok(Box::new(Self { client, workload: self.workload.clone(), pace: self.pace, results, sent, right }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         encoding::encode_into(&(&self.client, &self.results, self.sent), out)
@@ -166,25 +235,35 @@ impl<C: Client> AnyNode for ClientWorker<C> {
     fn as_worker(&self) -> Option<&dyn AnyWorker> {
         Some(self)
     }
+    fn set_pace(&mut self, pace: Pace) {
+        self.pace = pace;
+    }
     fn may_choose(&self) -> bool {
         C::CHOOSES
     }
     fn init(&mut self, address: Address) -> Effects {
-        self.with_client(address, |client, ctx| Node::init(client, ctx))
+        let effects = self.with_client(address, |client, ctx| Node::init(client, ctx))?;
+        self.start(address, effects)
     }
     fn on_message(&mut self, address: Address, from: Address, message: &Payload) -> Effects {
-        self.with_client(address, |client, ctx| Node::on_message(client, from, expect_payload(message), ctx))
+        let effects = self.with_client(address, |client, ctx| {
+            Node::on_message(client, from, expect_payload(message), ctx)
+        })?;
+        self.work(address, effects)
     }
     fn on_timer(&mut self, address: Address, timer: &Payload) -> Effects {
-        if timer.get::<NextCommand>().is_some() {
-            let mut effects = Vec::new();
-            self.send_next(address, &mut effects)?;
-            return self.work(address, effects);
-        }
-        self.with_client(address, |client, ctx| Node::on_timer(client, expect_payload(timer), ctx))
+        let effects = if timer.get::<NextCommand>().is_none() {
+            self.with_client(address, |client, ctx| Node::on_timer(client, expect_payload(timer), ctx))?
+        } else if let Some((command, _)) = self.workload.command(address, self.sent) {
+            self.invoke(address, command)?
+        } else {
+            Vec::new()
+        };
+        self.work(address, effects)
     }
     fn recover(&mut self, address: Address, durable: Option<Durable>) -> Effects {
-        self.with_client(address, |client, ctx| Node::recover(client, durable, ctx))
+        let effects = self.with_client(address, |client, ctx| Node::recover(client, durable, ctx))?;
+        self.start(address, effects)
     }
 }
 
@@ -221,6 +300,10 @@ pub trait AnyWorker {
     fn command(&self, address: Address, i: usize) -> Option<Box<dyn Any>>;
     /// The types of the client's commands and responses.
     fn types(&self) -> [(TypeId, &'static str); 2];
+    /// When it invokes its commands.
+    fn pace(&self) -> Pace {
+        Pace::default()
+    }
 }
 
 /// A result of any type.
@@ -284,6 +367,9 @@ impl<C: Client> AnyWorker for ClientWorker<C> {
     }
     fn command(&self, address: Address, i: usize) -> Option<Box<dyn Any>> {
         self.workload.command(address, i).map(|(command, _)| Box::new(command) as Box<dyn Any>)
+    }
+    fn pace(&self) -> Pace {
+        self.pace
     }
     fn types(&self) -> [(TypeId, &'static str); 2] {
         [

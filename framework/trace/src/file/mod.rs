@@ -352,6 +352,11 @@ impl Timer {
         (self.min_ns, self.max_ns) == Self::CHOICE
     }
 
+    /// Whether this is the event at which a client [invokes](PendingTimer::is_invocation) its next command.
+    pub fn is_invocation(&self) -> bool {
+        (self.min_ns, self.max_ns) == (0, u64::MAX) && self.kind == "NextCommand"
+    }
+
     /// Its length, if this is a lease or a wait.
     pub fn timed(&self) -> Option<TimerLength> {
         match self.max_ns {

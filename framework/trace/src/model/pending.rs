@@ -1,5 +1,8 @@
 //! The events that are possible after a step: the messages in the network and the pending timers, each with the reason why it
 //! cannot happen, if there is one.
+//!
+//! A trace has no nodes to pass to [`framework::model::enabled`], so tests compare this with that rule. It does not know shared budgets
+//! and overdue leases.
 
 use std::collections::BTreeMap;
 
@@ -109,6 +112,8 @@ pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> 
     let timers = all.iter().zip(blockers).map(|((timer, set), blocker)| {
         let blocked = if let Some(reason) = is_choosing(model, node, step) {
             (!timer.is_choice()).then_some(reason)
+        } else if timer.is_invocation() {
+            None
         } else if off {
             Some(format!("the search let no timer of {} fire", model.address(node)))
         } else {
