@@ -36,7 +36,7 @@ use framework::Address;
 use framework::testing::guard;
 use framework::testing::{
     Envelope, Event, Exchange, Interrupted, Lab, Local, Outcome, Predicate, Scenario, Sent, Step,
-    StepPredicate, Unsaved, View, within_budget,
+    StepPredicate, Unsaved, View,
 };
 
 use crate::log::{LogReader, logs};
@@ -262,13 +262,6 @@ impl<'a> Replay<'a> {
                 let crash = self.players[i].local.up.then_some(Event::Crash { node, during: None });
                 (crash.into_iter().chain([Event::Restart { node }]).collect(), 0)
             }
-            record::Event::Deliver { .. } | record::Event::Request { .. }
-                if self.players[i].local.is_choosing() =>
-            {
-                return Err(self.players[i]
-                    .differs("it got a message while a handler waits for a choice")
-                    .into());
-            }
             record::Event::Deliver { from, start, number, saved } => {
                 let Some(sender) = self.numbers.get(from) else {
                     let why =
@@ -313,11 +306,8 @@ impl<'a> Replay<'a> {
                 (vec![Event::Deliver(Envelope { from: *from, to: node, message })], 0)
             }
             record::Event::Fire { place } => {
-                let timer = self.players[i].timer(*place)?;
-                if !within_budget(&timer, self.players.iter().map(|player| &player.local)) {
-                    let why = format!("it performed {:?}, whose budget is spent", timer.timer);
-                    return Err(self.players[i].differs(why).into());
-                }
+                let timer =
+                    self.players[i].timer(*place as usize).map_err(|why| self.players[i].differs(why))?;
                 (vec![Event::Fire { node, timer }], 0)
             }
         }))
@@ -357,6 +347,7 @@ impl<'a> Replay<'a> {
 
     /// Lets an event happen, and checks what is due.
     fn happen(&mut self, i: usize, event: Event, sent_at: u64) -> Result<(), Box<Stop>> {
+        self.players[i].check_enabled(&event, &self.players)?;
         self.outcome.events += 1;
         self.outcome.restarts += u64::from(matches!(event, Event::Restart { .. }));
         let before = self.players[i].local.clone();

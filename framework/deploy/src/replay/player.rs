@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use framework::Address;
+use framework::model::{Environment, Refusal, enabled};
 use framework::testing::guard;
 use framework::testing::{
     DurableEncoder, EncodeError, Event, HandlerFault, Local, Payload, PendingTimer, Sent, Stimulus, Unsaved,
@@ -38,6 +39,15 @@ pub(super) struct Player {
     /// The changes of the disk in this batch.
     changes: Vec<Change>,
     encoder: DurableEncoder,
+}
+
+/// The nodes of a run. It has no budget of faults, and its messages are checked by their numbers.
+struct Players<'a>(&'a [Player]);
+
+impl Environment for Players<'_> {
+    fn locals(&self) -> impl Iterator<Item = &Local> {
+        self.0.iter().map(|player| &player.local)
+    }
 }
 
 impl Player {
@@ -144,29 +154,40 @@ impl Player {
         Err(Problem::Panicked(HandlerFault::new(address, self.local.node.type_name(), handler, problem)))
     }
 
-    /// The timer, option or action at a recorded place, if it may fire.
-    pub(super) fn timer(&self, place: u32) -> Result<PendingTimer, Box<Stop>> {
+    /// Checks that the model enables a recorded event.
+    pub(super) fn check_enabled(&self, event: &Event, players: &[Self]) -> Result<(), Problem> {
+        let why = match (enabled(&self.local, event.transition(), &Players(players)), event) {
+            (Ok(()), _) => return Ok(()),
+            (Err(Refusal::WaitsFor(first)), Event::Fire { timer, .. }) => {
+                format!("its timer {timer:?} fired before {first:?}, which was set earlier and is shorter")
+            }
+            (Err(Refusal::OverBudget), Event::Fire { timer, .. }) => {
+                format!("it performed {:?}, whose budget is spent", timer.timer)
+            }
+            (Err(Refusal::Choosing), Event::Deliver(_)) => {
+                "it got a message while a handler waits for a choice".to_owned()
+            }
+            (Err(refusal), _) => format!("the model does not enable `{event}`: {refusal:?}"),
+        };
+        Err(self.differs(why))
+    }
+
+    /// The entry of its queue at a recorded place. The places after the timers are those of the options, or else of all its actions.
+    pub(super) fn timer(&self, place: usize) -> Result<PendingTimer, String> {
         let (timers, offers) = (self.local.timers.timers(), self.local.timers.offers());
-        let beyond = (place as usize).checked_sub(timers.len());
+        let beyond = place.checked_sub(timers.len());
         if self.local.is_choosing() {
             let option = beyond.and_then(|option| offers.get(option)).cloned();
-            return option.ok_or_else(|| self.differs("it chose none of its handler's options").into());
+            return option.ok_or_else(|| "it chose none of its handler's options".to_owned());
         }
         if let Some(action) = beyond.and_then(|action| self.local.actions().get(action)) {
-            let enabled = offers.iter().find(|offer| offer.timer == *action.value()).cloned();
-            let why = || format!("it performed {:?}, which its guard or budget forbids", action.value());
-            return enabled.ok_or_else(|| self.differs(why()).into());
+            let offer = offers.iter().find(|offer| offer.timer == *action.value()).cloned();
+            return offer.ok_or_else(|| {
+                format!("it performed {:?}, which its guard or budget forbids", action.value())
+            });
         }
-        let Some(timer) = timers.get(place as usize) else {
-            let why = format!("its timer at place {place} fired, but only {} are pending", timers.len());
-            return Err(self.differs(why).into());
-        };
-        if let Some(first) = self.local.timers.blocker(place as usize) {
-            let why =
-                format!("its timer {timer:?} fired before {first:?}, which was set earlier and is shorter");
-            return Err(self.differs(why).into());
-        }
-        Ok(timer.clone())
+        let why = || format!("its timer at place {place} fired, but only {} are pending", timers.len());
+        timers.get(place).cloned().ok_or_else(why)
     }
 
     /// Compares the disk with what the node persisted, at the end of a batch. Returns whether there was something to compare.
