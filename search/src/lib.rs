@@ -126,6 +126,8 @@ pub use storage::disk::{Disk, DiskError};
 pub use storage::peers::{Lost, PROCESSES_MAX, Peers, Share};
 pub use storage::space::NODES_MAX;
 
+#[doc(hidden)]
+pub use model::audit::audit_enabled_events;
 pub use model::faults::Faults;
 pub use model::observe::Follower;
 pub use model::state::{State, StepError};

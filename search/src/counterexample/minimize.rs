@@ -10,7 +10,6 @@ use std::time::Duration;
 use ahash::AHashMap;
 use crossbeam::channel;
 use framework::Address;
-use framework::testing::Delivery;
 use framework::testing::{Event, Payload, Step, View};
 use im::ordset::DiffItem;
 use supervisor::Stopwatch;
@@ -87,8 +86,9 @@ impl<'a> Target<'a> {
         self
     }
 
-    fn delivery(&self) -> &Delivery {
-        &self.settings.delivery
+    /// Takes a step that the search could have taken.
+    fn step(&self, state: &State, event: &Event) -> Result<State, StepError> {
+        state.step_seeking(event, &self.settings.delivery, self.settings.stuck.is_some())
     }
 
     /// Returns whether the target shows in a state to which `events` led.
@@ -191,14 +191,14 @@ impl<'a> Target<'a> {
                 alive.steps.fetch_add(1, Ordering::Relaxed);
             }
             let mut event = Cow::Borrowed(event);
-            let mut step = state.step(&event, self.delivery());
+            let mut step = self.step(&state, &event);
             if replay.stand_ins
                 && let Err(reason) = &step
             {
                 let added = places_before.iter().chain(&way.places).rev().map(|place| &place.added[..]);
                 let past = way.events.iter().rev().zip(added);
                 if let Some(other) = stand_in(&event, reason, &state, past) {
-                    step = state.step(&other, self.delivery());
+                    step = self.step(&state, &other);
                     event = Cow::Owned(other);
                 }
             }

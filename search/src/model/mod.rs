@@ -1,5 +1,6 @@
 //! The model of [`framework`], applied to whole systems: plain states, checked handler calls, crashes and monitors.
 
+pub(crate) mod audit;
 pub(crate) mod deadlock;
 pub(crate) mod digest;
 pub(crate) mod faults;

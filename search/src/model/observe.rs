@@ -1,15 +1,15 @@
 //! Shows the steps of client workers to a monitor, along a sequence of events.
 //!
-//! A worker sends its next command in the step that ends the previous one, and its first in `init`. A real client may wait first, and
-//! only then does its command follow another client's response. Waiting needs no event: until a message of the invoking step arrives or
-//! the client takes another step, nothing depends on the command, so the same execution exists with the invocation moved to that moment.
-//! The monitor is therefore shown each invocation as late as possible. A later invocation only adds to the real-time order, so this
-//! finds the violations of all earlier times too.
+//! A worker may send its next command in the step that ends the previous one, and its first in `init`; see [`Pace`]. A real client may wait
+//! first, and only then does its command follow another client's response. Until a message of the invoking step arrives or the client
+//! takes another step, nothing depends on the command, so the same execution exists with the invocation moved to that moment, unless a
+//! lease or a wait of the client fixes its time. The monitor is therefore shown each invocation as late as possible. A later invocation
+//! only adds to the real-time order, so this finds the violations of all earlier times too.
 
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
 use framework::model::{Applied, Input, Transition};
-use framework::testing::{AnyWorker, Event, Local, Outcome, Value, View, decode, encode, guard};
+use framework::testing::{AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -147,6 +147,9 @@ pub(crate) fn step(
             Some(shapes)
         };
         let outcome = known.show(monitor, address, step, messages)?;
+        if is_timed_invocation(before, after) {
+            known.release(monitor, |held| held.client == address)?;
+        }
         Ok(Some(known.write(outcome)))
     });
     judged.unwrap_or_else(|panic| Err(panic.text))
@@ -171,6 +174,15 @@ pub(crate) fn has_history(monitors: &[Monitor]) -> bool {
 
 /// The reason why a history variable rules out reductions.
 pub(crate) const SEES_ALL: &str = "a history variable sees every event";
+
+/// Returns whether a lease or a wait ties the command that a step of a client invokes to the time of that step.
+fn is_timed_invocation(before: &Local, after: &Local) -> bool {
+    let is_timed = |local: &Local| local.timers.timed().next().is_some();
+    before.node.as_worker().is_some_and(|worker| {
+        let was_idle = worker.sent_count() == worker.result_count();
+        worker.pace() != Pace::Eager && (is_timed(after) || was_idle && is_timed(before))
+    })
+}
 
 fn is_begun_by(held: &Held, event: &Event) -> bool {
     let Some(Input::Message { from, message }) = event.transition().input() else { return false };

@@ -14,6 +14,7 @@ use crate::model::unserialized::Unserialized;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
+use crate::strategy::checkpoint;
 use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::{Exhaustive, Searched};
 use crate::strategy::guided::{self, Guided};
@@ -180,6 +181,7 @@ impl Run<'_> {
         let mut notes = Vec::new();
         let mut details = Details::default();
         let mut vacuous = Vec::new();
+        let mut idle_clients = None;
         let mut once = |settings: &Settings, ignored: &Ignored| {
             self.search(settings, &mut notes, &mut |starts, config| {
                 if let Some(results) = query.objection(starts, &config) {
@@ -191,6 +193,7 @@ impl Run<'_> {
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
                     vacuous = vacuity::of_safety(settings, &starts[0]);
+                    idle_clients = omission::of_clients(settings, &starts[0]);
                 }
                 Ok(results)
             })
@@ -213,7 +216,7 @@ impl Run<'_> {
             earlier,
             notes,
         };
-        report.omit(vacuous.into_iter().map(Omission::Vacuous));
+        report.omit(vacuous.into_iter().map(Omission::Vacuous).chain(idle_clients));
         Ok(report)
     }
 
@@ -264,6 +267,9 @@ impl Run<'_> {
     ) -> Result<Results, QueryError> {
         let mut error = None;
         let mut configured = |starts: &[State], settings: &Settings| {
+            let disk = self.query.disk.as_ref();
+            let former = disk.and_then(|disk| checkpoint::former_start(disk, starts, settings));
+            let starts = former.as_ref().map_or(starts, |former| former);
             search(starts, Config::new(settings, starts, &self.query.assumptions)).unwrap_or_else(|failure| {
                 // A start needs results. It has nothing to confirm in these.
                 error = Some(failure);

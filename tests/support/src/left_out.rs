@@ -18,7 +18,7 @@ impl LeftOut {
     /// Adds the omissions of a stage with these settings.
     pub(crate) fn add(&mut self, omissions: &[Omission], settings: &Settings) {
         let is_relevant = |omission: &&Omission| match omission {
-            Omission::SwitchedOff | Omission::Crashes(_) => false,
+            Omission::SwitchedOff | Omission::Crashes(_) | Omission::IdleClients => false,
             // A stage that looks for a goal claims nothing about the other states.
             _ => omission.is_suspicious() || settings.goals.is_empty(),
         };

@@ -4,6 +4,7 @@
 //! (`space`).
 
 pub(crate) mod all_up;
+pub(crate) mod events;
 pub(crate) mod init_crashes;
 mod network;
 mod time;
@@ -16,18 +17,18 @@ use std::time::{Duration, Instant};
 
 use crossbeam::channel::{self, RecvTimeoutError};
 use framework::Address;
-use framework::model::{Input, Outbox, Refusal, Transition};
+use framework::model::{Input, Outbox, Transition};
 use framework::testing::{
-    Delivery, EncodeError, Envelope, Event, HandlerFault, Interrupted, Links, Local, Locals, Payload,
-    PendingTimer, Stimulus, System, View, within_budget,
+    Delivery, EncodeError, Envelope, Event, HandlerFault, Links, Local, Locals, Payload, Stimulus, System,
+    View,
 };
 use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::model::digest::{self, HandlerName};
-use crate::model::faults::Faults;
 use crate::model::handler::{CAUSES, REPEATS, try_debug};
 use crate::model::zone::{TIMED, Zone};
+use events::FaultLimits;
 use framework::testing::guard::{self, Panic};
 
 /// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
@@ -459,77 +460,6 @@ impl State {
         }
     }
 
-    fn can_afford(&self, timer: &PendingTimer) -> bool {
-        within_budget(timer, self.locals.iter().map(Arc::as_ref))
-    }
-
-    /// Returns the events that may happen under these settings, including those that change nothing: for each node
-    /// first the messages to it, by sender and bytes, then its timers in the order in which they were set.
-    pub fn events(&self, delivery: &Delivery) -> Vec<Event> {
-        let mut events = Vec::new();
-        for (i, node) in self.addresses.iter().enumerate() {
-            if !self.locals[i].up {
-                continue;
-            }
-            for (j, from) in self.addresses.iter().enumerate() {
-                if !delivery.may_deliver(*from, *node) || self.locals[i].is_choosing() {
-                    continue;
-                }
-                let ready =
-                    self.sent[j].iter().filter(|sent| sent.0 == *node && self.blocker(j, sent).is_none());
-                events.extend(ready.map(|(to, message)| {
-                    Event::Deliver(Envelope { from: *from, to: *to, message: message.clone() })
-                }));
-            }
-            if delivery.may_fire(*node) || self.locals[i].is_choosing() {
-                let fireable = self.locals[i].timers.fireable().into_iter().filter(|t| self.can_afford(t));
-                events.extend(fireable.map(|t| Event::Fire { node: *node, timer: t.clone() }));
-            }
-            if self.zone.is_some() {
-                events.retain(|event| event.node() != *node || self.overdue(i, event).is_none());
-            }
-        }
-        events
-    }
-
-    /// Returns the crashes and restarts that may happen here, if the budgets are not spent: for each node a crash or a restart, then
-    /// crashes in its handlers. A crash in `recover` also uses a restart.
-    ///
-    /// # Errors
-    ///
-    /// When a handler panics or has no canonical bytes, which is only known by running it.
-    pub fn fault_events(&self, faults: &Faults, delivery: &Delivery) -> Result<Vec<Event>, StepError> {
-        let mut found = Vec::new();
-        let mut events = self.events(delivery);
-        for (i, node) in self.addresses.iter().copied().enumerate() {
-            let local = &self.locals[i];
-            if !local.up {
-                found.push(Event::Restart { node });
-                events.push(Event::Restart { node });
-            }
-            if !faults.may_crash(node, local.node.as_ref()) {
-                continue;
-            }
-            found.extend(local.may_crash(self.links).then_some(Event::Crash { node, during: None }));
-            for event in events.iter().filter(|event| event.node() == node) {
-                // A `recover` that fails does so in the restart itself.
-                let points = self
-                    .interruptions(i, event)
-                    .or_else(|error| if local.up { Err(error) } else { Ok(0) })?;
-                for persist in 0..points {
-                    let during = Some(Interrupted { event: Box::new(event.clone()), persist });
-                    let crash = Event::Crash { node, during };
-                    match self.step(&crash, delivery) {
-                        Ok(_) => found.push(crash),
-                        Err(StepError::NoInterruption { .. }) => {}
-                        Err(error) => return Err(error),
-                    }
-                }
-            }
-        }
-        Ok(found)
-    }
-
     /// Returns the number of calls of persist in the handler of `event` before which a crash may happen.
     fn interruptions(&self, i: usize, event: &Event) -> Result<usize, StepError> {
         let mut local = Local::clone(&self.locals[i]);
@@ -549,8 +479,17 @@ impl State {
     ///
     /// When the event cannot happen here under these settings, or its handler panics.
     pub fn step(&self, event: &Event, delivery: &Delivery) -> Result<Self, StepError> {
-        let i = self.can_happen(event, delivery)?;
-        self.is_timely(i, event)?;
+        self.step_seeking(event, delivery, false)
+    }
+
+    /// As [`step`](Self::step), in a search that may look for deadlocks.
+    pub(crate) fn step_seeking(
+        &self,
+        event: &Event,
+        delivery: &Delivery,
+        seeks_deadlocks: bool,
+    ) -> Result<Self, StepError> {
+        let i = self.can_happen(event, delivery, FaultLimits { seeks_deadlocks, ..FaultLimits::NONE })?;
         let mut next = Self { origin: None, ..self.clone() };
         next.consume(event);
         if self.locals[i].up
@@ -591,66 +530,6 @@ impl State {
             return Err(fatal_step(fatal, address, local.node.type_name(), &event.handler()));
         }
         Ok(supervision.note(Activity::Replay, &address, &HandlerName::of(stimulus), digest))
-    }
-
-    /// Returns the number of the node at which the event would happen.
-    fn can_happen(&self, event: &Event, delivery: &Delivery) -> Result<usize, StepError> {
-        let index = |address: Address| {
-            self.addresses.iter().position(|a| *a == address).ok_or(StepError::NoSuchNode(address))
-        };
-        let (node, i) = (event.node(), index(event.node())?);
-        let local = &self.locals[i];
-        match event {
-            Event::Restart { .. } => {}
-            Event::Crash { during: Some(Interrupted { event, persist }), .. } => {
-                return match **event {
-                    Event::Restart { node: other } if other == node && self.is_starting() => Ok(i),
-                    Event::Restart { .. } | Event::Deliver(_) | Event::Fire { .. }
-                        if event.node() == node =>
-                    {
-                        self.can_happen(event, delivery)
-                    }
-                    _ => Err(StepError::NoInterruption { node, handler: event.handler(), persist: *persist }),
-                };
-            }
-            _ if !local.up => return Err(StepError::Down(node)),
-            Event::Crash { .. } if !local.may_crash(self.links) => return Err(StepError::Choosing(node)),
-            Event::Crash { .. } => {}
-            Event::Deliver(envelope) => self.can_arrive(index(envelope.from)?, envelope, delivery)?,
-            Event::Fire { timer: entry, .. } => {
-                let timer = || format!("{:?}", entry.timer);
-                return match local.admits(entry.into()) {
-                    Err(Refusal::NotPending) => Err(StepError::NotPending { node, timer: timer() }),
-                    Err(Refusal::Choosing) => Err(StepError::Choosing(node)),
-                    _ if !local.is_choosing() && !delivery.may_fire(node) => Err(StepError::TimersOff(node)),
-                    Err(Refusal::WaitsFor(first)) => {
-                        Err(StepError::NotYet { node, timer: timer(), first: format!("{:?}", first.timer) })
-                    }
-                    _ if !self.can_afford(entry) => Err(StepError::OverBudget(timer())),
-                    _ => Ok(i),
-                };
-            }
-        }
-        match event.transition().input().map(|input| local.admits(input)) {
-            Some(Err(Refusal::Up)) => Err(StepError::Up(node)),
-            Some(Err(_)) => Err(StepError::Choosing(node)),
-            Some(Ok(())) | None => Ok(i),
-        }
-    }
-
-    /// Checks that the network can deliver a message from node `sender`.
-    fn can_arrive(&self, sender: usize, envelope: &Envelope, delivery: &Delivery) -> Result<(), StepError> {
-        let (from, to) = (envelope.from, envelope.to);
-        let sent = (to, envelope.message.clone());
-        if !self.sent[sender].contains(&sent) {
-            Err(StepError::NotSent { from, to, message: format!("{:?}", envelope.message) })
-        } else if !delivery.may_deliver(from, to) {
-            Err(StepError::Blocked { from, to })
-        } else if let Some(first) = self.blocker(sender, &sent) {
-            Err(StepError::OutOfOrder { from, to, first: format!("{first:?}") })
-        } else {
-            Ok(())
-        }
     }
 
     /// Runs a handler of node `i`, in place. Returns whether a crash interrupted it.

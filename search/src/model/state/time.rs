@@ -37,11 +37,11 @@ impl State {
         self.zone.as_ref()?.obstacle(i, Guard::of(&self.locals[i], event.transition().input()))
     }
 
-    /// Checks that some timing allows an event at node `i`.
-    pub(super) fn is_timely(&self, i: usize, event: &Event) -> Result<(), StepError> {
-        let Some((node, place)) = self.overdue(i, event) else { return Ok(()) };
+    /// Returns the error for an event at node `i` that no timing allows.
+    pub(super) fn untimely(&self, i: usize, event: &Event) -> StepError {
+        let (node, place) = self.overdue(i, event).expect("a lease rules the event out");
         let lease = self.locals[node].timers.timed().nth(place).expect("a zone has the timers of its state");
-        Err(StepError::Untimely { node: self.addresses[node], lease: format!("{:?}", lease.timer) })
+        StepError::Untimely { node: self.addresses[node], lease: format!("{:?}", lease.timer) }
     }
 
     /// Folds a step into the zone, before node `i` becomes `after`. Past the limit of a search, time rules nothing out any more.

@@ -9,6 +9,7 @@
 //! (`resolve`), and taken afterwards. So expansion needs no locks, and numbers are assigned in an order that does not
 //! depend on the number of threads.
 
+mod audit;
 mod components;
 mod messages;
 mod monitors;
@@ -26,6 +27,7 @@ use std::sync::Arc;
 use ahash::AHashMap;
 use components::LocalPart;
 use framework::Address;
+use framework::model::{self, Environment, Input, enabled};
 use framework::testing::Delivery;
 use framework::testing::{
     EncodeError, Envelope, Event, Interrupted, Links, Local, Locals, Payload, PendingTimer,
@@ -151,6 +153,33 @@ pub(crate) struct FaultRules {
     may_crash: Vec<bool>,
 }
 
+/// The part of a node's environment that is the same in all states. Masks apply the rest.
+struct Switches {
+    links: Links,
+    timers_run: bool,
+    may_crash: bool,
+    may_restart: bool,
+    seeks_deadlocks: bool,
+}
+
+impl Environment for Switches {
+    fn links(&self) -> Links {
+        self.links
+    }
+    fn timers_run(&self) -> bool {
+        self.timers_run
+    }
+    fn has_crash_left(&self) -> bool {
+        self.may_crash
+    }
+    fn has_restart_left(&self) -> bool {
+        self.may_restart
+    }
+    fn seeks_deadlocks(&self) -> bool {
+        self.seeks_deadlocks
+    }
+}
+
 /// The tables of one node.
 pub(crate) struct NodeSpace {
     pub(crate) locals: Vec<LocalEntry>,
@@ -188,6 +217,9 @@ pub(crate) struct Space {
     choosing: Option<State>,
     /// Whether a monitor has a history variable. Then an event that changes nothing else is a step, too.
     sees_all: bool,
+    pub(crate) seeks_deadlocks: bool,
+    /// A state of the system, if the search is [audited](crate::model::audit).
+    audited: Option<State>,
     ignored: Ignored,
     /// `None` if nothing may crash or restart.
     pub(crate) faults: Option<FaultRules>,
@@ -271,6 +303,8 @@ impl Space {
             zones: start.zone.as_ref().map(|_| Box::new(Zones::new())),
             coupling: start.coupling().or(sees_all.then_some(observe::SEES_ALL)),
             sees_all,
+            seeks_deadlocks: settings.stuck.is_some(),
+            audited: crate::model::audit::is_on().then(|| start.clone()),
             choosing: start.locals.iter().any(|local| local.node.may_choose()).then(|| start.clone()),
             ignored: settings.ignored.clone(),
             layouts: Vec::new(),
@@ -506,22 +540,28 @@ impl Space {
 
     /// Returns the number of a local of node `i`.
     fn intern_local(&mut self, i: usize, local: &Arc<Local>, bytes: &[u8]) -> LocalId {
-        let may_fire = self.delivery.may_fire(self.addresses[i]);
-        let may_crash = self.faults.as_ref().map(|rules| rules.may_crash[i]);
+        let switches = Switches {
+            links: self.links,
+            timers_run: self.delivery.may_fire(self.addresses[i]),
+            may_crash: self.may_crash(i),
+            may_restart: self.faults.is_some(),
+            seeks_deadlocks: self.seeks_deadlocks,
+        };
         let node = &mut self.nodes[i];
         let hash = xxh3_64(bytes);
         let locals = &node.locals;
         if let Some(id) = node.by_bytes.find(hash, |id| locals[*id as usize].bytes[..] == *bytes) {
             return *id;
         }
+        let is_enabled = |transition| enabled(local, transition, &switches).is_ok();
         let mut own_events: Vec<u32> = Vec::new();
-        match may_crash {
-            Some(true) if local.may_crash(self.links) => own_events.push(CRASH_BIT as u32),
-            Some(_) if !local.up => own_events.push(RESTART_BIT as u32),
-            _ => {}
-        }
-        if may_fire || local.is_choosing() {
-            own_events.extend(local.timers.fireable().into_iter().map(|timer| node.intern_timer(timer)));
+        own_events.extend(is_enabled(model::Transition::Crash).then_some(CRASH_BIT as u32));
+        own_events
+            .extend(is_enabled(model::Transition::Handle(Input::Restart)).then_some(RESTART_BIT as u32));
+        for timer in local.timers.fireable() {
+            if is_enabled(model::Transition::Handle(timer.into())) {
+                own_events.push(node.intern_timer(timer));
+            }
         }
         let id = LocalId::try_from(node.locals.len()).expect("fewer than 2^32 locals");
         // The memory of a local cannot be measured; three times its bytes and the fixed parts is close.

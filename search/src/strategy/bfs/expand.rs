@@ -160,6 +160,11 @@ impl Expander<'_> {
             output.clear();
             if self.storage.peers.has(*shard) {
                 self.storage.shards[*shard].load_frontier(&frontier[*shard], range.clone())?;
+                if space.is_audited() {
+                    range
+                        .clone()
+                        .for_each(|record| space.audit(self.storage.shards[*shard].components(record)));
+                }
                 expand_block(self, &tables, &frontier[*shard], (*shard, range.clone()), output);
             }
             Ok(())

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use framework::Address;
-use framework::testing::{Guidance, Healing, Outcome};
+use framework::testing::{Guidance, Healing, Outcome, PendingTimer};
 
 use super::cursor::Cursor;
 use super::phase::partition;
@@ -169,7 +169,7 @@ fn in_context(outcome: &Outcome, connected: &[Address], patience: Duration) -> O
 
 struct Run {
     fair: FairRun,
-    /// For each connected client, the number of its outstanding command.
+    /// For each connected client, the number of the command that is outstanding or about to be invoked.
     awaited: Vec<Option<usize>>,
     events: Vec<Taken>,
 }
@@ -180,7 +180,8 @@ impl Run {
         let awaited = trial.connected.iter().enumerate().map(|(node, connected)| {
             let local = cursor.walker.world.local(node);
             let worker = local.node.as_worker().filter(|_| *connected && local.up)?;
-            Some(worker.sent_count()).filter(|sent| *sent > worker.result_count())
+            let is_due = local.timers.timers().iter().any(PendingTimer::is_invocation);
+            Some(worker.sent_count() + usize::from(is_due)).filter(|sent| *sent > worker.result_count())
         });
         let awaited: Vec<Option<usize>> = awaited.collect();
         let takes_part =

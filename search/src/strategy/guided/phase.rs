@@ -256,8 +256,11 @@ impl Phase {
         if message.is_none() || random.percent(self.early_timer) {
             let timers =
                 self.ticking.iter().flat_map(|node| world.fireable(*node).map(|timer| (*node, timer)));
-            let timers: Vec<(usize, &PendingTimer)> =
-                timers.filter(|(_, timer)| world.can_afford(timer) && !timer.length.is_lease()).collect();
+            let timers: Vec<(usize, &PendingTimer)> = timers
+                .filter(|(node, timer)| {
+                    !timer.length.is_lease() && (!timer.is_action() || world.allows_timer(*node, timer))
+                })
+                .collect();
             if let Some(&(node, timer)) = random.choose(timers.iter()) {
                 let timer = timer.clone();
                 return Some(world.table.timer(node, timer, rules));

@@ -57,6 +57,11 @@ impl<T> Choices<T> {
         }
     }
 
+    /// Returns all items, open or closed.
+    pub(crate) fn items(&self) -> &[T] {
+        &self.items
+    }
+
     pub(crate) fn is_fresh(&self, place: usize) -> bool {
         place < self.fresh
     }

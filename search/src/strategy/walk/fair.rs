@@ -109,9 +109,8 @@ impl FairRun {
             self.connected[node] = false;
             return true;
         }
-        if !effects.happened
-            && (self.links.consume() || world.local(node).is_choosing() || !world.is_timely(step))
-        {
+        // Only a duplicate whose handler is passed over leaves the agenda equal to what is pending.
+        if !effects.happened && (self.links.consume() || !step.is_message() || !world.allows(step)) {
             return false;
         }
         let scheduled = &mut self.scheduled[node];
@@ -145,11 +144,22 @@ impl FairRun {
             let length = match timer.length.timed() {
                 Some(_) if is_lease && is_joining => Duration::ZERO,
                 Some(length) => length,
+                None if timer.is_invocation() => Duration::ZERO,
                 None => self.random.between(timer.length.at_least(), timer.length.at_most()),
             };
             let timer = world.table.timer(node, timer, world.rules);
             self.scheduled[node].push(timer);
             self.add(length, is_lease, timer);
+        }
+        if world.rules.is_audited {
+            let scheduled =
+                self.scheduled[node].iter().map(|timer| world.table[*timer].event.transition().input());
+            let pending = world.local(node).timers.timers().iter().map(|timer| Some(timer.into()));
+            assert!(
+                scheduled.eq(pending),
+                "the run has scheduled other timers than those of {:?}",
+                world.local(node)
+            );
         }
     }
 

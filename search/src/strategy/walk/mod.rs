@@ -7,6 +7,7 @@
 pub(crate) mod answers;
 pub(crate) mod choices;
 pub(crate) mod counts;
+pub(crate) mod enabled;
 pub(crate) mod fair;
 pub(crate) mod plan;
 pub(crate) mod random;

@@ -6,6 +6,7 @@ use framework::Address;
 use framework::testing::Links;
 
 use crate::config::Config;
+use crate::model::audit;
 use crate::model::faults::Used;
 use crate::model::state::State;
 
@@ -23,6 +24,9 @@ pub(crate) struct Rules {
     pub(crate) crashes: Vec<bool>,
     /// The number of faults that may happen.
     pub(crate) budget: Used,
+    pub(crate) seeks_deadlocks: bool,
+    /// Whether the schedules' lists of events are [audited](audit).
+    pub(crate) is_audited: bool,
 }
 
 impl Rules {
@@ -37,6 +41,8 @@ impl Rules {
             fires: addresses.iter().map(|address| delivery.may_fire(*address)).collect(),
             crashes: nodes.map(|(a, local)| settings.faults.may_crash(*a, local.node.as_ref())).collect(),
             budget: settings.faults.budget(),
+            seeks_deadlocks: settings.stuck.is_some(),
+            is_audited: audit::is_on(),
             addresses,
         }
     }

@@ -15,13 +15,6 @@ impl World<'_> {
             .map(|_| Guard::of(self.local(step.node()), self.table[step].event.transition().input()))
     }
 
-    /// Returns whether some timing allows a move.
-    #[inline]
-    pub(crate) fn is_timely(&self, step: Move) -> bool {
-        let Some(zone) = self.zone.as_ref().filter(|_| step.node() < self.len()) else { return true };
-        self.guard(step).is_none_or(|guard| zone.obstacle(step.node(), guard).is_none())
-    }
-
     /// Folds the move that a node has just handled into the zone.
     pub(crate) fn pass_time(&mut self, node: usize, guard: Guard) {
         let local = self.local(node);

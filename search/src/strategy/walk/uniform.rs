@@ -101,6 +101,9 @@ impl Menu {
     pub(crate) fn step(&mut self, walker: &mut Walker<'_>) -> Result<Option<Effects>, Stop> {
         // A fast walk pays for each duplicate that changes nothing with a step of its depth.
         let stale_max = if walker.care == Care::Fast { FRESH } else { usize::MAX };
+        if walker.world.rules.is_audited {
+            self.audit(&walker.world);
+        }
         loop {
             let (crashes, others) = self.weights(&walker.world, stale_max);
             if others == 0 {
@@ -151,8 +154,26 @@ impl Menu {
             }
             if effects.changed || world.rules.links.consume() || is_first && walker.care == Care::Fast {
                 self.refresh(world, node);
+            } else if effects.requeued {
+                self.list_timers(world, node);
             }
             return Ok(Some(effects));
+        }
+    }
+
+    /// Panics unless the lists have all enabled events, and only timers that are ready to fire.
+    #[cold]
+    fn audit(&self, world: &World<'_>) {
+        for &message in world.messages().iter().filter(|message| world.allows(**message)) {
+            let is_listed = self.inboxes[message.node()].items().contains(&message);
+            assert!(is_listed, "the walk does not list `{}`", world.table[message].event);
+        }
+        for (node, listed) in self.timers.iter().map(Choices::items).enumerate() {
+            let local = world.local(node);
+            let mut enabled = local.timers.as_slice().iter().filter(|timer| world.allows_timer(node, timer));
+            let agrees = enabled.all(|timer| listed.contains(timer))
+                && listed.iter().all(|timer| local.admits(timer.into()).is_ok());
+            assert!(agrees, "the walk lists {listed:?} for {local:?}");
         }
     }
 
@@ -176,6 +197,10 @@ impl Menu {
     /// Opens all events of a node that has changed.
     fn refresh(&mut self, world: &World<'_>, node: usize) {
         self.inboxes[node].reopen();
+        self.list_timers(world, node);
+    }
+
+    fn list_timers(&mut self, world: &World<'_>, node: usize) {
         self.timers[node].clear();
         for timer in world.fireable(node).cloned() {
             // A lease that ends early shows no overlap.
@@ -192,7 +217,7 @@ impl Menu {
         (0..world.len()).fold((0, 0), |(crashes, others), node| {
             if world.is_up(node) {
                 let own = self.inboxes[node].weight(stale_max) + self.timers[node].weight(stale_max);
-                (crashes + weight(world.may_crash(node)), others + own)
+                (crashes + weight(world.allows_crash(node)), others + own)
             } else {
                 (crashes, others + weight(world.may_restart()))
             }
@@ -222,7 +247,7 @@ impl Menu {
                 return (node, Choice::Deliver(inbox.place(number, random)));
             } else if let Some(number) = within(timers.weight(stale_max)) {
                 return (node, Choice::Fire(timers.place(number, random)));
-            } else if within(weight(world.may_crash(node))).is_some() {
+            } else if within(weight(world.allows_crash(node))).is_some() {
                 return (node, Choice::Crash);
             }
         }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::model::{Input, Outbox};
-use framework::testing::{EncodeError, Envelope, Event, Local, Locals, PendingTimer, within_budget};
+use framework::testing::{EncodeError, Envelope, Event, Local, Locals};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::random::mix;
@@ -274,14 +274,15 @@ impl<'r> World<'r> {
         !self.rest.outboxes[message.from()].overtakes(self.rules.links, &(message.node(), message))
     }
 
-    /// Returns the timers, actions and options of a node that the settings and the order of its queue let fire.
-    pub(crate) fn fireable(&self, node: usize) -> impl Iterator<Item = &PendingTimer> {
-        let local = self.local(node);
-        (self.rules.fires[node] || local.is_choosing()).then(|| local.timers.fireable()).into_iter().flatten()
+    /// Returns whether an earlier message of its link must arrive first.
+    pub(crate) fn is_queued(&self, message: Move) -> bool {
+        let outbox = self.rest.outboxes.get(message.from());
+        outbox.is_some_and(|outbox| outbox.blocker(self.rules.links, &(message.node(), message)).is_some())
     }
 
-    pub(crate) fn can_afford(&self, timer: &PendingTimer) -> bool {
-        within_budget(timer, (0..self.len()).map(|node| self.local(node)))
+    /// Returns whether the walk has only crashed nodes inside their `init`.
+    pub(crate) fn is_starting(&self) -> bool {
+        self.path.len() == self.rest.interrupted_inits as usize
     }
 
     pub(crate) fn may_crash(&self, node: usize) -> bool {
@@ -296,37 +297,6 @@ impl<'r> World<'r> {
     pub(crate) fn has_faults_left(&self) -> bool {
         let budget = self.rules.budget;
         self.rest.used.crash_left(budget) && self.may_restart() == Used::default().restart_left(budget)
-    }
-
-    /// Returns whether a move can happen. The caller has taken a timer from those that may fire.
-    pub(crate) fn allows(&self, step: Move) -> bool {
-        let (from, node) = step.link();
-        match (step.sort, &self.table[step].event) {
-            _ if !self.is_timely(step) => false,
-            (Sort::Message, _) => {
-                let arrives = || {
-                    if self.rules.links.consume() {
-                        self.deliverable(from).any(|message| message == step)
-                    } else {
-                        self.holds(step)
-                    }
-                };
-                self.rules.lets_through(from, node)
-                    && self.is_up(node)
-                    && !self.local(node).is_choosing()
-                    && arrives()
-            }
-            (_, Event::Fire { timer, .. }) => self.is_up(node) && self.can_afford(timer),
-            (Sort::Restart, _) => !self.is_up(node) && self.may_restart(),
-            (_, Event::Crash { during: None, .. }) => {
-                self.local(node).may_crash(self.rules.links) && self.may_crash(node)
-            }
-            _ if self.interrupts_init(step) => {
-                self.path.len() == self.rest.interrupted_inits as usize && self.may_crash(node)
-            }
-            _ if self.restarts(step) => !self.is_up(node) && self.may_restart() && self.may_crash(node),
-            _ => self.is_up(node) && self.may_crash(node),
-        }
     }
 
     /// Delivers a message and sends others. On links that consume messages, returns those before.

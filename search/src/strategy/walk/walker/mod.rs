@@ -51,6 +51,8 @@ pub(crate) struct Effects {
     pub(crate) is_step: bool,
     /// Whether its node has changed. With [`Care::Fast`], whether there is a sign of that.
     pub(crate) changed: bool,
+    /// Whether its node's timers, actions or options may have changed. Unlike `changed`, this misses nothing.
+    pub(crate) requeued: bool,
     /// Whether the network has changed.
     pub(crate) network: bool,
     /// Whether a crash inside the handler could have made a difference, and was not drawn.
@@ -238,6 +240,11 @@ impl<'p> Walker<'p> {
         } else if self.world.facts(node).age >= MEASURE_PERIOD {
             self.fingerprint(node)?;
         }
+        let local = self.world.local(node);
+        let requeued = changed
+            || local.timers.as_slice().len() != timers
+            || !local.cancelled().is_empty()
+            || !local.actions().is_empty();
         if is_step || self.plan.sees_all {
             self.world.push(step);
             guard.into_iter().for_each(|guard| self.world.pass_time(node, guard));
@@ -253,6 +260,6 @@ impl<'p> Walker<'p> {
             self.show_monitors(step, before.as_ref().map(|before| before.local()))?;
             self.check_state(node)?;
         }
-        Ok(Effects { happened: true, is_step, changed, network, interruptible, sent })
+        Ok(Effects { happened: true, is_step, changed, requeued, network, interruptible, sent })
     }
 }
