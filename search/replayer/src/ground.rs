@@ -1,10 +1,10 @@
 //! The system of a job, and the states along its path.
 
 use framework::Address;
-use framework::testing::Event;
-use search::record::{Asked, network};
+use framework::testing::{Event, Pace, PendingTimer};
+use search::record::{Asked, network, system_of};
 use search::{CancelToken, Delivery, Faults, HandlerFault, Settings, State, StepError};
-use trace::file::{Network, Origin, TraceFile};
+use trace::file::{Happening, Network, Origin, Timer, TraceFile};
 use trace::question::{Job, Stuck};
 
 use super::resolve::Resolver;
@@ -63,8 +63,18 @@ impl Ground {
     /// Repeats the events of a job's path, preceded by those of the earlier stages.
     pub(super) fn walk(&self, job: &Job) -> Result<Walk, String> {
         self.check_nodes(&job.way)?;
+        let walk = self.walk_from(self.start.clone(), job);
+        if !needs_eager_clients(&job.way, walk.as_ref().ok()) {
+            return walk;
+        }
+        let mut system = system_of(&self.start);
+        system.set_pace(Pace::Eager);
+        let start = State::supervised(&system, self.asked.supervision).map_err(|error| error.to_string())?;
+        self.walk_from(start, job)
+    }
+
+    fn walk_from(&self, mut state: State, job: &Job) -> Result<Walk, String> {
         let mut resolver = Resolver::new(&job.way);
-        let mut state = self.start.clone();
         for (i, happening) in job.way.history.iter().enumerate() {
             let next = resolver.event(happening, &state).and_then(|event| {
                 state.step(&event, &Delivery::default()).map_err(|error| error.to_string())
@@ -124,6 +134,27 @@ impl Ground {
             }
         ))
     }
+}
+
+/// Whether a trace was saved before invocations could be events: it has none, although its walk waits for one that the trace should
+/// show. `walk` is `None` if the earlier stages failed.
+fn needs_eager_clients(way: &TraceFile, walk: Option<&Walk>) -> bool {
+    let saved = way.start.nodes.iter().chain(way.steps.iter().filter_map(|step| step.after.as_ref()));
+    let mut timers = saved.flat_map(|node| &node.timers).chain(way.events().filter_map(Happening::timer));
+    if timers.any(Timer::is_invocation) {
+        return false;
+    }
+    let Some(walk) = walk else { return true };
+    let waits = |state: &State, node: usize| {
+        state.local(node).timers.timers().iter().any(PendingTimer::is_invocation)
+    };
+    let any_waits = |state: &State| (0..state.addresses().len()).any(|node| waits(state, node));
+    let mut steps = way.steps.iter().zip(&walk.states[1..]);
+    walk.stuck.is_some() && any_waits(walk.end())
+        || !way.start.nodes.is_empty() && any_waits(&walk.states[0])
+        || steps.any(|(step, state)| {
+            step.after.is_some() && way.node(way.node_of(&step.event)).is_some_and(|node| waits(state, node))
+        })
 }
 
 /// The failure of a handler, in a few words and in full; `None` if the event could not happen at all.

@@ -144,12 +144,18 @@ pub(crate) fn way(
     let is_needed = !history.is_empty() || file.start.encoded.is_some();
     let network = if is_needed { &file.start.network[..] } else { &[] };
     let network = network.iter().map(|id| splice.message(*id)).collect();
-    let steps: Vec<Step> = steps
+    // It shows whether a client's last step has also invoked its next command.
+    let last =
+        steps.last().and_then(|step| step.after.as_ref()).map(|after| (steps.len() - 1, splice.state(after)));
+    let mut steps: Vec<Step> = steps
         .iter()
         .map(|step| &step.event)
         .chain(next)
         .map(|event| Step::of(splice.happening(event)))
         .collect();
+    if let Some((place, after)) = last {
+        steps[place].after = Some(after);
+    }
     let messages = messages.into_iter().map(|id| splice.message(id)).collect();
     (into.history, into.start.network, into.steps) = (history, network, steps);
     into.start.encoded.clone_from(&file.start.encoded);
