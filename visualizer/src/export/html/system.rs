@@ -43,9 +43,9 @@ enum Value<'a> {
 #[derive(Serialize)]
 struct State(usize, ValueId, Option<ValueId>, bool, Vec<Timer>);
 
-/// The value, the length, the step that set it, and the reason why it cannot fire.
+/// The value, the length, the step that set it, the reason why it cannot fire, and whether it is an option of a choice.
 #[derive(Serialize)]
-struct Timer(ValueId, String, usize, Option<String>);
+struct Timer(ValueId, String, usize, Option<String>, bool);
 
 /// The value, the sender, the receiver, the step that sent it, its arrivals, and whether its link is off.
 #[derive(Serialize)]
@@ -70,7 +70,8 @@ pub(super) fn of(model: &Model) -> System<'_> {
     let state = |node: usize, step: usize| {
         let timers = pending::timers(model, node, step).into_iter();
         let timers = timers.map(|t| {
-            Timer(t.timer.value, label::timer_length(t.timer), t.set, t.blocked.as_deref().map(harmless))
+            let blocked = t.blocked.as_deref().map(harmless);
+            Timer(t.timer.value, label::timer_length(t.timer), t.set, blocked, t.timer.is_choice())
         });
         let state = model.state(node, step);
         State(step, state.fields, state.durable, state.up, timers.collect())

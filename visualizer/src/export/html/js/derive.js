@@ -193,7 +193,7 @@
         rows.push([2, [['added', sent === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(sent)],
           ['cause', next ? ' →' + number(next) : '']], sent]);
         if (off || !up) note(4, 'bad', 'cannot: ' + (off ? 'the search let no message from ' + from + ' to ' + name + ' through' : name + ' is down'));
-        else if (timers.at(-1)?.[1] === '(option)') note(4, 'bad', 'cannot: ' + name + ' must choose first');
+        else if (timers.some(([, , , , isOption]) => isOption)) note(4, 'bad', 'cannot: ' + name + ' must choose first');
         else if (data.queued && senders.has(from)) note(4, 'bad', 'cannot: an earlier message from ' + from + ' must arrive first');
         senders.add(from);
       }
