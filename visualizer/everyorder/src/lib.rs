@@ -54,7 +54,7 @@ pub use check::Check;
 #[cfg(feature = "cli")]
 pub use cli::{installed::installed_main, program::main};
 pub use framework::testing::{
-    Action, Bound, Guidance, HistoryVariable, Lab, LabOption, LabOptions as Options, Links, Outcome,
+    Action, Bound, Guidance, HistoryVariable, Lab, LabOption, LabOptions as Options, Links, Outcome, Pace,
     Predicate, StepPredicate, System, View, Workload, predicate,
 };
 pub use framework::{

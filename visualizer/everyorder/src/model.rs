@@ -3,7 +3,8 @@
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::{
-    Action, Guidance, Links, Predicate, Requirements, Scenario, StepPredicate, System, SystemError, Workload,
+    Action, Guidance, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System, SystemError,
+    Workload,
 };
 use framework::{Address, Client, Drift, Node};
 
@@ -40,7 +41,7 @@ impl Model {
         workload: Workload<C::Command, C::Response>,
     ) -> Self {
         added(self.scenario.system.add_client(address, client, workload));
-        self
+        self.paced()
     }
 
     /// Adds a node of a library, with the host from [`Check::foreign`](crate::Check::foreign) or the default one.
@@ -85,6 +86,14 @@ impl Model {
     /// Adds a property of whole executions: linearizability, or an invariant of a [`HistoryVariable`](crate::HistoryVariable).
     pub fn monitor(mut self, monitor: Monitor) -> Self {
         self.scenario.monitors.push(monitor);
+        self.paced()
+    }
+
+    /// Linearizability depends on when commands are invoked, so with such a monitor each invocation is an event.
+    fn paced(mut self) -> Self {
+        if self.scenario.monitors.iter().any(|monitor| monitor.history().is_none()) {
+            self.scenario.system.set_pace(Pace::Lazy);
+        }
         self
     }
 
