@@ -2,18 +2,18 @@
 
 use std::slice;
 
-use framework::testing::Predicate;
+use framework::testing::{Predicate, guard};
 
-pub use crate::analysis::livelock::livelock;
-pub use crate::analysis::trap::can_always_finish_within;
 pub use crate::query::keep_going::{Findings, keep_going};
 pub use crate::strategy::exhaustive::{BreadthFirst, Searched};
 pub use crate::strategy::guided::{GUIDED_STEPS, Guided, guided};
 pub use crate::strategy::walk::{RandomDfs, random_dfs};
 
-use crate::analysis::trap::CanFinish;
+use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
+use crate::analysis::liveness::{self, Answer, Answers, Liveness, Questions};
+use crate::config::Config;
 use crate::model::state::State;
-use crate::results::Results;
+use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::peers::{Lost, Peers, Share};
@@ -75,4 +75,77 @@ pub fn can_always_finish(start: &State, settings: &Settings, goal: &Predicate) -
 /// Panics if `starts` is empty, or if its states belong to different systems.
 pub fn can_always_finish_from(starts: &[State], settings: &Settings, goal: &Predicate) -> CanFinish {
     can_always_finish_within(starts, settings, goal, u64::MAX)
+}
+
+/// As [`can_always_finish_from`], with a [limit on handler calls](crate::BreadthFirst::max_handler_calls).
+pub fn can_always_finish_within(
+    starts: &[State],
+    settings: &Settings,
+    goal: &Predicate,
+    max_handler_calls: u64,
+) -> CanFinish {
+    let settings = without_ends(settings);
+    let search = BreadthFirst::new(&settings).max_handler_calls(max_handler_calls).run(starts).results;
+    if !search.verdict.is_without_finding() {
+        return CanFinish { answer: FinishAnswer::preempted(&search.verdict), search };
+    }
+    let (results, mut answers) = ask(starts, &settings, Liveness::CanFinish(goal.clone()), max_handler_calls);
+    let answer = answers
+        .can_finish
+        .pop()
+        .map_or_else(|| FinishAnswer::preempted(&results.verdict), |(_, answer)| answer);
+    CanFinish { answer, search }
+}
+
+/// Looks for a fair run that never reaches the goal. Invariants are checked too, and the goals of the settings ignored.
+/// `docs/liveness.md` defines fairness.
+///
+/// | verdict | meaning |
+/// |---|---|
+/// | `Livelock`, `Stuck` | There is such a run. This is certain even if a limit cut the search. |
+/// | `Exhausted` | Every fair run reaches the goal. It is `GoalFound` if the goal holds at the start. |
+/// | `BudgetSpent` | Not decided. A prune that cuts a run before the goal counts as the limit on states. |
+pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results {
+    let (starts, settings) = (slice::from_ref(start), without_ends(settings));
+    let config = Config::new(&settings.clone().goal(goal.clone()), starts, &[]);
+    if guard::catch(|| config.goals[0].check(&start.view()).is_ok()) == Ok(true) {
+        return bfs(start, &config);
+    }
+    if config.ignored.liveness {
+        return bfs(start, &settings);
+    }
+    // Runs end where they reach the goal.
+    let mut until_goal = settings.clone();
+    until_goal.prunes.insert(0, config.goals[0].clone());
+    let mut safety = bfs(start, &until_goal);
+    safety.coverage.prunes.drain(..safety.coverage.prunes.len().min(1));
+    if !safety.verdict.is_without_finding() {
+        return safety;
+    }
+    let (results, answers) = ask(starts, &settings, Liveness::Eventually(goal.clone()), u64::MAX);
+    let verdict = match answers.of_runs.first() {
+        None => return results,
+        Some((_, Answer::Holds)) => return safety,
+        Some((_, Answer::Pruned(_))) if results.verdict == Verdict::Exhausted => {
+            Verdict::BudgetSpent(Budget::States)
+        }
+        Some(_) => results.verdict,
+    };
+    safety.coverage.exhausted = false;
+    Results { verdict, ..safety }
+}
+
+/// Returns the settings of a search that visits all states.
+fn without_ends(settings: &Settings) -> Settings {
+    Settings { goals: Vec::new(), stuck: None, explain_missed: false, symmetry: false, ..settings.clone() }
+}
+
+fn ask(
+    starts: &[State],
+    settings: &Settings,
+    property: Liveness,
+    max_handler_calls: u64,
+) -> (Results, Answers) {
+    let questions = Questions { stuck: None, properties: &[property], losses: None, max_handler_calls };
+    liveness::check(starts, &Config::new(settings, starts, &[]), questions)
 }

@@ -109,9 +109,9 @@ pub use query::{DEFAULT_STATES, Query, Strategy};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;
 
+pub use analysis::liveness::Liveness;
+pub use analysis::liveness::trap::{CanFinish, FinishAnswer, Probe, Trap};
 pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
-pub use analysis::temporal::Liveness;
-pub use analysis::trap::{CanFinish, FinishAnswer, Probe, Trap};
 pub use results::missed::{GoalPart, Held, Missed, NearMiss, Obstacles};
 
 pub use strategy::exhaustive::Reduction;

@@ -127,6 +127,11 @@ impl Verdict {
         !matches!(self, Self::Exhausted | Self::GoalFound { .. } | Self::BudgetSpent(_) | Self::Canceled)
     }
 
+    /// Returns whether the search came to its end or to a limit, and found nothing.
+    pub(crate) fn is_without_finding(&self) -> bool {
+        matches!(self, Self::Exhausted | Self::BudgetSpent(_))
+    }
+
     /// Returns whether two verdicts have the same finding: the same invariant, goal or handler with the same problem.
     /// The minimizer preserves this, not just any failure.
     pub fn is_same_finding(&self, other: &Self) -> bool {

@@ -56,6 +56,14 @@ impl Links {
         place == 0 || self.may_lose() || !self.keep_order()
     }
 
+    /// Whether the message at `place` of a sender's [outbox](super::Outbox) may vanish although no delivery shows it.
+    ///
+    /// A FIFO link drops it when a later one arrives. If that is an equal one, the event is the same as the arrival of the earlier. No
+    /// invariant of nodes can tell the difference, but a node that waits for both is stuck.
+    pub fn may_drop_unseen<M: PartialEq>(self, outbox: &[M], place: usize) -> bool {
+        self.keep_order() && self.may_lose() && outbox[place + 1..].contains(&outbox[place])
+    }
+
     /// The places of the messages that leave a link when the one at `place` arrives. All but that one are lost.
     pub const fn removed_by(self, place: usize) -> Range<usize> {
         match self {

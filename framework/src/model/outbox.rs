@@ -57,7 +57,8 @@ impl<R: Ord, M: Ord> Outbox<R, M> {
 
     /// Removes a delivered message, and on an ordered link those before it.
     ///
-    /// Of equal messages the first arrives. That misses no behavior: what a later copy would drop can still be dropped afterwards.
+    /// Of equal messages the first arrives. That misses no behavior of nodes: what a later copy would drop can still be dropped afterwards.
+    /// Liveness also needs [`Links::may_drop_unseen`].
     pub fn deliver(&mut self, links: Links, message: &(R, M)) {
         let Some((start, place)) = self.find(message) else { return };
         let removed = links.removed_by(place);

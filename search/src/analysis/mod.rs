@@ -1,7 +1,4 @@
-//! Questions about a whole state space, answered after a breadth-first search has stored it.
+//! Questions about a whole state space: liveness, and the causes of state explosion.
 
-pub(crate) mod livelock;
-pub(crate) mod predecessors;
+pub(crate) mod liveness;
 pub(crate) mod profile;
-pub(crate) mod temporal;
-pub(crate) mod trap;

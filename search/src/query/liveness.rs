@@ -1,123 +1,108 @@
-//! Runs the liveness checks of a query.
-//!
-//! Traps and livelocks are found in the visited set, which stores no edges. Lost messages and temporal properties need an explicit graph.
+//! Runs the liveness checks of a query, and adds their answers to its report.
 
-use framework::testing::Predicate;
+use framework::testing::Links;
 use trace::numbers::counted;
 
 use super::omission::Omission;
 use super::report::{QueryError, Report};
 use super::run::Run;
-use super::start::Search;
-use super::{Liveness, Query};
-use crate::analysis::livelock::livelock;
-use crate::analysis::temporal::{self, Checked};
-use crate::analysis::trap::{CanFinish, can_always_finish_within};
+use super::{Liveness, vacuity};
+use crate::analysis::liveness::trap::CanFinish;
+use crate::analysis::liveness::{self, Answer, Answers, Questions};
 use crate::results::{Results, Verdict};
-use crate::settings::Settings;
 
 impl Run<'_> {
-    pub(super) fn check_liveness(&self, report: &mut Report) -> Result<(), QueryError> {
-        self.check_each(report);
+    /// Checks the liveness properties, and deadlock where the main search cannot decide it.
+    pub(super) fn check_liveness(&self, report: &mut Report, links: Links) -> Result<(), QueryError> {
+        let query = self.query;
+        // The main search loses no message, not even one that a FIFO link drops unseen, and takes an excluded step for progress.
+        let may_miss_deadlock =
+            query.losses.is_some() || links == Links::Fifo || !query.assumptions.is_empty();
+        let mut stuck =
+            self.settings.stuck.as_deref().filter(|_| may_miss_deadlock && !query.strategy.samples());
+        let mut properties = query.liveness.clone();
+        if !report.missed_goals.is_empty() {
+            // That no state satisfies a goal says more than a run that misses it.
+            stuck = None;
+            properties.retain(|property| matches!(property, Liveness::CanFinish(_)));
+        }
+        if !report.results.verdict.is_without_finding() || stuck.is_none() && properties.is_empty() {
+            return Ok(());
+        }
+        let questions = Questions {
+            stuck,
+            properties: &properties,
+            losses: query.losses,
+            max_handler_calls: query.calls(),
+        };
+        let mut answers = Answers::default();
+        let mut vacuous = Vec::new();
+        let found = self.search(&self.settings, &mut Vec::new(), &mut |starts, config| {
+            let results;
+            (results, answers) = liveness::check(starts, &config, questions);
+            if results.verdict.is_without_finding() {
+                vacuous = vacuity::of_liveness(&properties, &starts[0]);
+            }
+            Ok(results)
+        })?;
+        if found.verdict.is_without_finding() {
+            report.omit(vacuous.into_iter().map(Omission::Vacuous));
+            self.add_answers(report, &found, answers);
+        } else {
+            report.results = found;
+        }
         Ok(())
     }
 
-    fn again(&self, settings: &Settings, search: Search<'_>) -> Results {
-        self.search(settings, &mut Vec::new(), &mut |starts, config| Ok(search(starts, &config)))
-            .expect("it has no files")
-    }
-
-    fn check_each(&self, report: &mut Report) {
-        if self.query.needs_graph() {
-            return self.check_graph(report);
-        }
-        for property in &self.query.liveness {
-            if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
-                return;
-            }
-            match property {
-                Liveness::CanFinish(goal) => self.find_trap(goal, report),
-                // That no state satisfies a goal says more than a run that misses it.
-                Liveness::Eventually(_) if !report.missed_goals.is_empty() => {}
-                Liveness::Eventually(goal) => self.find_livelock(goal, report),
-                Liveness::LeadsTo(..) | Liveness::EventuallyAlways(_) => unreachable!("they need the graph"),
-            }
-        }
-    }
-
-    /// Checks deadlocks and all liveness properties on one graph.
-    fn check_graph(&self, report: &mut Report) {
-        let Query { liveness, losses, .. } = self.query;
-        if !matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
-            || !report.missed_goals.is_empty()
-        {
-            return;
-        }
-        let mut answers = Vec::new();
-        let found = self.again(&self.settings, &mut |starts, _| {
-            let settings = &crate::config::Config::new(&self.settings, starts, &self.query.assumptions);
-            let Checked { results, can_finish, notes, vacuous } =
-                temporal::check(starts, settings, liveness, *losses);
-            answers = can_finish;
-            report.notes.extend(notes);
-            report.omissions.extend(vacuous.into_iter().map(Omission::Vacuous));
-            results
-        });
-        if !matches!(found.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_)) {
-            report.results = found;
-            return;
-        }
-        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: found.clone() });
-        report.can_finish = answers.into_iter().map(with_search).collect();
+    /// Adds the answers of a search without a counterexample.
+    fn add_answers(&self, report: &mut Report, found: &Results, answers: Answers) {
+        let Answers { deadlock, can_finish, of_runs, mut notes } = answers;
         let states = counted(found.stats.states, "state");
-        if found.verdict != Verdict::Exhausted {
-            report.notes.push(format!("liveness is not decided after {states}"));
+        let is_settled = deadlock.is_none()
+            && can_finish.is_empty()
+            && of_runs.iter().all(|(_, it)| matches!(it, Answer::Holds));
+        if found.verdict == Verdict::Exhausted {
+            let lost = self.query.losses.map(|lost| counted(lost.into(), "message"));
+            notes.extend(lost.map(|lost| format!("with up to {lost} lost, there are {states}")));
+        } else if !is_settled {
+            notes.push(format!("liveness is not decided after {states}"));
             if report.results.verdict == Verdict::Exhausted {
-                report.omissions.insert(0, Omission::States(found.stats.states));
+                report.omit([Omission::States(found.stats.states)]);
             }
-            report.results.verdict = found.verdict;
-            return;
+            // A limit that the query accepts must not replace one that it does not.
+            if self.query.is_enough(&report.results.verdict) {
+                report.results.verdict = found.verdict.clone();
+            }
         }
-        report.notes.extend(
-            losses.map(|lost| {
-                format!("with up to {} lost, there are {states}", counted(lost.into(), "message"))
-            }),
-        );
-        report.notes.extend(liveness.iter().filter_map(|property| match property {
-            Liveness::CanFinish(_) => None,
-            Liveness::Eventually(goal) => {
-                Some(format!("no livelock: every fair run reaches `{}`", goal.name()))
+        if let Some(Answer::Prevented(event)) = deadlock {
+            report.undecided.push(prevented("no event can change a state", &event));
+        }
+        for (property, answer) in of_runs {
+            let name = property.name();
+            match answer {
+                Answer::Holds if matches!(property, Liveness::Eventually(_)) => {
+                    notes.push(format!("no livelock: every fair run reaches `{name}`"));
+                }
+                Answer::Holds => notes.push(format!("holds in every fair run: {name}")),
+                Answer::Vacuous => report.omit([Omission::Vacuous(name)]),
+                Answer::Limited => {}
+                Answer::Pruned(_) if self.query.required.contains(&name) => report.omit([Omission::Unchecked(name)]),
+                Answer::Pruned(prune) => report.undecided.push(format!(
+                    "the prune `{prune}` cuts a run short that may still violate `{name}`; no fair run within the bound does"
+                )),
+                Answer::Prevented(event) => report.undecided.push(prevented(&format!("a run violates `{name}`"), &event)),
             }
-            _ => Some(format!("holds in every fair run: {}", property.name())),
-        }));
+        }
+        report.notes.append(&mut notes);
+        let search = Results { missed: None, ..report.results.clone() };
+        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: search.clone() });
+        report.can_finish = can_finish.into_iter().map(with_search).collect();
     }
+}
 
-    fn find_trap(&self, goal: &Predicate, report: &mut Report) {
-        let search = self.again(&self.settings, &mut |starts, settings| {
-            let found = can_always_finish_within(starts, settings, goal, self.query.calls());
-            report.can_finish.push((goal.name().to_owned(), found.clone()));
-            found.search
-        });
-        if search.verdict.is_failure() {
-            report.results = search;
-        }
-    }
-
-    fn find_livelock(&self, goal: &Predicate, report: &mut Report) {
-        // The main search has checked these, and the states of monitors would multiply those of the system.
-        let (invariants, step_invariants, monitors) = Default::default();
-        let settings = Settings { invariants, step_invariants, monitors, ..self.settings.clone() };
-        let found = self.again(&settings, &mut |starts, settings| livelock(&starts[0], settings, goal));
-        let goal = goal.name();
-        match found.verdict {
-            Verdict::Exhausted | Verdict::GoalFound { .. } => {
-                report.notes.push(format!("no livelock: every fair run reaches `{goal}`"));
-            }
-            Verdict::BudgetSpent(_) => {
-                report.notes.push(format!("whether every fair run reaches `{goal}` is not decided"));
-                report.results.verdict = found.verdict;
-            }
-            _ => report.results = found,
-        }
-    }
+/// Explains a finding that rests on an event which an assumption prevents.
+fn prevented(finding: &str, event: &str) -> String {
+    format!(
+        "{finding} because {event}. That is a bug if the environment guarantees the assumption; if it only bounds the search, make it a prune"
+    )
 }

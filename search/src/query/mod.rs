@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
-use crate::analysis::temporal::Liveness;
+use crate::analysis::liveness::Liveness;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::storage::peers::Peers;
@@ -122,6 +122,8 @@ pub struct Query {
     pub assumptions: Vec<Predicate>,
     /// The names of the required properties that this query cannot check.
     unchecked: Vec<String>,
+    /// The names of the other required properties. One that a prune leaves open is an omission too.
+    required: Vec<String>,
     /// Whether a skipped field, or a property that is vacuous or was not checked, prevents a pass.
     pub strict: bool,
 
@@ -167,19 +169,15 @@ impl Query {
         for property in
             leads_to.chain(requirements.eventually_always.iter().cloned().map(Liveness::EventuallyAlways))
         {
+            let name = property.name();
             self.liveness.push(property);
-            if self.validate().is_err() {
-                self.unchecked.extend(self.liveness.pop().as_ref().map(Liveness::name));
+            if self.validate().is_ok() {
+                self.required.push(name);
+            } else {
+                self.liveness.pop();
+                self.unchecked.push(name);
             }
         }
-    }
-
-    /// Returns whether liveness needs an explicit graph, and not only the visited states.
-    fn needs_graph(&self) -> bool {
-        let is_simple =
-            |property: &Liveness| matches!(property, Liveness::CanFinish(_) | Liveness::Eventually(_));
-        let has_assumptions = !self.assumptions.is_empty() && !self.liveness.is_empty();
-        self.losses.is_some() || has_assumptions || !self.liveness.iter().all(is_simple)
     }
 
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.

@@ -92,7 +92,10 @@ impl fmt::Display for Omission {
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
             Self::IdleClients => f.write_str("events of a client between its commands"),
             Self::Unchecked(name) => {
-                write!(f, "the property `{name}`, which needs a plain breadth-first search without prunes")
+                write!(
+                    f,
+                    "the property `{name}`, which needs a plain breadth-first search that no prune cuts short"
+                )
             }
         }
     }

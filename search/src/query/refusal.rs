@@ -97,7 +97,7 @@ impl Query {
     ///
     /// When two of them conflict.
     pub fn validate(&self) -> Result<(), Refusal> {
-        use Feature::{Checkpoint, KeepGoing, Livelock, Processes, Reduce, Symmetry, UntilGoal};
+        use Feature::{Checkpoint, KeepGoing, Processes, Reduce, Symmetry, UntilGoal};
         let strategy = Feature::Strategy(self.strategy);
         let refuse = |features: &[Feature], needs, conflicts: &[Feature]| {
             let used = |features: &[Feature]| features.iter().copied().find(|feature| self.uses(*feature));
@@ -125,11 +125,6 @@ impl Query {
         }
         refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
         refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
-        refuse(
-            &[Livelock, Feature::LeadsTo, Feature::EventuallyAlways],
-            "runs that no bound cuts short",
-            &[Feature::Prune],
-        )?;
         refuse(&[Checkpoint], "a single process", &[Processes])?;
         refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
         let single = [&[UntilGoal], &liveness[..], &[Checkpoint, Processes]].concat();

@@ -8,7 +8,7 @@ use trace::file::{Finding, Origin};
 use super::Query;
 use super::omission::Omission;
 use super::refusal::Refusal;
-use crate::analysis::trap::{CanFinish, FinishAnswer};
+use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
 use crate::model::order;
 use crate::model::state::State;

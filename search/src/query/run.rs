@@ -1,13 +1,13 @@
 //! Runs a query: the main search, then a search for each goal, then the liveness checks.
 
-use framework::testing::guard;
+use framework::testing::{Links, guard};
 use trace::numbers::counted;
 
 use super::omission::Omission;
 use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
 use super::{DEFAULT_STATES, Query, Strategy, keep_going, omission, vacuity};
-use crate::analysis::trap::{CanFinish, FinishAnswer};
+use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::config::{Config, Ignored};
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
@@ -41,13 +41,13 @@ impl Query {
             settings.max_states = Some(DEFAULT_STATES);
         }
         let run = Run { query: self, start, settings };
-        let mut report = run.main_search()?;
+        let (mut report, links) = run.main_search()?;
         if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
             report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
         }
         if report.earlier.is_empty() {
             run.reach_goals(&mut report)?;
-            run.check_liveness(&mut report)?;
+            run.check_liveness(&mut report, links)?;
         }
         report.conclusion = self.conclude(&report);
         if report.conclusion == Conclusion::Failed {
@@ -176,17 +176,20 @@ pub(super) struct Run<'a> {
 }
 
 impl Run<'_> {
-    fn main_search(&self) -> Result<Report, QueryError> {
+    /// Also returns the links of the system.
+    fn main_search(&self) -> Result<(Report, Links), QueryError> {
         let query = self.query;
         let mut notes = Vec::new();
         let mut details = Details::default();
         let mut vacuous = Vec::new();
         let mut idle_clients = None;
+        let mut links = Links::default();
         let mut once = |settings: &Settings, ignored: &Ignored| {
             self.search(settings, &mut notes, &mut |starts, config| {
                 if let Some(results) = query.objection(starts, &config) {
                     return Ok(results);
                 }
+                links = starts[0].links();
                 let config = Config { ignored: ignored.clone(), ..config };
                 let results;
                 (results, details) = query.search(starts, &config, query.disk.as_ref())?;
@@ -217,7 +220,7 @@ impl Run<'_> {
             notes,
         };
         report.omit(vacuous.into_iter().map(Omission::Vacuous).chain(idle_clients));
-        Ok(report)
+        Ok((report, links))
     }
 
     /// Searches for each goal, within the limits of the main search.

@@ -7,7 +7,7 @@ use trace::text::one_line;
 
 use super::omission::Omission;
 use super::report::{Conclusion, Report};
-use crate::analysis::trap::FinishAnswer;
+use crate::analysis::liveness::trap::FinishAnswer;
 use crate::results::{Stats, Verdict};
 
 /// The most events that are listed on the way into a trap.

@@ -4,8 +4,10 @@
 //! evaluation decides this, however small the search. That does not hold for a step invariant that looks at the event first, so
 //! only those of one node are judged.
 
-use framework::testing::{Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
+use framework::linearizability::Monitor;
+use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
 
+use super::Liveness;
 use crate::model::state::State;
 use crate::model::state::all_up::AllUp;
 use crate::settings::Settings;
@@ -20,13 +22,25 @@ pub(super) fn of_safety(settings: &Settings, start: &State) -> Vec<String> {
         };
         invariant.is_of_node() && start.addresses().iter().copied().all(at)
     });
-    let nodes = || start.locals.iter().map(|local| local.node.as_ref());
-    let monitors = settings.monitors.iter().filter(|monitor| match monitor.history() {
-        Some(history) => history.is_foreign_to(&Vec::from_iter(nodes())),
-        None => !nodes().filter_map(|node| node.as_worker()).any(|worker| monitor.observes(worker)),
-    });
+    let monitors = settings.monitors.iter().filter(|monitor| sees_nothing(monitor, start));
     let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
-    names.chain(monitors.map(|monitor| monitor.name())).map(str::to_owned).collect()
+    names.chain(monitors.map(Monitor::name)).map(str::to_owned).collect()
+}
+
+/// Returns the names of such liveness properties.
+pub(super) fn of_liveness(properties: &[Liveness], start: &State) -> Vec<String> {
+    let is_vacuous = |property: &&Liveness| {
+        applies_to_nothing(property.goal(), start) || property.histories().any(|it| sees_nothing(it, start))
+    };
+    properties.iter().filter(is_vacuous).map(Liveness::name).collect()
+}
+
+fn sees_nothing(monitor: &Monitor, start: &State) -> bool {
+    let nodes: Vec<&dyn AnyNode> = start.locals.iter().map(|local| local.node.as_ref()).collect();
+    match monitor.history() {
+        Some(history) => history.is_foreign_to(&nodes),
+        None => !nodes.iter().filter_map(|node| node.as_worker()).any(|worker| monitor.observes(worker)),
+    }
 }
 
 /// Returns whether a predicate is such a property, or a conjunction with such a part of every node.

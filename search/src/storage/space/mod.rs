@@ -11,6 +11,7 @@
 
 mod audit;
 mod components;
+mod fairness;
 mod messages;
 mod monitors;
 mod outboxes;

@@ -25,6 +25,15 @@ impl Space {
     pub(super) fn for_each_untimed_step(
         &self,
         ids: &[ComponentId],
+        visit: impl FnMut(usize, EventId, Option<ComponentId>) -> bool,
+    ) -> bool {
+        self.for_each_untimed_event::<false>(ids, visit)
+    }
+
+    /// The same, with the events that change nothing if `ALL` is set.
+    pub(super) fn for_each_untimed_event<const ALL: bool>(
+        &self,
+        ids: &[ComponentId],
         mut visit: impl FnMut(usize, EventId, Option<ComponentId>) -> bool,
     ) -> bool {
         let record = |i: usize| self.nodes[i].components.record(&self.layouts[i], ids[i]);
@@ -35,13 +44,14 @@ impl Space {
                     Some(_) => self.deliverable(ids, i, source.first),
                     None => record(source.sender)[source.set],
                 };
-                let mut enabled = possible & !own[source.no_op];
+                let mut enabled = if ALL { possible } else { possible & !own[source.no_op] };
                 enabled &= self.within_budget(source.faults, ids);
                 while enabled != 0 {
                     let event = source.first.plus(enabled.trailing_zeros() as usize);
                     enabled &= enabled - 1;
                     let successor = self.nodes[i].components.successor(&self.layouts[i], ids[i], event);
-                    let is_idle = !self.sees_all
+                    let is_idle = !ALL
+                        && !self.sees_all
                         && successor == Some(ids[i])
                         && self.restores_outbox(ids, i, event)
                         && !self.moves_deadline(i, ids[i], event);
@@ -124,16 +134,5 @@ impl Space {
                         || opens_choice(node, event, next)
                 }) && deadlock::is_idle(&self.to_state(ids, system, &[]), &self.delivery)
             })
-    }
-
-    /// Returns whether an event is a crash in the handler of an event whose outcome for a component is known, or of one
-    /// that no crash can interrupt.
-    pub(crate) fn interrupts_known_event(&self, node: usize, id: ComponentId, event: EventId) -> bool {
-        let (layer, base) = self.layer_of(event);
-        let layout = &self.layouts[node];
-        let record = self.nodes[node].components.record(layout, id);
-        let (word, bit) = (base.bit() / 64, 1_u64 << (base.bit() % 64));
-        let (no_op, known) = (layout.no_op(base.group()), layout.known(base.group()));
-        layer > 0 && (self.is_crash(base) || (record[no_op + word] | record[known + word]) & bit != 0)
     }
 }

@@ -205,18 +205,4 @@ impl Space {
             zones.after.insert((before, timing), after);
         }
     }
-
-    /// Returns the events that only an overdue lease rules out, except crashes and losses. Fairness counts them as enabled: a node that
-    /// is paused whenever their turn comes does not run fairly.
-    pub(crate) fn postponed(&self, ids: &[ComponentId]) -> Vec<(usize, EventId)> {
-        let mut postponed = Vec::new();
-        if self.is_timed() {
-            self.for_each_untimed_step(ids, |node, event, _| {
-                let is_fair = !self.crashes(event) && !self.loses_messages(ids, node, event);
-                postponed.extend((is_fair && !self.is_timely(ids, node, event)).then_some((node, event)));
-                true
-            });
-        }
-        postponed
-    }
 }

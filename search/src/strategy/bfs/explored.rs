@@ -7,8 +7,8 @@ use framework::testing::Event;
 use crate::model::state::State;
 use crate::results::Trace;
 use crate::storage::failure::{Fallible, IN_MEMORY};
-use crate::storage::space::{ComponentId, EventId};
-use crate::storage::visited::{SHARDS, StateIndex, shard_of_hash, state_index};
+use crate::storage::space::ComponentId;
+use crate::storage::visited::{SHARDS, StateIndex, state_index};
 use crate::strategy::bfs::Bfs;
 
 /// A visited state.
@@ -51,34 +51,7 @@ impl Bfs<'_> {
         Ok(())
     }
 
-    /// Returns the state after a step, if it was visited. `after` is room for its components.
-    pub(crate) fn state_after(
-        &self,
-        ids: &[ComponentId],
-        node: usize,
-        event: EventId,
-        successor: ComponentId,
-        after: &mut Vec<ComponentId>,
-    ) -> Option<StateIndex> {
-        let space = &self.engine.space;
-        after.clear();
-        after.extend_from_slice(ids);
-        // A step that some monitor has not seen is one that the search did not take.
-        if !space.advance(after, node, event, successor) {
-            return None;
-        }
-        let hash = space.hash_of(after);
-        let shard = shard_of_hash(hash);
-        let state = state_index(shard, self.storage.shards[shard].find(hash, after)?);
-        self.storage.cut_off.binary_search(&state).is_err().then_some(state)
-    }
-
     /// Returns the way by which the search found a state, and the whole state.
-    pub(crate) fn way_to(&self, state: StateIndex, starts: &[State]) -> (Trace, State) {
-        self.try_way_to(state, starts).expect(IN_MEMORY)
-    }
-
-    /// Does the same for states that may be on disk or in other processes.
     pub(crate) fn try_way_to(&self, state: StateIndex, starts: &[State]) -> Fallible<(Trace, State)> {
         let path = self.path(state)?;
         let events: Vec<Event> =
@@ -88,19 +61,6 @@ impl Bfs<'_> {
     }
 
     /// Calls `work` for every shard, on all threads, each with its own `T`. Returns every `T`.
-    pub(crate) fn for_each_shard<T: Send>(
-        &self,
-        make: impl Fn() -> T + Sync,
-        work: impl Fn(&mut T, usize) + Sync,
-    ) -> Vec<T> {
-        let work = |own: &mut T, shard| {
-            work(own, shard);
-            Ok(())
-        };
-        self.try_for_each_shard(make, work).expect(IN_MEMORY)
-    }
-
-    /// Does the same with work that may fail.
     pub(crate) fn try_for_each_shard<T: Send>(
         &self,
         make: impl Fn() -> T + Sync,

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use framework::testing::Predicate;
 
-use super::Probe;
+use super::trap::Probe;
 use crate::config::Config;
 use crate::model::pool::Running;
 use crate::model::state::State;
@@ -18,10 +18,11 @@ use crate::strategy::walk::walker::{Stop, Walker};
 use crate::strategy::walk::{Search, lock, prepare};
 
 /// Continues from each of the states until the goal holds, for at most `events_max` events.
-pub(super) fn probe(states: &[State], settings: &Settings, goal: &Predicate, events_max: usize) -> Probe {
-    let Settings { handler_time, cancel, supervision, max_memory, .. } = settings.clone();
+pub(super) fn probe(states: &[State], config: &Config, goal: &Predicate, events_max: usize) -> Probe {
+    let Settings { handler_time, cancel, supervision, max_memory, .. } = Settings::clone(config);
     let settings = Settings { handler_time, cancel, supervision, max_memory, ..Settings::default() };
-    let settings = Config::new(&settings.goal(goal.clone()).restarts(u16::MAX).threads(1), states, &[]);
+    let settings =
+        Config::new(&settings.goal(goal.clone()).restarts(u16::MAX).threads(1), states, &config.assumptions);
     let mut probe = Probe { sampled: states.len(), reached: 0, at_rest: 0, events_max };
     for (state, seed) in states.iter().zip(0..) {
         let Ok((plan, start)) = prepare(state, &settings, seed) else { continue };

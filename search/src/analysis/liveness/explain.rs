@@ -1,0 +1,85 @@
+//! Turns paths of the graph into traces and reasons.
+
+use framework::testing::{Envelope, Outcome, View, guard};
+
+use super::graph::{Graph, events};
+use super::steps::Move;
+use crate::model::state::State;
+use crate::results::Trace;
+
+/// The most events that are listed on the way to an event that an assumption prevents.
+const EVENTS_MAX: usize = 15;
+
+impl Graph<'_> {
+    /// Returns the trace of some moves from one of `starts`, and its losses in words.
+    pub(super) fn trace(
+        &self,
+        starts: &[State],
+        (start, moves): &(usize, Vec<Move>),
+    ) -> (Trace, Vec<String>) {
+        let start = &starts[*start];
+        let text = |Envelope { from, to, message }: &Envelope| {
+            format!("{} from {from} to {to}", printed(&|| format!("{message:?}")))
+        };
+        let before = usize::from(start.crashes_in_init());
+        let describe = |(place, part): (usize, &Move)| match (part, before + events(&moves[..place]).len()) {
+            (Move::Event(_), _) => None,
+            (Move::Lose(envelope), 0) => Some(format!("{} is lost at the start", text(envelope))),
+            (Move::Lose(envelope), event) => Some(format!("{} is lost after event {event}", text(envelope))),
+            (Move::Unsend(envelope), event) => {
+                Some(format!("the crash at event {event} comes before {} is sent", text(envelope)))
+            }
+        };
+        let losses = moves.iter().enumerate().filter_map(describe).collect();
+        let events: Vec<_> =
+            events(moves).into_iter().map(|(node, event)| self.space().event(node, event)).collect();
+        (Trace { start: start.clone(), found_len: events.len(), events }.with_crashes_in_init(), losses)
+    }
+
+    /// Returns a shortest trace to a state, with its losses in words, and the whole state.
+    pub(super) fn way_to(&mut self, starts: &[State], state: u32) -> (Trace, Vec<String>, State) {
+        let moves = self.moves_to(state);
+        let (trace, losses) = self.trace(starts, &moves);
+        let whole = self.space().to_state(self.ids(state), &trace.start, &trace.events);
+        (trace, losses, whole)
+    }
+
+    /// Returns the reason why a state is not a goal, followed by remarks.
+    pub(super) fn outcome(
+        &self,
+        state: u32,
+        why: &dyn Fn(&View<'_>) -> Outcome,
+        remarks: Vec<String>,
+    ) -> Outcome {
+        let state = self.space().state_ref(self.ids(state));
+        let outcome = guard::catch(|| why(&View::new(&state))).unwrap_or_default();
+        let parts: Vec<String> = [outcome.reason().to_owned()]
+            .into_iter()
+            .chain(remarks)
+            .filter(|part| !part.is_empty())
+            .collect();
+        outcome.because(parts.join("; "))
+    }
+
+    /// Describes an event that an assumption prevents in a state, and the way there.
+    pub(super) fn prevention(&mut self, starts: &[State], state: u32) -> String {
+        let (trace, losses, _) = self.way_to(starts, state);
+        let edge = self.prevented(state).next().expect("the caller found one");
+        let (node, event) = self.place(edge);
+        let excluded = self.space().state_ref(self.ids(edge.to));
+        let assumption = self.stepper.engine.settings.excluding(&View::new(&excluded)).unwrap_or_default();
+        let event = printed(&|| self.space().event(node, event).to_string());
+        let first = trace.events.len().saturating_sub(EVENTS_MAX);
+        let listed = trace.events[first..].iter().map(|event| printed(&|| event.to_string()));
+        let earlier = (first > 0).then(|| format!("{first} earlier events"));
+        let way: Vec<String> = earlier.into_iter().chain(listed).chain(losses).collect();
+        let when =
+            if way.is_empty() { "at the start".to_owned() } else { format!("after: {}", way.join("; ")) };
+        format!("the assumption `{assumption}` rules out that {event} {when}")
+    }
+}
+
+/// Returns a text that has values of the user's types in it, whose `Debug` may panic.
+pub(super) fn printed(text: &dyn Fn() -> String) -> String {
+    guard::catch(text).unwrap_or_else(|_| "(a value that cannot be printed)".to_owned())
+}

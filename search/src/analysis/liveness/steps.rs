@@ -1,0 +1,392 @@
+//! The steps of a state when messages can be lost. A handler is one step, together with all its choices.
+
+use std::rc::Rc;
+
+use ahash::AHashMap;
+use framework::Address;
+use framework::model::{Input, Links, Sent, Transition, guard};
+use framework::testing::{Envelope, Event, Local, PendingTimer, Source};
+
+use crate::model::state::State;
+use crate::storage::peers::Peers;
+use crate::storage::space::{ComponentId, EventId, Fault, LocalId, Miss};
+use crate::strategy::engine::Engine;
+
+/// The greatest number of choices in one handler. It may choose forever.
+const CHOICES_MAX: usize = 64;
+
+/// An event with its node.
+pub(super) type Place = (usize, EventId);
+
+/// An event with the local at which it happens.
+pub(super) type Call = (Place, LocalId);
+
+/// A part of a step.
+#[derive(Clone)]
+pub(super) enum Move {
+    Event(Call),
+    /// The network loses a message.
+    Lose(Rc<Envelope>),
+    /// The crash came before this message was sent.
+    Unsend(Rc<Envelope>),
+}
+
+/// A state, and the moves that led there.
+#[derive(Clone, Copy)]
+pub(super) struct Step<'a> {
+    /// The words of the engine, then the number of lost messages.
+    pub(super) to: &'a [ComponentId],
+    pub(super) moves: &'a [Move],
+    /// The event that fairness demands; `None` if the step has a crash or a loss.
+    pub(super) fair: Option<Place>,
+}
+
+/// A list of steps, whose memory is reused from one state to the next.
+#[derive(Default)]
+pub(super) struct Steps {
+    words: Vec<ComponentId>,
+    moves: Vec<Move>,
+    /// For each step its event, and where its words and its moves end.
+    ends: Vec<(Option<Place>, usize, usize)>,
+}
+
+impl Steps {
+    fn push(&mut self, Step { to, moves, fair }: Step<'_>) {
+        self.words.extend_from_slice(to);
+        self.moves.extend_from_slice(moves);
+        self.ends.push((fair, self.words.len(), self.moves.len()));
+    }
+
+    fn clear(&mut self) {
+        self.words.clear();
+        self.moves.clear();
+        self.ends.clear();
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = Step<'_>> {
+        self.ends.iter().scan((0, 0), |begin, &(fair, words, moves)| {
+            let (first_word, first_move) = std::mem::replace(begin, (words, moves));
+            Some(Step { to: &self.words[first_word..words], moves: &self.moves[first_move..moves], fair })
+        })
+    }
+}
+
+/// The reason why the steps of a state are unknown.
+pub(super) enum Halt {
+    /// A handler failed after these moves.
+    Fault(Fault, Vec<Move>),
+    /// The fold of a history variable failed at the last of these moves: its name, and the reason.
+    History((String, String), Vec<Move>),
+    /// A handler chooses too often.
+    Endless,
+}
+
+/// The effects of a handler that the engine's tables do not have, because they need not change a state.
+#[derive(Default)]
+pub(super) struct Effects {
+    /// In order.
+    pub(super) sent: Vec<Envelope>,
+    /// See [`framework::model::Applied::sent_before_write`].
+    sent_before_write: usize,
+    /// The pending timers that it cancelled or reset.
+    pub(super) cancelled: Vec<PendingTimer>,
+}
+
+impl Effects {
+    /// Runs a handler again that the engine has checked.
+    fn of(local: &Local, from: Address, transition: Transition<'_>) -> Self {
+        let Ok(Ok(applied)) = guard::catch(|| local.clone().apply(from, transition)) else {
+            return Self::default();
+        };
+        let cancelled =
+            local.timers.timers().iter().filter(|pending| applied.cancelled.contains(&pending.timer));
+        Self {
+            cancelled: cancelled.cloned().collect(),
+            sent: applied.sent.into_iter().map(|(to, message)| Envelope { from, to, message }).collect(),
+            sent_before_write: applied.sent_before_write,
+        }
+    }
+}
+
+/// A message in flight.
+struct Loss {
+    envelope: Rc<Envelope>,
+    /// The word that has its sender's messages, without this one.
+    word: ComponentId,
+    /// Whether its link may drop it although nothing is lost by a fault.
+    is_free: bool,
+}
+
+/// Computes steps from the engine's tables, and extends those as needed.
+pub(super) struct Stepper<'s> {
+    pub(super) engine: Engine<'s>,
+    start: &'s State,
+    /// See [`Query::losses`](crate::Query::losses).
+    budget: Option<u16>,
+    losses: AHashMap<(usize, ComponentId), Rc<[Loss]>>,
+    effects: AHashMap<Call, Rc<Effects>>,
+    /// The approximate size of both caches.
+    pub(super) bytes: usize,
+    /// The moves of the step that is being computed.
+    moves: Vec<Move>,
+}
+
+impl<'s> Stepper<'s> {
+    pub(super) fn new(engine: Engine<'s>, start: &'s State, budget: Option<u16>) -> Self {
+        let (losses, effects) = Default::default();
+        Self { engine, start, budget, losses, effects, bytes: 0, moves: Vec::new() }
+    }
+
+    /// Returns the states after all open choices of a start, and after crashes between the sends of an `init`.
+    pub(super) fn roots(&mut self, number: usize, start: &State) -> Result<Steps, Halt> {
+        let mut roots = Steps::default();
+        roots.push(Step { to: &[&self.engine.starts[number][..], &[0]].concat(), moves: &[], fair: None });
+        let crashes = if start.is_starting() { start.history() } else { Vec::new() };
+        for (node, &address) in start.addresses().iter().enumerate() {
+            let crash = crashes.iter().find(|crash| crash.node() == address);
+            for root in std::mem::take(&mut roots).iter() {
+                self.moves = root.moves.to_vec();
+                if self.local(root.to, node).is_choosing() {
+                    self.choose(root.to, node, None, &mut roots)?;
+                    continue;
+                }
+                roots.push(root);
+                let may_crash =
+                    start.is_starting() && start.local(node).up && self.may_interrupt(root.to, node);
+                if may_crash || crash.is_some() && self.budget.is_some() {
+                    let init = crash.map_or(Transition::Handle(Input::Init), Event::transition);
+                    let effects = Effects::of(&start.local(node).unstarted(), address, init);
+                    self.interrupt(&[], root.to, node, &effects, &mut roots)?;
+                }
+            }
+        }
+        Ok(roots)
+    }
+
+    /// Replaces `steps` by those of a state in which no choice is open. They leave out most events that change nothing.
+    pub(super) fn steps(&mut self, words: &[ComponentId], steps: &mut Steps) -> Result<(), Halt> {
+        steps.clear();
+        self.moves.clear();
+        let mut next = words.to_vec();
+        for (place, successor) in self.events(words)? {
+            let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
+            self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
+        }
+        let lost = words.len() - 1;
+        let may_lose = words[lost] < self.budget.unwrap_or(0).into();
+        if !may_lose && self.engine.space.links != Links::Fifo {
+            return Ok(());
+        }
+        for node in 0..self.engine.space.len() {
+            for loss in self.losses_at(words, node).iter().filter(|loss| may_lose || loss.is_free) {
+                next.copy_from_slice(words);
+                next[self.network_word(node)] = loss.word;
+                next[lost] += u32::from(!loss.is_free);
+                steps.push(Step { to: &next, moves: &[Move::Lose(Rc::clone(&loss.envelope))], fair: None });
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the handlers that some states need, all at once. An error has the place of the state in which one fails.
+    pub(super) fn learn<'w>(
+        &mut self,
+        states: impl Iterator<Item = &'w [ComponentId]>,
+    ) -> Result<(), (Fault, usize)> {
+        let mut misses = Vec::new();
+        for (place, ids) in states.enumerate() {
+            self.engine.space.for_each_step(ids, |node, event, successor| {
+                let miss = Miss { node: node as u32, component: ids[node], event };
+                misses.extend(successor.is_none().then_some((miss, place)));
+                true
+            });
+        }
+        if misses.is_empty() {
+            return Ok(());
+        }
+        misses.sort_unstable();
+        misses.dedup_by_key(|(miss, _)| *miss);
+        let (misses, places): (Vec<Miss>, Vec<usize>) = misses.into_iter().unzip();
+        // What is left is computed when its state is expanded.
+        let batch = self.engine.next_batch(&mut &misses[..]).unwrap_or_default();
+        let faults = self.engine.resolve(batch, Peers::none()).expect("there are no peers to lose");
+        let Some(fault) = faults.into_iter().next() else { return Ok(()) };
+        let place = places[misses.partition_point(|miss| *miss < fault.miss)];
+        Err((fault, place))
+    }
+
+    /// Returns the events that may change a state, with the component after each.
+    fn events(&mut self, at: &[ComponentId]) -> Result<Vec<(Place, ComponentId)>, Halt> {
+        loop {
+            let mut events = Vec::with_capacity(32);
+            let is_known = self.engine.space.for_each_step(at, |node, event, successor| {
+                events.extend(successor.map(|successor| ((node, event), successor)));
+                successor.is_some()
+            });
+            if is_known {
+                return Ok(events);
+            }
+            self.learn([at].into_iter()).map_err(|(fault, _)| Halt::Fault(fault, self.moves.clone()))?;
+        }
+    }
+
+    /// Makes `next` the state after one event, and notes the move.
+    fn advance(
+        &mut self,
+        (from, next): (&[ComponentId], &mut [ComponentId]),
+        ((node, event), successor): (Place, ComponentId),
+    ) -> Result<(), Halt> {
+        self.moves.push(Move::Event(((node, event), self.engine.space.local_of(node, from[node]))));
+        loop {
+            next.copy_from_slice(from);
+            if self.engine.space.advance(next, node, event, successor) {
+                return Ok(());
+            }
+            let learned = self.engine.learn_step(from, node, event, successor);
+            learned.map_err(|fault| Halt::History(fault, self.moves.clone()))?;
+        }
+    }
+
+    /// Adds every way in which the handler of an event ends.
+    fn take(
+        &mut self,
+        (from, next): (&[ComponentId], &mut [ComponentId]),
+        step: (Place, ComponentId),
+        fair: Option<Place>,
+        steps: &mut Steps,
+    ) -> Result<(), Halt> {
+        let (place @ (node, event), _) = step;
+        let depth = self.moves.len();
+        self.advance((from, next), step)?;
+        if self.engine.space.has_choices() && self.local(next, node).is_choosing() {
+            self.choose(next, node, fair, steps)?;
+        } else {
+            let fair = fair.filter(|_| !self.engine.space.crashes(event));
+            steps.push(Step { to: next, moves: &self.moves, fair });
+            if self.may_interrupt(from, node) {
+                let effects = self.effects((place, self.engine.space.local_of(node, from[node])));
+                let before = self.losses_at(from, node);
+                self.interrupt(&before, next, node, &effects, steps)?;
+            }
+        }
+        self.moves.truncate(depth);
+        Ok(())
+    }
+
+    /// Continues a handler with each of its options.
+    fn choose(
+        &mut self,
+        at: &[ComponentId],
+        node: usize,
+        fair: Option<Place>,
+        steps: &mut Steps,
+    ) -> Result<(), Halt> {
+        let is_own = |part: &&Move| matches!(part, Move::Event(((of, _), _)) if *of == node);
+        if self.moves.iter().filter(is_own).count() > CHOICES_MAX {
+            return Err(Halt::Endless);
+        }
+        // A crash at an open choice equals one before the handler, and only `init` has no state before it.
+        let may_crash = self.engine.space.state_ref(at).is_initializing(node);
+        let mut next = at.to_vec();
+        for step @ ((of, event), _) in self.events(at)? {
+            if of == node && (may_crash || !self.engine.space.is_crash(event)) {
+                self.take((at, &mut next), step, fair, steps)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn may_interrupt(&self, ids: &[ComponentId], node: usize) -> bool {
+        self.budget.is_some() && self.engine.space.has_crash_left(ids, node)
+    }
+
+    /// Adds the crashes between the sends that end a handler. Each is the whole handler, then a crash, and then its last messages
+    /// are taken back. The engine itself tries the crashes before a write. `before` is what the node had in flight.
+    fn interrupt(
+        &mut self,
+        before: &[Loss],
+        after: &[ComponentId],
+        node: usize,
+        Effects { sent, sent_before_write, .. }: &Effects,
+        steps: &mut Steps,
+    ) -> Result<(), Halt> {
+        if sent.len() == *sent_before_write {
+            return Ok(());
+        }
+        let depth = self.moves.len();
+        let mut at = after.to_vec();
+        if self.local(after, node).up {
+            let events = self.events(after)?;
+            let is_crash = |((of, event), _): &(Place, _)| *of == node && self.engine.space.is_crash(*event);
+            let Some(crash) = events.into_iter().find(is_crash) else { return Ok(()) };
+            self.advance((after, &mut at), crash)?;
+        }
+        for (number, message) in sent.iter().enumerate().skip(*sent_before_write).rev() {
+            let is_it = |loss: &&Loss| *loss.envelope == *message;
+            let was_sent = sent[..number].contains(message) || before.iter().any(|loss| is_it(&loss));
+            if let Some(loss) = self.losses_at(&at, node).iter().rfind(is_it) {
+                if !was_sent || self.engine.space.links.consume() {
+                    at[self.network_word(node)] = loss.word;
+                }
+                self.moves.push(Move::Unsend(Rc::clone(&loss.envelope)));
+                steps.push(Step { to: &at, moves: &self.moves, fair: None });
+            }
+        }
+        self.moves.truncate(depth);
+        Ok(())
+    }
+
+    /// Returns the effects of the event that ends a handler.
+    pub(super) fn effects(&mut self, call @ ((node, event), local): Call) -> Rc<Effects> {
+        let space = &self.engine.space;
+        Rc::clone(self.effects.entry(call).or_insert_with(|| {
+            let event = space.event(node, event);
+            let effects = Effects::of(
+                &space.nodes[node].locals[local as usize].local,
+                event.node(),
+                event.transition(),
+            );
+            self.bytes += 160 + 120 * (effects.sent.len() + effects.cancelled.len());
+            Rc::new(effects)
+        }))
+    }
+
+    /// Returns the place of the word that has a node's messages.
+    fn network_word(&self, node: usize) -> usize {
+        let space = &self.engine.space;
+        if space.links.consume() { space.outbox_word(node) } else { node }
+    }
+
+    /// Returns the messages in flight from a node.
+    fn losses_at(&mut self, ids: &[ComponentId], node: usize) -> Rc<[Loss]> {
+        let word = self.network_word(node);
+        if let Some(known) = self.losses.get(&(node, ids[word])) {
+            return Rc::clone(known);
+        }
+        let state = self.engine.space.to_state(ids, self.start, &[]);
+        let in_flight: Vec<Sent> = state.in_flight(node).cloned().collect();
+        let lose = |(place, (to, message)): (usize, &Sent)| {
+            let mut sent = vec![Vec::new(); state.locals.len()];
+            sent[node] = [&in_flight[..place], &in_flight[place + 1..]].concat();
+            let after = self.engine.space.intern(&state.assemble(state.locals.clone(), sent, &[]));
+            Loss {
+                envelope: Rc::new(Envelope {
+                    from: state.addresses[node],
+                    to: *to,
+                    message: message.clone(),
+                }),
+                word: after.expect("these nodes were encoded before")[word],
+                is_free: state.links().may_drop_unseen(&in_flight, place),
+            }
+        };
+        let losses: Rc<[Loss]> = in_flight.iter().enumerate().map(lose).collect();
+        self.bytes += 80 + 100 * losses.len();
+        self.losses.insert((node, ids[word]), Rc::clone(&losses));
+        losses
+    }
+
+    pub(super) fn local(&self, ids: &[ComponentId], node: usize) -> &Local {
+        let space = &self.engine.space;
+        &space.nodes[node].locals[space.local_of(node, ids[node]) as usize].local
+    }
+}

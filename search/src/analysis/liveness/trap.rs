@@ -1,0 +1,152 @@
+//! Decides whether the goal can be reached from every state, and if not, finds the event that lost it.
+
+use framework::testing::Predicate;
+
+use super::components::Components;
+use super::graph::{Graph, Status};
+use super::healed;
+use crate::model::order;
+use crate::model::state::State;
+use crate::results::{Budget, Results, Trace, Verdict};
+use crate::storage::visited::mix;
+use crate::strategy::engine::Ending;
+
+/// The greatest number of states from which a healed network is tried.
+const SAMPLES: usize = 64;
+
+/// The greatest number of events of one such run.
+const RUN_EVENTS: usize = 2_000;
+
+/// Whether a system can always still finish.
+#[derive(Clone, Debug)]
+pub struct CanFinish {
+    /// The answer.
+    pub answer: FinishAnswer,
+    /// The search that visited the states.
+    pub search: Results,
+}
+
+/// The answer to whether the goal can be reached from every state.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum FinishAnswer {
+    /// Yes: every state was visited, and the goal can be reached from each.
+    Always {
+        /// The number of states that satisfy the goal.
+        goal_states: u64,
+    },
+    /// No: there are states from which the goal cannot be reached any more.
+    Trap(Box<Trap>),
+    /// The search could not decide it.
+    NotDecided {
+        /// The reason.
+        reason: String,
+        /// The outcome of runs from the states at which a budget ended the search. This is evidence, not a proof.
+        probe: Option<Probe>,
+    },
+}
+
+/// States from which the goal cannot be reached any more.
+#[derive(Clone, Debug)]
+pub struct Trap {
+    /// The one with the least depth; of several, the first by content.
+    pub state: State,
+    /// The way there. Its last event is the one that loses the goal. It has no events if the goal is out of reach from
+    /// the start of the search.
+    pub trace: Trace,
+    /// The number of such states that were found.
+    pub traps: u64,
+    /// The number of them in which nothing can happen any more. From the others the system moves, but not towards the
+    /// goal.
+    pub at_rest: u64,
+    /// The number of states that satisfy the goal.
+    pub goal_states: u64,
+    /// Whether every state was visited, so that the numbers apply to the whole system.
+    pub exhausted: bool,
+}
+
+/// The outcome of runs with a healed network, from states at which the search had to stop.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Probe {
+    /// The number of states that were tried.
+    pub sampled: usize,
+    /// The number of them from which the goal was reached.
+    pub reached: usize,
+    /// The number of runs that ended because no event was left.
+    pub at_rest: usize,
+    /// The number of events after which a run was given up.
+    pub events_max: usize,
+}
+
+impl FinishAnswer {
+    /// Returns the answer of a search that ended with this verdict, before the question could be asked.
+    pub(crate) fn preempted(verdict: &Verdict) -> Self {
+        let reason = match verdict {
+            Verdict::BudgetSpent(Budget::Memory) => {
+                "the states and their steps need more than the memory limit allows; give a higher limit, or a smaller system".to_owned()
+            }
+            verdict => format!("the search ended with something else: {verdict}"),
+        };
+        Self::NotDecided { reason, probe: None }
+    }
+}
+
+impl Graph<'_> {
+    /// Decides whether a goal is reachable from every state. Also returns the losses on the way into a trap, in words.
+    pub(super) fn can_finish(
+        &mut self,
+        starts: &[State],
+        goal: &Predicate,
+    ) -> Result<(FinishAnswer, Vec<String>), Ending> {
+        let mut finishes = self.truth(goal)?;
+        let goal_states = finishes.iter().filter(|holds| **holds).count() as u64;
+        let is_hidden = |state: &u32| self.is(*state, Status::Open) || self.is(*state, Status::Pruned);
+        let mut hidden: Vec<u32> = self.states().filter(is_hidden).collect();
+        let mut may_finish: Vec<bool> = self.states().map(|state| is_hidden(&state)).collect();
+        for members in Components::new(&vec![true; finishes.len()], |state| self.edges(state)).iter() {
+            for reaches in [&mut finishes, &mut may_finish] {
+                let is_near = |state: &u32| {
+                    reaches[*state as usize]
+                        || self.edges(*state).iter().any(|edge| reaches[edge.to as usize])
+                };
+                if members.iter().any(is_near) {
+                    members.iter().for_each(|state| reaches[*state as usize] = true);
+                }
+            }
+        }
+        let is_trap = |state: &u32| {
+            self.is(*state, Status::Expanded) && !finishes[*state as usize] && !may_finish[*state as usize]
+        };
+        let traps: Vec<u32> = self.states().filter(is_trap).collect();
+        let exhausted = self.verdict == Verdict::Exhausted;
+        if let Some(first) = self.least(&traps) {
+            let at_rest = traps.iter().filter(|state| self.space().is_idle(self.ids(**state))).count() as u64;
+            let (trace, losses, state) = self.way_to(starts, first);
+            let trap = Trap { state, trace, traps: traps.len() as u64, at_rest, goal_states, exhausted };
+            return Ok((FinishAnswer::Trap(Box::new(trap)), losses));
+        }
+        let unknown = hidden.iter().filter(|state| !finishes[**state as usize]).count();
+        let reason = match self.verdict {
+            Verdict::Exhausted if unknown == 0 => {
+                return Ok((FinishAnswer::Always { goal_states }, Vec::new()));
+            }
+            Verdict::Exhausted => format!(
+                "prunes hide the successors of {unknown} states, so it is unknown whether these reach the goal"
+            ),
+            Verdict::BudgetSpent(Budget::Memory) => {
+                return Ok((FinishAnswer::preempted(&self.verdict), Vec::new()));
+            }
+            _ => format!(
+                "the search was not complete: the successors of {} of its states are unknown",
+                hidden.len()
+            ),
+        };
+        order::sort_by_key(&mut hidden, |state| {
+            (finishes[*state as usize], mix(self.space().hash_of(self.ids(*state))))
+        });
+        let samples: Vec<State> =
+            hidden.iter().take(SAMPLES).map(|state| self.way_to(starts, *state).2).collect();
+        let probe = healed::probe(&samples, self.stepper.engine.settings, goal, RUN_EVENTS);
+        Ok((FinishAnswer::NotDecided { reason, probe: Some(probe) }, Vec::new()))
+    }
+}

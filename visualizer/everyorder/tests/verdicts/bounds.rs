@@ -1,0 +1,158 @@
+//! Assumptions, prunes and limits hide runs. No liveness check passes for that reason.
+
+use std::time::Duration;
+
+use everyorder::search::{Conclusion, Omission};
+use everyorder::{Action, Address, Check, Context, HistoryVariable, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+const CLIENT: Address = Address::server(1);
+const SERVER: Address = Address::server(2);
+
+/// The client is done when the server answers, or when it suspects the server.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Peer {
+    answers: bool,
+    suspects: bool,
+    done: bool,
+}
+
+impl Node for Peer {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        if ctx.address() == CLIENT {
+            ctx.send(SERVER, ());
+            ctx.set_timer((), Duration::from_secs(1));
+        }
+    }
+
+    fn on_message(&mut self, from: Address, (): (), ctx: &mut Context<(), ()>) {
+        if from == SERVER {
+            self.done = true;
+        } else if self.answers {
+            ctx.send(CLIENT, ());
+        }
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Context<(), ()>) {
+        self.suspects = true;
+        self.done = true;
+    }
+}
+
+fn done() -> Predicate {
+    Predicate::holds("done", |view| view.node::<Peer>(CLIENT).is_some_and(|client| client.done))
+}
+
+fn with_perfect_detector(answers: bool) -> Model {
+    let accurate = Predicate::holds("accurate", |view| {
+        !view.is_up(SERVER) || view.node::<Peer>(CLIENT).is_some_and(|client| !client.suspects)
+    });
+    let peer = Peer { answers, ..Peer::default() };
+    Model::new().node(CLIENT, peer.clone()).node(SERVER, peer).assume(accurate)
+}
+
+#[test]
+fn a_client_that_hangs_under_an_assumption_does_not_pass() {
+    for check in [Check::deadlock, Check::livelock, Check::eventually_always] {
+        let with_crash = |answers| {
+            check(Check::new(with_perfect_detector(answers).goal(done())).strict()).configure(|settings| {
+                settings.faults.crashes(1).node(CLIENT, false);
+            })
+        };
+        let report = with_crash(false).run();
+        assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+        let reason = "the assumption `accurate` rules out that server1's timer () fires at the start";
+        assert!(report.to_string().lines().next().unwrap().contains(reason), "{report}");
+        with_crash(true).assert_ok();
+    }
+}
+
+#[test]
+fn a_property_and_its_negation_do_not_both_hold() {
+    for answers in [false, true] {
+        let holds =
+            |property| Check::new(with_perfect_detector(answers).eventually_always(property)).run().is_ok();
+        assert_eq!([done(), done().not()].map(holds), [answers, !answers]);
+    }
+}
+
+/// Counts its inputs without end.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Counter {
+    count: u8,
+}
+
+impl Node for Counter {
+    type Message = ();
+    type Timer = u8;
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), u8>) {}
+
+    fn on_timer(&mut self, _: u8, _: &mut Context<(), u8>) {
+        self.count += 1;
+    }
+}
+
+fn counter() -> Model {
+    Model::new().node(CLIENT, Counter { count: 0 }).action(Action::new(0_u8)).action(Action::new(1_u8))
+}
+
+fn at(count: u8) -> Predicate {
+    Predicate::holds(format!("at {count}"), move |view| {
+        view.nodes::<Counter>().any(|(_, it)| it.count == count)
+    })
+}
+
+#[test]
+fn a_prune_bounds_a_counter_soundly() {
+    Check::new(counter().goal(at(3))).prune(at(5)).livelock().strict().assert_ok();
+    Check::new(counter().leads_to(at(1), at(3))).prune(at(5)).strict().assert_ok();
+
+    let report = Check::new(counter().goal(at(3))).prune(at(5)).eventually_always().accept_bound().run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+    assert!(report.to_string().contains("the prune `at 5` cuts a run short"), "{report}");
+
+    let unanswered = Check::new(counter().leads_to(at(3), at(1))).prune(at(5));
+    assert!(
+        unanswered.clone().run().left_out().contains(&Omission::Unchecked("at 3 leads to at 1".to_owned()))
+    );
+    assert_eq!(unanswered.strict().run().conclusion(), Conclusion::Vacuous);
+}
+
+#[test]
+fn an_assumption_that_is_a_bound_says_so() {
+    let report = Check::new(counter().leads_to(at(3), at(1)).assume(at(5).not())).run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+    assert!(report.to_string().contains("make it a prune"), "{report}");
+}
+
+/// The invariant fails at depth 20 of 30, and the history fills the memory before that.
+#[test]
+fn a_later_check_does_not_replace_a_lack_of_memory() {
+    let inputs = HistoryVariable::new(Vec::<u8>::new(), |inputs, step| inputs.extend(step.fired::<u8>()));
+    let model =
+        counter().monitor(inputs.invariant("any", |_, _| true.into())).invariant(at(20).not()).goal(at(200));
+    let check = Check::new(model)
+        .max_depth(30)
+        .accept_bound()
+        .configure(|settings| settings.max_memory = Some(4 << 20));
+    for more in [std::convert::identity, Check::livelock, Check::can_finish, Check::eventually_always] {
+        let report = more(check.clone()).run();
+        assert_eq!(
+            (report.results.verdict.word(), report.conclusion()),
+            ("budget-memory", Conclusion::Undecided)
+        );
+    }
+}
+
+#[test]
+fn an_assumption_that_panics_at_the_start_is_reported() {
+    let positive = Predicate::for_each::<Counter>("positive", |_, it| (10 / it.count > 0).into());
+    let check = Check::new(counter().assume(positive)).max_depth(3);
+    for check in [check.clone(), check.clone().random(0), check.guided(0)] {
+        assert_eq!(check.run().results.verdict.word(), "predicate-panicked");
+    }
+}

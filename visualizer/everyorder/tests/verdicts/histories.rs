@@ -1,0 +1,134 @@
+//! Liveness properties can read history variables, and a strict check fails on a property that it did not really check.
+
+use std::time::Duration;
+
+use everyorder::search::{Conclusion, Omission};
+use everyorder::{Address, Check, Context, HistoryVariable, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Vote(u8);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Message {
+    Vote(Vote),
+}
+
+/// No node has this type.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Other;
+
+/// Sends itself two votes, and remembers nothing of their arrival.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Voter {
+    voted: bool,
+}
+
+impl Node for Voter {
+    type Message = Message;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<Message, ()>) {
+        ctx.set_timer((), Duration::from_secs(1));
+    }
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<Message, ()>) {
+        self.voted = true;
+        (1..=2).for_each(|vote| ctx.send(ctx.address(), Message::Vote(Vote(vote))));
+    }
+
+    fn on_message(&mut self, _: Address, _: Message, _: &mut Context<Message, ()>) {}
+}
+
+fn model() -> Model {
+    Model::new().node(Address::server(1), Voter::default())
+}
+
+fn voted() -> Predicate {
+    Predicate::for_each::<Voter>("voted", |_, voter| voter.voted.into())
+}
+
+/// Returns a predicate for each vote, which holds if that was the last to arrive, and one that holds once both have.
+fn arrivals() -> [Predicate; 3] {
+    let arrived = HistoryVariable::new((0_u8, 0_u8), |(last, all), step| {
+        if let Some((_, Message::Vote(Vote(vote)))) = step.received() {
+            *last = *vote;
+            *all |= vote;
+        }
+    });
+    let is_last =
+        |vote| arrived.predicate(format!("{vote} is last"), move |(last, _), _| (*last == vote).into());
+    [is_last(1), is_last(2), arrived.predicate("both arrived", |(_, all), _| (*all == 3).into())]
+}
+
+#[test]
+fn liveness_reads_a_history_variable() {
+    let [first, second, both] = arrivals();
+    let holding = model().leads_to(voted(), both.clone()).leads_to(first.clone(), second.clone());
+    Check::new(holding.eventually_always(first.or(&second).and(&both))).strict().assert_ok();
+
+    let verdict = |check: Check| check.run().results.verdict.word();
+    assert_eq!(verdict(Check::new(model().eventually_always(first.not()))), "livelock");
+    assert_eq!(verdict(Check::new(model().leads_to(voted(), both)).lose(1)), "stuck");
+}
+
+#[test]
+fn an_invariant_cannot_read_one_through_a_predicate() {
+    let [first, ..] = arrivals();
+    let verdict = Check::new(model().invariant(first.not())).run().results.verdict.to_string();
+    assert!(
+        verdict.contains("only leads-to and \"eventually always\" can read a history variable"),
+        "{verdict}"
+    );
+}
+
+#[track_caller]
+fn assert_suspicious(check: Check, omission: &Omission) {
+    let report = check.clone().run();
+    assert!(report.is_ok() && report.left_out().contains(omission), "{report}");
+    assert_eq!(check.strict().run().conclusion(), Conclusion::Vacuous);
+}
+
+#[test]
+fn a_history_of_a_type_that_the_system_lacks_is_vacuous() {
+    let wrong = [
+        HistoryVariable::new(false, |seen, step| *seen |= !step.sent::<Vote>().is_empty()),
+        HistoryVariable::new(false, |seen, step| *seen |= step.received::<Vote>().is_some()),
+        HistoryVariable::new(false, |seen, step| *seen |= step.fired::<Vote>().is_some()),
+        HistoryVariable::new(false, |seen, step| *seen |= step.after::<Other>().is_some()),
+    ];
+    let never = |variable: &HistoryVariable<bool>| {
+        model().monitor(variable.invariant("never", |seen, _| (!seen).into()))
+    };
+    for variable in &wrong {
+        let check = Check::new(never(variable));
+        for check in [check.clone().random(0).max_states(100).accept_bound(), check] {
+            assert_suspicious(check, &Omission::Vacuous("never".to_owned()));
+        }
+    }
+    // A flag that stays false in a correct system is not.
+    let right = HistoryVariable::new(false, |seen, step| *seen |= step.sent::<Message>().len() > 2);
+    Check::new(never(&right)).strict().assert_ok();
+}
+
+#[test]
+fn a_goal_or_a_response_of_another_node_type_is_vacuous() {
+    let other = Predicate::for_each::<Other>("other", |_, _| false.into());
+    for (model, name) in [
+        (model().goal(other.clone()), "other"),
+        (model().goal(voted().and(&other).named("both")), "both"),
+        (model().leads_to(voted(), other.clone()), "voted leads to other"),
+        (model().eventually_always(other), "eventually always other"),
+    ] {
+        assert_suspicious(Check::new(model), &Omission::Vacuous(name.to_owned()));
+    }
+}
+
+#[test]
+fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
+    let check = Check::new(model().leads_to(voted(), voted().not().named("forgets")));
+    assert_eq!(check.clone().run().conclusion(), Conclusion::Failed);
+    for check in [check.clone().reduce(), check.guided(0).max_states(100).accept_bound()] {
+        assert_suspicious(check, &Omission::Unchecked("voted leads to forgets".to_owned()));
+    }
+}

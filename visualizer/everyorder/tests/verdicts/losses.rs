@@ -1,0 +1,96 @@
+//! Deadlock and liveness checks lose the messages that the links and the options allow, and no others.
+
+use everyorder::{Address, Check, Context, Durable, Links, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+const SENDER: Address = Address::server(1);
+const RECEIVERS: [Address; 2] = [Address::server(2), Address::server(3)];
+
+/// The sender announces its messages in `init`, and not again in `recover`. A receiver saves how many it has got.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Peer {
+    messages: Vec<u8>,
+    saves_in_init: bool,
+    chooses_in_init: bool,
+    chooses_on_message: bool,
+    received: usize,
+}
+
+impl Node for Peer {
+    type Message = u8;
+    type Timer = ();
+    const CHOOSES: bool = true;
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        if ctx.address() != SENDER {
+            return;
+        }
+        if self.chooses_in_init {
+            ctx.choose([0, 1]);
+        }
+        self.messages.iter().for_each(|message| ctx.broadcast(&RECEIVERS, message));
+        if self.saves_in_init {
+            ctx.persist(());
+        }
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, ctx: &mut Context<u8, ()>) {
+        if self.chooses_on_message {
+            ctx.choose([0, 1]);
+        }
+        self.received = self.messages.len().min(self.received + 1);
+        if self.received == self.messages.len() {
+            ctx.persist(());
+        }
+    }
+
+    fn recover(&mut self, _: Option<Durable>, _: &mut Context<u8, ()>) {}
+}
+
+fn model(peer: &Peer) -> Model {
+    let informed =
+        Predicate::holds("all know", |view| RECEIVERS.iter().all(|node| view.durable(*node).is_some()));
+    (1..=3)
+        .fold(Model::new(), |model, number| model.node(Address::server(number), peer.clone()))
+        .goal(informed)
+}
+
+fn verdict(check: Check) -> &'static str {
+    check.run().results.verdict.word()
+}
+
+#[test]
+fn a_crash_can_fall_between_the_sends_of_any_init() {
+    for saves_in_init in [false, true] {
+        let peer = Peer { messages: vec![1], saves_in_init, ..Peer::default() };
+        for check in [Check::deadlock, Check::livelock] {
+            assert_eq!(verdict(check(Check::new(model(&peer)).crashes(1))), "exhausted", "{peer:?}");
+            for chooses_in_init in [false, true] {
+                let peer = Peer { chooses_in_init, ..peer.clone() };
+                assert_eq!(verdict(check(Check::new(model(&peer)).crashes(1)).lose(0)), "stuck", "{peer:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_crash_at_an_open_choice_loses_no_message() {
+    let peer = Peer { messages: vec![1], chooses_on_message: true, ..Peer::default() };
+    for &links in Links::ALL {
+        for model in [model(&peer), model(&peer).assume(Predicate::always())] {
+            Check::new(model).links(links).crashes(1).livelock().can_finish().eventually_always().assert_ok();
+        }
+    }
+}
+
+#[test]
+fn a_fifo_link_can_drop_a_message_that_equals_a_later_one() {
+    for messages in [vec![1, 1], vec![1, 2], vec![1, 2, 1]] {
+        let model = model(&Peer { messages, ..Peer::default() });
+        for check in [Check::deadlock, Check::livelock] {
+            let on = |links| verdict(check(Check::new(model.clone()).links(links)));
+            assert_eq!([Links::Fifo, Links::ReliableFifo].map(on), ["stuck", "exhausted"]);
+        }
+        assert!(!Check::new(model).links(Links::Fifo).can_finish().run().is_ok());
+    }
+}
