@@ -9,4 +9,5 @@ mod losses;
 mod open_choices;
 mod strategies;
 mod timers;
+mod viewer;
 mod walks;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use everyorder::runner::{self, Run};
-use everyorder::search::{Delivery, State};
+use everyorder::search::{Delivery, Settings, State, Target};
 use everyorder::testing::Event;
 use everyorder::{Action, Address, Check, Context, Drift, Durable, Links, Model, Node, Predicate, Verdict};
 use serde::{Deserialize, Serialize};
@@ -97,6 +97,21 @@ fn a_safety_search_and_a_step_still_crash_at_a_choice() {
     let choosing = start.step(&start.events(&delivery)[0], &delivery).unwrap();
     assert!(choosing.local(1).is_choosing());
     choosing.step(&Event::Crash { node: RECEIVER, during: None }, &delivery).unwrap();
+}
+
+#[test]
+fn minimization_does_not_crash_at_a_choice() {
+    let start = State::initial(saver(Cause::Message, Links::Fifo).system()).unwrap();
+    let settings = Settings::default().crashes(1).restarts(1);
+    let arrival = start.events(&settings.delivery).remove(0);
+    let events = [arrival, Event::Crash { node: RECEIVER, during: None }, Event::Restart { node: RECEIVER }];
+    let end =
+        events.iter().fold(start.clone(), |state, event| state.step(event, &settings.delivery).unwrap());
+    assert_eq!(end.events(&settings.delivery), []);
+
+    let settings = Settings { stuck: Some(Vec::new()), ..settings };
+    let verdict = Verdict::Stuck { outcome: false.into() };
+    assert!(!Target::new(&verdict, &settings).is_reached_by(&start, &events));
 }
 
 /// Chooses when its first timer fires, while a lease of ten seconds is behind that in the queue.
