@@ -4,7 +4,7 @@ use std::fmt;
 use std::num::NonZero;
 use std::thread::available_parallelism;
 
-use framework::testing::{Event, HandlerFault, System, SystemError};
+use framework::testing::{Event, HandlerFault, Pace, System, SystemError};
 use search::{Results, Settings, State, StepError, Target, Trace, Verdict};
 
 use crate::audit::Audit;
@@ -92,14 +92,13 @@ pub fn check(
     settings: &Settings,
     strategy: impl FnOnce(&State, &Settings) -> Results,
 ) -> Result<Checked, CheckError> {
-    let initial = |host: &Host| Ok::<_, CheckError>(State::supervised(&build(host)?, settings.supervision)?);
     let memory = settings.max_memory.unwrap_or_else(search::supervisor::default_limit);
     let ledger_bytes =
         (identity == Identity::View).then_some(LEDGER_BYTES.min(memory / LEDGER_SHARE) as usize);
     let threads = settings.threads.or_else(|| available_parallelism().ok().map(NonZero::get));
     let (threads, caches) = (threads.unwrap_or(1).max(1) as u64, memory / CACHE_SHARE);
     let host = Host::within(ledger_bytes, caches / threads);
-    let start = initial(&host)?;
+    let start = State::supervised(&build(&host)?, settings.supervision)?;
     let objects = host.cache_used().saturating_mul(threads);
     let max_memory = Some(memory.saturating_sub(host.reserved() + caches));
     let mut results = strategy(&start, &Settings { max_memory, ..settings.clone() });
@@ -111,7 +110,13 @@ pub fn check(
         && !matches!(results.verdict, Verdict::Nondeterministic(_))
         && let Some(trace) = results.trace.take()
     {
-        match confirm(initial(&Host::default())?, &trace, &results.verdict, settings) {
+        let mut system = build(&Host::default())?;
+        // A query may have searched with lazy clients.
+        let mut workers = (0..system.len()).filter_map(|node| trace.start.local(node).node.as_worker());
+        if workers.all(|worker| worker.pace() == Pace::Lazy) {
+            system.set_pace(Pace::Lazy);
+        }
+        match confirm(State::supervised(&system, settings.supervision)?, &trace, &results.verdict, settings) {
             Some(exact) => (results.trace, confirmed) = (Some(exact), shows_in_one_run(&results.verdict)),
             None => {
                 let fault = unconfirmed(&trace, &results.verdict);

@@ -4,7 +4,7 @@ use framework::Address;
 use framework::testing::{Event, Pace, PendingTimer};
 use search::record::{Asked, network, system_of};
 use search::{CancelToken, Delivery, Faults, HandlerFault, Settings, State, StepError};
-use trace::file::{Happening, Network, Origin, Timer, TraceFile};
+use trace::file::{Network, NodeState, Origin, Timer, TraceFile};
 use trace::question::{Job, Stuck};
 
 use super::resolve::Resolver;
@@ -40,6 +40,20 @@ impl Walk {
     pub(super) fn end(&self) -> &State {
         self.states.last().expect("there is a state before the first event")
     }
+
+    /// Whether a client waits for an invocation exactly in those of the saved states in which it did before.
+    fn agrees_with(&self, way: &TraceFile) -> bool {
+        let agrees = |state: &State, node: usize, saved: &NodeState| {
+            let waits = state.local(node).timers.timers().iter().any(PendingTimer::is_invocation);
+            waits == saved.timers.iter().any(Timer::is_invocation)
+        };
+        let mut steps = way.steps.iter().zip(&self.states[1..]);
+        way.start.nodes.iter().enumerate().all(|(node, saved)| agrees(&self.states[0], node, saved))
+            && steps.all(|(step, state)| {
+                let saved = way.node(way.node_of(&step.event)).zip(step.after.as_ref());
+                saved.is_none_or(|(node, saved)| agrees(state, node, saved))
+            })
+    }
 }
 
 impl Ground {
@@ -63,14 +77,27 @@ impl Ground {
     /// Repeats the events of a job's path, preceded by those of the earlier stages.
     pub(super) fn walk(&self, job: &Job) -> Result<Walk, String> {
         self.check_nodes(&job.way)?;
-        let walk = self.walk_from(self.start.clone(), job);
-        if !needs_eager_clients(&job.way, walk.as_ref().ok()) {
-            return walk;
+        let mut best = self.walk_from(self.start.clone(), job);
+        if (0..self.start.addresses().len()).all(|node| self.start.local(node).node.as_worker().is_none()) {
+            return best;
         }
-        let mut system = system_of(&self.start);
-        system.set_pace(Pace::Eager);
-        let start = State::supervised(&system, self.asked.supervision).map_err(|error| error.to_string())?;
-        self.walk_from(start, job)
+        // A trace does not state the pace of its clients: older ones are eager, and a query may have made them lazy.
+        let fit = |walk: &Result<Walk, String>| {
+            walk.as_ref().ok().map(|walk| (walk.events.len(), walk.agrees_with(&job.way)))
+        };
+        for pace in [Pace::Eager, Pace::Lazy] {
+            if best.as_ref().is_ok_and(|walk| walk.stuck.is_none() && walk.agrees_with(&job.way)) {
+                break;
+            }
+            let mut system = system_of(&self.start);
+            system.set_pace(pace);
+            let start = State::supervised(&system, self.asked.supervision).map_err(|error| error.to_string());
+            let other = start.and_then(|start| self.walk_from(start, job));
+            if fit(&other) > fit(&best) {
+                best = other;
+            }
+        }
+        best
     }
 
     fn walk_from(&self, mut state: State, job: &Job) -> Result<Walk, String> {
@@ -134,27 +161,6 @@ impl Ground {
             }
         ))
     }
-}
-
-/// Whether a trace was saved before invocations could be events: it has none, although its walk waits for one that the trace should
-/// show. `walk` is `None` if the earlier stages failed.
-fn needs_eager_clients(way: &TraceFile, walk: Option<&Walk>) -> bool {
-    let saved = way.start.nodes.iter().chain(way.steps.iter().filter_map(|step| step.after.as_ref()));
-    let mut timers = saved.flat_map(|node| &node.timers).chain(way.events().filter_map(Happening::timer));
-    if timers.any(Timer::is_invocation) {
-        return false;
-    }
-    let Some(walk) = walk else { return true };
-    let waits = |state: &State, node: usize| {
-        state.local(node).timers.timers().iter().any(PendingTimer::is_invocation)
-    };
-    let any_waits = |state: &State| (0..state.addresses().len()).any(|node| waits(state, node));
-    let mut steps = way.steps.iter().zip(&walk.states[1..]);
-    walk.stuck.is_some() && any_waits(walk.end())
-        || !way.start.nodes.is_empty() && any_waits(&walk.states[0])
-        || steps.any(|(step, state)| {
-            step.after.is_some() && way.node(way.node_of(&step.event)).is_some_and(|node| waits(state, node))
-        })
 }
 
 /// The failure of a handler, in a few words and in full; `None` if the event could not happen at all.

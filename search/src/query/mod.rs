@@ -5,6 +5,7 @@
 
 pub(crate) mod allocation;
 pub(crate) mod auto;
+mod idle_clients;
 pub(crate) mod keep_going;
 mod liveness;
 pub(crate) mod omission;

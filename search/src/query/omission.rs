@@ -2,14 +2,12 @@
 
 use std::fmt;
 
-use framework::testing::{Delivery, Pace};
+use framework::testing::Delivery;
 use trace::numbers::counted;
 
 use super::Query;
 use super::report::Details;
-use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
-use crate::settings::Settings;
 
 /// Something about which a pass says nothing.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +38,8 @@ pub enum Omission {
     Losses(u16),
     /// A required liveness property that the strategy or the options cannot check.
     Unchecked(String),
-    /// In the check of linearizability, the executions in which a client handles an event between two commands; see [`Pace`].
+    /// In the check of linearizability, the executions in which a client handles an event between two commands; see
+    /// [`Pace`](framework::testing::Pace).
     IdleClients,
 }
 
@@ -128,12 +127,4 @@ pub(super) fn of(query: &Query, results: &Results, details: &Details) -> Vec<Omi
     }));
     omissions.extend(coverage.vacuous_invariants.iter().cloned().map(Omission::Vacuous));
     omissions
-}
-
-/// Returns the omission of a search in which a monitor observes a client that may invoke a command without an event.
-pub(super) fn of_clients(settings: &Settings, start: &State) -> Option<Omission> {
-    let workers = start.locals.iter().filter_map(|local| local.node.as_worker());
-    let mut hasty = workers.filter(|worker| worker.pace() != Pace::Lazy);
-    let monitors = || settings.monitors.iter().filter(|monitor| monitor.history().is_none());
-    hasty.any(|worker| monitors().any(|monitor| monitor.observes(worker))).then_some(Omission::IdleClients)
 }

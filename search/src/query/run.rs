@@ -6,7 +6,7 @@ use trace::numbers::counted;
 use super::omission::Omission;
 use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
-use super::{DEFAULT_STATES, Query, Strategy, keep_going, omission, vacuity};
+use super::{DEFAULT_STATES, Query, Strategy, idle_clients, keep_going, omission, vacuity};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::config::{Config, Ignored};
 use crate::model::state::State;
@@ -14,7 +14,6 @@ use crate::model::unserialized::Unserialized;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
-use crate::strategy::checkpoint;
 use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::{Exhaustive, Searched};
 use crate::strategy::guided::{self, Guided};
@@ -57,7 +56,7 @@ impl Query {
     }
 
     /// Runs the strategy once.
-    fn search(
+    pub(super) fn search(
         &self,
         starts: &[State],
         config: &Config,
@@ -182,7 +181,7 @@ impl Run<'_> {
         let mut notes = Vec::new();
         let mut details = Details::default();
         let mut vacuous = Vec::new();
-        let mut idle_clients = None;
+        let mut pace = None;
         let mut links = Links::default();
         let mut once = |settings: &Settings, ignored: &Ignored| {
             self.search(settings, &mut notes, &mut |starts, config| {
@@ -196,7 +195,7 @@ impl Run<'_> {
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
                     vacuous = vacuity::of_safety(settings, &starts[0]);
-                    idle_clients = omission::of_clients(settings, &starts[0]);
+                    pace = idle_clients::unchecked_pace(settings, &starts[0]);
                 }
                 Ok(results)
             })
@@ -219,7 +218,11 @@ impl Run<'_> {
             earlier,
             notes,
         };
-        report.omit(vacuous.into_iter().map(Omission::Vacuous).chain(idle_clients));
+        report.omit(vacuous.into_iter().map(Omission::Vacuous));
+        report.omit(pace.map(|_| Omission::IdleClients));
+        if report.earlier.is_empty() {
+            self.check_idle_clients(&mut report, pace)?;
+        }
         Ok((report, links))
     }
 
@@ -270,9 +273,6 @@ impl Run<'_> {
     ) -> Result<Results, QueryError> {
         let mut error = None;
         let mut configured = |starts: &[State], settings: &Settings| {
-            let disk = self.query.disk.as_ref();
-            let former = disk.and_then(|disk| checkpoint::former_start(disk, starts, settings));
-            let starts = former.as_ref().map_or(starts, |former| former);
             search(starts, Config::new(settings, starts, &self.query.assumptions)).unwrap_or_else(|failure| {
                 // A start needs results. It has nothing to confirm in these.
                 error = Some(failure);

@@ -14,12 +14,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use framework::testing::{Local, Pace, guard};
+use framework::testing::{Local, guard};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{Xxh3, xxh3_64};
 
-use crate::counterexample::record::system_of;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::{CHECKPOINT, Disk, DiskError};
@@ -305,34 +304,14 @@ fn read(folder: &Path, path: &Path, identity: &Identity) -> Result<(Plan, Option
     Ok((Plan { mode, difference }, last))
 }
 
-/// Returns the start with which the search in a folder began, if that was before its clients became [lazy](Pace::Lazy).
-pub(crate) fn former_start(disk: &Disk, starts: &[State], settings: &Settings) -> Option<[State; 1]> {
-    let [start] = starts else { return None };
-    let mut workers = start.locals.iter().filter_map(|local| local.node.as_worker());
-    if !disk.resume || start.depth() > 0 || !workers.any(|worker| worker.pace() == Pace::Lazy) {
-        return None;
-    }
-    // Opening the files reports what is wrong with them.
-    let bytes = fs::read(disk.folder.join(CHECKPOINT)).ok()?;
-    let (found, _): (Identity, _) = postcard::take_from_bytes(&bytes).ok()?;
-    let mut system = system_of(start);
-    system.set_pace(Pace::Adaptive);
-    let former = [State::supervised(&system, settings.supervision).ok()?];
-    (found.starts != hash_of_starts(starts) && found.starts == hash_of_starts(&former)).then_some(former)
-}
-
-fn hash_of_starts(starts: &[State]) -> u64 {
-    let mut hash = Xxh3::new();
-    for start in starts {
-        hash.update(&start.depth().to_le_bytes());
-        // A state without canonical bytes has already ended the search.
-        hash.update(&start.encode().unwrap_or_default());
-    }
-    hash.digest()
-}
-
 impl Identity {
     fn of(starts: &[State], settings: &Settings, reduce: bool) -> Self {
+        let mut hash = Xxh3::new();
+        for start in starts {
+            hash.update(&start.depth().to_le_bytes());
+            // A state without canonical bytes has already ended the search.
+            hash.update(&start.encode().unwrap_or_default());
+        }
         let settings = Settings {
             max_depth: None,
             max_states: None,
@@ -346,7 +325,7 @@ impl Identity {
         Self {
             version: VERSION,
             program: 0,
-            starts: hash_of_starts(starts),
+            starts: hash.digest(),
             settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}{reduce}"),
         }
     }

@@ -89,10 +89,13 @@ impl Model {
         self.paced()
     }
 
-    /// Linearizability depends on when commands are invoked, so with such a monitor each invocation is an event.
+    /// Lets checks of linearizability cover the events of idle clients, unless the system came with a pace.
     fn paced(mut self) -> Self {
-        if self.scenario.monitors.iter().any(|monitor| monitor.history().is_none()) {
-            self.scenario.system.set_pace(Pace::Lazy);
+        let Scenario { system, monitors, .. } = &mut self.scenario;
+        let has_pace = (system.nodes().filter_map(|(_, node)| node.as_worker()))
+            .any(|worker| matches!(worker.pace(), Pace::Eager | Pace::Lazy));
+        if !has_pace && !monitors.is_empty() {
+            system.set_pace(Pace::AdaptiveThenLazy);
         }
         self
     }

@@ -60,6 +60,8 @@ pub enum Pace {
     /// event, but the client never handles a message or a timer before them.
     #[default]
     Adaptive,
+    /// As `Adaptive`. If a query with a monitor finds no failure, it searches again as with `Lazy`.
+    AdaptiveThenLazy,
     /// Always in its own event.
     Lazy,
 }
@@ -108,8 +110,9 @@ impl<C: Client> ClientWorker<C> {
         let Some((command, _)) = self.workload.command(address, self.sent) else { return Ok(()) };
         let invoked = match self.pace {
             Pace::Eager => Some(self.invoke(address, command)?),
-            Pace::Adaptive if !starts_clock(effects) => self.invoke_if_timeless(address, command)?,
-            Pace::Adaptive | Pace::Lazy => None,
+            Pace::Lazy => None,
+            Pace::Adaptive | Pace::AdaptiveThenLazy if starts_clock(effects) => None,
+            Pace::Adaptive | Pace::AdaptiveThenLazy => self.invoke_if_timeless(address, command)?,
         };
         match invoked {
             Some(invoked) => effects.extend(invoked),

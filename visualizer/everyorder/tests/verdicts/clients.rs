@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use everyorder::foreign::Identity;
 use everyorder::linearizability::{Monitor, Specification};
 use everyorder::predicate::clients_done;
 use everyorder::runner::{self, Run};
@@ -46,14 +47,21 @@ impl Specification for Flag {
     }
 }
 
-/// Checks linearizability with every strategy: at the pace of a model with a monitor, and at that of a plain system.
+/// Checks linearizability with every strategy, with lazy clients and with adaptive ones.
 fn checks(model: &Model) -> impl Iterator<Item = Check> {
-    let lazy = strategies::all(|| Check::new(model.clone().monitor(Monitor::linearizable(Flag))));
-    lazy.chain(strategies::all(|| adaptive(model)))
+    strategies::all(|| Check::new(lazy(model))).chain(strategies::all(|| adaptive(model)))
+}
+
+fn lazy(model: &Model) -> Model {
+    let mut system = model.system().clone();
+    system.set_pace(Pace::Lazy);
+    Model::from(system).monitor(Monitor::linearizable(Flag)).goal(clients_done())
 }
 
 fn adaptive(model: &Model) -> Check {
-    Check::new(model.clone()).configure(|settings| settings.monitors.push(Monitor::linearizable(Flag)))
+    // A monitor of the model would add a search with lazy clients.
+    let check = Check::new(model.clone().goal(clients_done()));
+    check.configure(|settings| settings.monitors.push(Monitor::linearizable(Flag)))
 }
 
 fn assert_stale(model: &Model) {
@@ -61,7 +69,7 @@ fn assert_stale(model: &Model) {
 }
 
 fn assert_linearizable(model: &Model) {
-    checks(&model.clone().goal(clients_done())).for_each(strategies::assert_passes);
+    checks(model).for_each(strategies::assert_passes);
 }
 
 /// A reader with a cache, which a write invalidates.
@@ -201,13 +209,26 @@ mod cache {
     #[test]
     fn an_idle_client_handles_messages_or_the_pass_says_that_it_did_not() {
         let broken = model(Cache { is_slow: true, ..stale() }, reads(2));
-        let lazy = |model: &Model| Check::new(model.clone().monitor(Monitor::linearizable(Flag)));
-        strategies::all(|| lazy(&broken)).for_each(|check| check.assert_violates(LINEARIZABLE));
+        let check = |model: &Model| Check::new(model.clone().monitor(Monitor::linearizable(Flag)));
+        strategies::all(|| check(&broken)).for_each(|check| check.assert_violates(LINEARIZABLE));
         assert!(adaptive(&broken).run().left_out().contains(&Omission::IdleClients));
+        let folder = tempfile::tempdir().unwrap();
+        check(&broken).checkpoint(folder.path()).assert_violates(LINEARIZABLE);
+        let foreign = broken.monitor(Monitor::linearizable(Flag));
+        Check::foreign(Identity::History, move |_| foreign.clone()).assert_violates(LINEARIZABLE);
+    }
 
+    #[test]
+    fn the_search_with_lazy_clients_changes_no_count_and_no_limit() {
         let correct = model(Cache { is_slow: true, ..Cache::default() }, reads(2));
-        let report = lazy(&correct).run();
-        assert!(report.is_ok() && !report.left_out().contains(&Omission::IdleClients), "{report}");
+        let states = adaptive(&correct).run().results.stats.states;
+        let check = || Check::new(correct.clone().monitor(Monitor::linearizable(Flag)));
+        for (limit, is_left_out) in [(states + 1, true), (100 * states, false)] {
+            let report = check().max_states(limit).run();
+            assert!(report.is_ok(), "{report}");
+            assert_eq!(report.results.stats.states, states);
+            assert_eq!(report.left_out().contains(&Omission::IdleClients), is_left_out);
+        }
     }
 
     #[test]
@@ -219,8 +240,8 @@ mod cache {
 
     #[test]
     fn a_waiting_client_is_no_deadlock_and_no_livelock() {
-        let model = model(Cache::default(), reads(2)).monitor(Monitor::linearizable(Flag));
-        strategies::assert_passes(Check::new(model.goal(clients_done())).deadlock().livelock().can_finish());
+        let model = lazy(&model(Cache::default(), reads(2)));
+        strategies::assert_passes(Check::new(model).deadlock().livelock().can_finish());
     }
 
     #[test]
@@ -244,7 +265,7 @@ mod cache {
         let guidance = Guidance::default().with_healing(Healing::new("answers"));
         let reader = |server| {
             let model = Model::new().node(server, Server(false)).links(Links::ReliableFifo);
-            let model = model.client(READER, Cache::default(), reads(2)).monitor(Monitor::linearizable(Flag));
+            let model = lazy(&model.client(READER, Cache::default(), reads(2)));
             let [_, guided, _] =
                 strategies::sampling(|| Check::new(model.clone().guidance(guidance.clone())));
             guided.run()
@@ -252,17 +273,6 @@ mod cache {
         assert!(reader(PRIMARY).is_ok());
         let unanswered = reader(REPLICA);
         assert!(matches!(unanswered.results.verdict, Verdict::Livelock { .. }), "{unanswered}");
-    }
-
-    #[test]
-    fn a_checkpoint_of_clients_that_were_not_lazy_resumes() {
-        let folder = tempfile::tempdir().unwrap();
-        let model = model(Cache { is_slow: true, ..Cache::default() }, reads(2)).goal(clients_done());
-        let whole = adaptive(&model).run();
-        assert!(!adaptive(&model).checkpoint(folder.path()).max_states(5).run().is_ok());
-        let resumed = Check::new(model.monitor(Monitor::linearizable(Flag))).checkpoint(folder.path()).run();
-        assert!(resumed.is_ok() && resumed.left_out().contains(&Omission::IdleClients), "{resumed}");
-        assert_eq!(resumed.results.stats.states, whole.results.stats.states);
     }
 
     #[test]
@@ -274,7 +284,7 @@ mod cache {
         };
         let settings = Settings::default().invariant(clients_done().not());
         for (saved, now) in
-            [(Pace::Eager, Pace::Adaptive), (Pace::Eager, Pace::Lazy), (Pace::Lazy, Pace::Lazy)]
+            [(Pace::Eager, Pace::Adaptive), (Pace::Eager, Pace::Lazy), (Pace::Lazy, Pace::Adaptive)]
         {
             let query = Query::new(settings.clone());
             let file = query.record(&query.run(&paced(saved)).unwrap().results, Origin::default()).unwrap();
