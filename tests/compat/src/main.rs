@@ -4,8 +4,10 @@
 
 #[macro_use]
 mod api;
+#[macro_use]
 mod bea1229;
 mod moved;
+mod third;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -97,6 +99,16 @@ fn main() -> ExitCode {
         let results = format::Results::read(folder.as_ref()).expect("the folder has results");
         println!("{} of {} points in {} tests", results.earned(), results.header.points, results.tests.len());
         return ExitCode::SUCCESS;
+    }
+    match std::env::var("COMPAT").as_deref() {
+        Ok("leases") => return everyorder::main(&third::protocols::LEASES),
+        Ok("retries") => return everyorder::main(&third::protocols::RETRIES),
+        Ok("queries") => {
+            third::queries::ask().expect("the queries run");
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        _ => {}
     }
     if std::env::var_os("LAB_DRIVER").is_some() {
         return driver::lab_main(&Greetings);

@@ -3,6 +3,8 @@
 
 #[path = "../template/async/protocol.rs"]
 mod protocol;
+#[path = "../../../tests/compat/src/third/asynchronous.rs"]
+mod released;
 
 use everyorder::{Check, Options};
 
