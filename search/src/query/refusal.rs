@@ -63,19 +63,20 @@ impl fmt::Display for Feature {
     }
 }
 
-/// Two options that do not combine.
+/// Two options that do not combine, or one that needs another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.text(&|feature| format!("`{feature}`")))]
 pub struct Refusal {
     feature: Feature,
     needs: &'static str,
-    conflict: Feature,
+    conflict: Option<Feature>,
 }
 
 impl Refusal {
     /// Explains the refusal, with the caller's own names for the options.
     pub fn text(&self, name: &dyn Fn(Feature) -> String) -> String {
-        format!("{} needs {}; leave {} out", name(self.feature), self.needs, name(self.conflict))
+        let advice = self.conflict.map(|conflict| format!("; leave {} out", name(conflict)));
+        format!("{} needs {}{}", name(self.feature), self.needs, advice.unwrap_or_default())
     }
 }
 
@@ -95,23 +96,20 @@ impl Query {
     ///
     /// # Errors
     ///
-    /// When two of them conflict.
+    /// When two of them conflict, or one lacks another that it needs.
     pub fn validate(&self) -> Result<(), Refusal> {
         use Feature::{Checkpoint, KeepGoing, Processes, Reduce, Symmetry, UntilGoal};
         let strategy = Feature::Strategy(self.strategy);
         let refuse = |features: &[Feature], needs, conflicts: &[Feature]| {
             let used = |features: &[Feature]| features.iter().copied().find(|feature| self.uses(*feature));
             match used(features).zip(used(conflicts)) {
-                Some((feature, conflict)) => Err(Refusal { feature, needs, conflict }),
+                Some((feature, conflict)) => Err(Refusal { feature, needs, conflict: Some(conflict) }),
                 None => Ok(()),
             }
         };
-        if self.liveness.is_empty() && self.settings.stuck.is_none() {
-            refuse(
-                &[Feature::Losses],
-                "a check of deadlock or liveness, since safety always covers loss",
-                &[Feature::Losses],
-            )?;
+        if self.uses(Feature::Losses) && self.liveness.is_empty() && self.settings.stuck.is_none() {
+            let needs = "a check of deadlock or liveness, since safety always covers loss";
+            return Err(Refusal { feature: Feature::Losses, needs, conflict: None });
         }
         let liveness: Vec<Feature> =
             self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
@@ -119,9 +117,9 @@ impl Query {
             refuse(&liveness, "all states", &[strategy])?;
             refuse(&[Symmetry, Reduce, Checkpoint, Processes], "a breadth-first search", &[strategy])?;
         }
-        if self.strategy != Strategy::Random && self.probes.is_some() {
+        if self.uses(Feature::Probes) && self.strategy != Strategy::Random {
             let needs = "the strategy `random`";
-            return Err(Refusal { feature: Feature::Probes, needs, conflict: Feature::Probes });
+            return Err(Refusal { feature: Feature::Probes, needs, conflict: None });
         }
         refuse(&liveness, "all states", &[UntilGoal, Symmetry, Reduce])?;
         refuse(&liveness, "all states in the memory of one process", &[Checkpoint, Processes])?;
