@@ -5,8 +5,7 @@ use std::process::ExitCode as ProcessExitCode;
 use std::{env, io};
 
 use framework::testing::{Predicate, System};
-use search::record::record_with_goals;
-use search::{Results, Settings, State, Verdict};
+use search::{Query, Results, Settings, State, Verdict};
 use shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
 use trace::file::Origin;
@@ -59,13 +58,16 @@ impl Demo {
     ///
     /// # Errors
     ///
-    /// When a node cannot be started.
+    /// When a node cannot be started, or the settings do not combine.
     pub fn find(&self) -> io::Result<(Results, Option<TraceFile>)> {
         let start = State::supervised(&self.system, self.settings.supervision).map_err(io::Error::other)?;
-        let results = search::bfs(&start, &self.settings);
+        let mut query = Query::new(self.settings.clone());
+        let results = query.run(&start).map_err(io::Error::other)?.results;
+        // The trace records these goals, but no search looks for them.
+        query.reachable.clone_from(&self.goals);
         let origin =
             Origin { lab: self.name.to_owned(), command: self.command.to_owned(), ..Origin::default() };
-        let trace = record_with_goals(&results, &self.settings, &self.goals, origin, "bfs");
+        let trace = query.record(&results, origin);
         Ok((results, trace))
     }
 
