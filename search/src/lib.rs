@@ -100,11 +100,12 @@ pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
 pub use query::allocation::{Allocation, Turn};
-pub use query::auto::SearchTurn;
+pub use query::auto::{SearchDrawn, SearchTurn, Unsearched};
 pub use query::omission::Omission;
 pub use query::refusal::{Feature, Refusal};
 pub use query::report::{Conclusion, Details, QueryError, Report};
 pub use query::start::{Search, Start};
+pub use query::variation::{DrawnOption, Variation};
 pub use query::{DEFAULT_STATES, Query, Strategy};
 pub use results::{Budget, Coverage, HandlerCoverage, HandlerFault, Results, Stats, Trace, Verdict};
 pub use settings::Settings;

@@ -194,10 +194,13 @@ impl Settings {
 
     /// Returns the name of an invariant by its number: those of states, then those of steps, then the monitors.
     pub(crate) fn name_of_invariant(&self, number: usize) -> &str {
+        self.invariant_names().nth(number).expect("a finding has the number of an invariant")
+    }
+
+    pub(crate) fn invariant_names(&self) -> impl Iterator<Item = &str> {
         let states = self.invariants.iter().map(Predicate::name);
         let steps = self.step_invariants.iter().map(StepPredicate::name);
-        let mut names = states.chain(steps).chain(self.monitors.iter().map(Monitor::name));
-        names.nth(number).expect("a finding has the number of an invariant")
+        states.chain(steps).chain(self.monitors.iter().map(Monitor::name))
     }
 
     /// Returns the prunes by name with the numbers of states that they cut.

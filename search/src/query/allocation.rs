@@ -3,11 +3,15 @@
 //! Every system begins with a short guided search. One that still reaches new abstract states at the end waits for a search four
 //! times as long; one that does not is small, and gets a breadth-first search that may exhaust it. Each length has a fixed share of
 //! the budget, as in successive halving, so a shallow bug of one system never waits for deep searches of others.
+//!
+//! Once no new system can be drawn, the rest of the budget goes to those that are not exhausted. They alternate between walks and
+//! breadth-first searches, each of which is four times as large as the one before.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::report::Report;
 use super::{Query, Strategy};
+use crate::results::{Budget, Verdict};
 
 /// The steps of a system's first search.
 const FIRST_STEPS: u64 = 4_000;
@@ -33,6 +37,11 @@ pub struct Turn {
 }
 
 impl Turn {
+    /// Returns the first turn of a system, when this many steps are left.
+    pub(super) fn first(system: usize, left: u64) -> Self {
+        Self { system, strategy: Strategy::Guided, states: FIRST_STEPS.min(left), round: 0 }
+    }
+
     /// Gives a query the strategy and the budget of this turn, and advances its seed.
     pub fn apply(&self, query: &mut Query) {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
@@ -46,6 +55,10 @@ pub struct Allocation {
     left: u64,
     /// For each length of search, the steps spent and the turns that wait.
     levels: Vec<(u64, VecDeque<Turn>)>,
+    /// The turns that wait until no other is left.
+    reserve: VecDeque<Turn>,
+    /// For each system, the budget of its last breadth-first search, if that did not suffice.
+    too_few: BTreeMap<usize, u64>,
     drawn: usize,
     skips: usize,
 }
@@ -53,32 +66,78 @@ pub struct Allocation {
 impl Allocation {
     /// Returns a schedule for this many steps in all.
     pub fn new(steps: u64) -> Self {
-        Self { left: steps, levels: vec![(0, VecDeque::new()); SHARES.len()], drawn: 0, skips: 0 }
+        Self {
+            left: steps,
+            levels: vec![(0, VecDeque::new()); SHARES.len()],
+            reserve: VecDeque::new(),
+            too_few: BTreeMap::new(),
+            drawn: 0,
+            skips: 0,
+        }
     }
 
-    /// Returns the next search, unless the budget is spent or no system has more to show. Answer it with [`record`](Self::record)
+    /// Returns the next search, unless the budget is spent or every system is exhausted. Answer it with [`record`](Self::record)
     /// or [`skip`](Self::skip).
     pub fn next_turn(&mut self) -> Option<Turn> {
+        if self.left == 0 {
+            return None;
+        }
+        let mut turn = self.next_by_share().or_else(|| self.reserve.pop_front())?;
+        turn.states = turn.states.min(self.left);
+        // It would only visit the same states again.
+        if turn.states <= self.too_few(turn.system) {
+            turn.strategy = Strategy::Guided;
+        }
+        Some(turn)
+    }
+
+    fn next_by_share(&mut self) -> Option<Turn> {
         let may_draw = self.skips < SKIPS_MAX;
         let ready = (0..self.levels.len())
             .filter(|level| !self.levels[*level].1.is_empty() || *level == 0 && may_draw);
         let level = ready.min_by_key(|level| (self.levels[*level].0 + length(*level)) / SHARES[*level])?;
-        let turn = self.levels[level].1.pop_front().unwrap_or_else(|| {
+        Some(self.levels[level].1.pop_front().unwrap_or_else(|| {
             self.drawn += 1;
-            Turn { system: self.drawn - 1, strategy: Strategy::Guided, states: FIRST_STEPS, round: 0 }
-        });
-        (self.left > 0).then_some(Turn { states: turn.states.min(self.left), ..turn })
+            Turn::first(self.drawn - 1, self.left)
+        }))
     }
 
-    /// Takes the report of a search without a failure. A system whose turn was given fewer states than it asked for gets no more.
+    /// Takes the report of a search without a failure. A system whose walks took fewer steps than its turn allowed yields to new ones.
     pub fn record(&mut self, turn: Turn, report: &Report) {
         let is_growing = report.details.reach.as_ref().map(|reach| reach.growing);
         self.account(turn, report.results.stats.states, is_growing);
+        if is_growing.is_none() && !is_complete(report) {
+            self.retry(turn);
+        }
     }
 
     /// Notes that the system of a turn cannot be built.
     pub fn skip(&mut self) {
         self.skips += 1;
+    }
+
+    /// Takes the steps of a first search that the schedule did not ask for. Its system continues when no other is left.
+    pub(super) fn defer(&mut self, turn: Turn, steps: u64) {
+        self.left = self.left.saturating_sub(steps);
+        self.reserve.push_back(Turn { strategy: Strategy::Bfs, round: 1, ..turn });
+    }
+
+    /// Returns whether a greater budget would be used.
+    pub(super) fn wants_more(&self) -> bool {
+        self.skips < SKIPS_MAX
+            || !self.reserve.is_empty()
+            || self.levels.iter().any(|level| !level.1.is_empty())
+    }
+
+    fn too_few(&self, system: usize) -> u64 {
+        self.too_few.get(&system).copied().unwrap_or(0)
+    }
+
+    /// Lets walks follow a breadth-first search that did not exhaust its system.
+    fn retry(&mut self, turn: Turn) {
+        self.too_few.insert(turn.system, turn.states);
+        let states = FIRST_STEPS.max(turn.states / 2);
+        self.reserve.push_back(Turn { strategy: Strategy::Guided, states, ..turn });
     }
 
     /// `is_growing` is `None` after a breadth-first search.
@@ -93,17 +152,22 @@ impl Allocation {
             self.skips = 0;
         }
         let (round, next) = (turn.round + 1, (level + 1).min(top));
+        let states_of_bfs = length(level).max(self.too_few(turn.system).saturating_mul(4));
+        let bfs = Turn { strategy: Strategy::Bfs, states: states_of_bfs, round, ..turn };
         match is_growing {
             Some(true) if states >= turn.states => {
                 self.levels[next].1.push_back(Turn { states: length(next), round, ..turn });
             }
-            Some(false) => {
-                let states = length(level);
-                self.levels[0].1.push_back(Turn { strategy: Strategy::Bfs, states, round, ..turn });
-            }
-            _ => {}
+            Some(true) => self.reserve.push_back(bfs),
+            Some(false) => self.levels[0].1.push_back(bfs),
+            None => {}
         }
     }
+}
+
+/// Returns whether a search visited every state of its system, up to the limit on depth.
+pub(super) fn is_complete(report: &Report) -> bool {
+    matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(Budget::Depth))
 }
 
 fn length(level: usize) -> u64 {
@@ -130,6 +194,27 @@ mod tests {
         assert_eq!(of(0), [(Strategy::Guided, 4_000), (Strategy::Bfs, 4_000)]);
         assert_eq!(of(1)[..3], [4_000, 16_000, 64_000].map(|steps| (Strategy::Guided, steps)));
         assert!(allocation.left == 0 && allocation.drawn > 20, "{allocation:?}");
+    }
+
+    #[test]
+    fn a_single_system_that_is_never_exhausted_gets_the_whole_budget() {
+        let mut allocation = Allocation::new(200_000);
+        let mut turns = Vec::new();
+        while let Some(turn) = allocation.next_turn() {
+            if turn.system > 0 {
+                allocation.skip();
+                continue;
+            }
+            allocation.account(turn, turn.states, (turn.strategy == Strategy::Guided).then_some(false));
+            if turn.strategy == Strategy::Bfs {
+                allocation.retry(turn);
+            }
+            turns.push(format!("{} {}", turn.strategy, turn.states / 1_000));
+        }
+        assert_eq!(
+            turns.join(", "),
+            "guided 4, bfs 4, guided 4, bfs 16, guided 8, bfs 64, guided 32, bfs 68"
+        );
     }
 
     #[test]

@@ -58,6 +58,13 @@ pub(super) fn repeat<E>(
     }
 }
 
+/// Makes another query ignore a failure.
+pub(super) fn skip(settings: &mut Settings, verdict: &Verdict) {
+    let mut ignored = std::mem::take(&mut settings.faults.ignored);
+    ignore(settings, &mut ignored, verdict);
+    settings.faults.ignored = ignored;
+}
+
 /// Makes later searches ignore a failure. Returns whether they did not already.
 fn ignore(settings: &mut Settings, ignored: &mut Ignored, verdict: &Verdict) -> bool {
     let Settings { invariants, step_invariants, monitors, stuck, .. } = settings;

@@ -14,7 +14,9 @@ pub(crate) mod report;
 mod run;
 pub(crate) mod start;
 mod text;
+mod totals;
 mod vacuity;
+pub(crate) mod variation;
 
 use std::fmt;
 use std::str::FromStr;
@@ -42,7 +44,7 @@ pub enum Strategy {
     /// [Guided walks](crate::guided), which also check progress after healing.
     Guided,
     /// Guided walks that get longer while they reach new abstract states, and a breadth-first search once they do not.
-    /// [`Query::run_systems`] spreads them over many systems.
+    /// [`Query::run_drawn`] spreads them over many systems.
     Auto,
 }
 

@@ -6,6 +6,7 @@ use trace::TraceFile;
 use trace::file::{Finding, Origin};
 
 use super::Query;
+use super::allocation::Turn;
 use super::omission::Omission;
 use super::refusal::Refusal;
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
@@ -94,11 +95,29 @@ pub struct Details {
     pub reach: Option<Reach>,
     /// The state in which the first healing run reached its goal.
     pub recovered: Option<State>,
+    /// For each finding of [`Query::run_drawn`], the turn that made it; `None`, or no entry, in the query's own system.
+    pub found_in: Vec<Option<Turn>>,
     /// See [`Searched::undecodable`](crate::Searched).
     pub(super) undecodable: BTreeSet<String>,
 }
 
 impl Report {
+    /// Returns an undecided report of one search.
+    pub(super) fn of(results: Results) -> Self {
+        Self {
+            conclusion: Conclusion::Undecided,
+            missed: results.missed.clone(),
+            results,
+            earlier: Vec::new(),
+            missed_goals: Vec::new(),
+            can_finish: Vec::new(),
+            undecided: Vec::new(),
+            omissions: Vec::new(),
+            notes: Vec::new(),
+            details: Details::default(),
+        }
+    }
+
     /// Returns the searches that found a failure, in order.
     pub fn failures(&self) -> impl Iterator<Item = &Results> {
         self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())

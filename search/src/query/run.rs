@@ -3,6 +3,7 @@
 use framework::testing::{Links, guard};
 use trace::numbers::counted;
 
+use super::auto::Unsearched;
 use super::omission::Omission;
 use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
@@ -33,7 +34,7 @@ impl Query {
         self.validate()?;
         let _memory = Scope::enter();
         if self.strategy == Strategy::Auto {
-            return self.run_auto(start);
+            return self.run_drawn(Some(start), &mut |_, _| Err(Unsearched::Absent));
         }
         let mut settings = self.settings.clone();
         if self.is_unlimited() {
@@ -141,7 +142,7 @@ impl Query {
         }
     }
 
-    fn conclude(&self, report: &Report) -> Conclusion {
+    pub(super) fn conclude(&self, report: &Report) -> Conclusion {
         let verdict = &report.results.verdict;
         let answers = || report.can_finish.iter().map(|(_, found)| found);
         // An exhausted search leaves it open if a prune hides successors, which is not an accepted bound.
@@ -170,7 +171,7 @@ impl Query {
 /// A query with its start, and its settings with the defaults filled in.
 pub(super) struct Run<'a> {
     pub(super) query: &'a Query,
-    start: &'a dyn Start,
+    pub(super) start: &'a dyn Start,
     pub(super) settings: Settings,
 }
 
@@ -206,18 +207,8 @@ impl Run<'_> {
         } else {
             (Vec::new(), once(&self.settings, &self.settings.faults.ignored)?)
         };
-        let mut report = Report {
-            conclusion: Conclusion::Undecided,
-            omissions: omission::of(query, &results, &details),
-            missed: results.missed.clone(),
-            missed_goals: Vec::new(),
-            can_finish: Vec::new(),
-            undecided: Vec::new(),
-            details,
-            results,
-            earlier,
-            notes,
-        };
+        let omissions = omission::of(query, &results, &details);
+        let mut report = Report { omissions, details, earlier, notes, ..Report::of(results) };
         report.omit(vacuous.into_iter().map(Omission::Vacuous));
         report.omit(pace.map(|_| Omission::IdleClients));
         if report.earlier.is_empty() {
@@ -227,7 +218,7 @@ impl Run<'_> {
     }
 
     /// Searches for each goal, within the limits of the main search.
-    fn reach_goals(&self, report: &mut Report) -> Result<(), QueryError> {
+    pub(super) fn reach_goals(&self, report: &mut Report) -> Result<(), QueryError> {
         let query = self.query;
         if !query.is_enough(&report.results.verdict) {
             return Ok(());

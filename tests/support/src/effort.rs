@@ -3,7 +3,7 @@
 //! The reduction only decides what the plain search would leave open, or proves sooner that it would find nothing. So goal
 //! states and shortest counterexamples stay those of the plain search.
 
-use search::{Budget, Query, Report, Settings, State, Verdict};
+use search::{Budget, Query, QueryError, Report, Settings, State, Verdict};
 
 /// The result that a stage needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,21 +34,13 @@ pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
     settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
 }
 
-/// Runs the query of a stage.
-pub(crate) fn run(query: &Query, starts: &[State]) -> Report {
-    query.run(&starts).expect("the options of a stage combine, and it does no I/O")
-}
-
 /// Searches. The result depends on no clock.
-pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Report {
+pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Result<Report, QueryError> {
     let search = |settings: Settings, reduce, calls| {
-        let mut query = Query::new(Settings {
-            symmetry: settings.symmetry && settings.step_invariants.is_empty(),
-            ..settings
-        });
+        let mut query = Query::new(settings);
         (query.reduce, query.max_handler_calls) = (reduce, Some(calls));
         query.settings.max_states.get_or_insert(u64::MAX);
-        run(&query, starts)
+        query.run(&starts)
     };
     let calls = handler_calls(settings, need);
     let reduced = |share: u64| {
@@ -56,7 +48,8 @@ pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Repor
         let max_states = settings.max_states.map(|states| states / share);
         search(Settings { max_states, max_depth: None, ..settings.clone() }, true, calls / share)
     };
-    let before = (need == Need::Budget && settings.max_depth.is_none()).then(|| reduced(SHARE_BEFORE));
+    let before =
+        (need == Need::Budget && settings.max_depth.is_none()).then(|| reduced(SHARE_BEFORE)).transpose()?;
     let before = match before {
         // A second search would hang or die again.
         Some(report)
@@ -65,17 +58,16 @@ pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Repor
                 Verdict::Exhausted | Verdict::HandlerHung(_) | Verdict::HandlerDied(_)
             ) =>
         {
-            return report;
+            return Ok(report);
         }
         before => before,
     };
-    let plain = search(settings.clone(), false, calls);
-    let Verdict::BudgetSpent(budget) = plain.results.verdict else { return plain };
-    let after = || {
-        (need == Need::Decision && matches!(budget, Budget::States | Budget::Memory))
-            .then(|| reduced(SHARE_AFTER))
-    };
-    before.or_else(after).filter(|report| decides(report, settings)).unwrap_or(plain)
+    let plain = search(settings.clone(), false, calls)?;
+    let Verdict::BudgetSpent(budget) = plain.results.verdict else { return Ok(plain) };
+    let after = (need == Need::Decision && matches!(budget, Budget::States | Budget::Memory))
+        .then(|| reduced(SHARE_AFTER))
+        .transpose()?;
+    Ok(before.or(after).filter(|report| decides(report, settings)).unwrap_or(plain))
 }
 
 /// Returns whether a reduced search, which has no depth limit, is exhausted or has a finding within the depth of the stage.
@@ -86,7 +78,7 @@ fn decides(report: &Report, settings: &Settings) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use framework::testing::{Predicate, System};
+    use framework::testing::{Predicate, StepPredicate, System};
     use framework::{Address, Context, Node};
     use serde::{Deserialize, Serialize};
 
@@ -128,8 +120,9 @@ mod tests {
 
     #[test]
     fn a_chatty_design_is_decided() {
-        let verdict =
-            |settings: &Settings, need| search(&start(10, 20), settings, need).results.verdict.word();
+        let verdict = |settings: &Settings, need| {
+            search(&start(10, 20), settings, need).unwrap().results.verdict.word()
+        };
         let settings = Settings::default().max_states(1_000);
         assert_eq!(verdict(&settings, Need::Goal), "budget-states");
         assert_eq!(verdict(&settings, Need::Decision), "exhausted");
@@ -144,8 +137,18 @@ mod tests {
     }
 
     #[test]
+    fn symmetry_with_step_invariants_is_refused() {
+        let settings = Settings { symmetry: true, ..Settings::default() };
+        let settings = settings.step_invariant(StepPredicate::new("any", |_| true.into()));
+        for need in [Need::Goal, Need::Decision, Need::Budget] {
+            assert!(matches!(search(&start(1, 0), &settings, need), Err(QueryError::Refused(_))));
+        }
+    }
+
+    #[test]
     fn a_narrow_deep_space_is_bounded_by_work() {
-        let searched = search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget);
+        let searched =
+            search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget).unwrap();
         assert!(searched.details.out_of_work);
         assert_eq!(searched.results.stats.states, 1_000);
         let found = search::can_always_finish_within(

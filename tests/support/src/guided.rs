@@ -7,11 +7,10 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Guidance, Predicate};
 use rustix::time::{ClockId, clock_gettime};
-use search::{Allocation, Faults, Query, Random, Report, State, Strategy};
+use search::{Faults, Query, Random, Report, Settings, State, Strategy, Unsearched};
 
 use crate::context::StageContext;
 use crate::corpus::{self, Found};
-use crate::effort;
 use crate::failed::{Failed, Failure};
 use crate::judge;
 use crate::search_test::{Reached, SearchTest};
@@ -76,7 +75,7 @@ impl Drawn {
 }
 
 impl SearchTest {
-    /// Draws systems and searches them as an [`Allocation`] decides, until the test's [budget](crate::Test::states) of steps is spent.
+    /// Draws systems and searches them as [`Strategy::Auto`] does, until the test's [budget](crate::Test::states) of steps is spent.
     ///
     /// `draw` gets the number of the system, from 0, and the same random numbers for each of its searches. The invariants and monitors that it adds apply to that system only. The goal
     /// of the test is progress after healing, so the guidance needs such a property.
@@ -88,56 +87,61 @@ impl SearchTest {
         &mut self,
         mut draw: impl FnMut(&mut Self, &mut Random, usize) -> Result<Drawn, Failed>,
     ) -> Result<Reached, Failed> {
-        let (hunt, common) = (Hunt::of_environment()?, self.common.clone());
-        let is_replaying = self.context.is_replaying();
-        let mut allocation =
-            Allocation::new(if hunt.is_some() || is_replaying { u64::MAX } else { self.context.states });
+        let hunt = Hunt::of_environment()?;
+        let common = self.common.clone();
         // The generator as each system finds it.
-        let (mut generators, mut reached) = (vec![Random::new(self.seed())], None);
-        while let Some(turn) = allocation.next_turn() {
-            if hunt.is_some_and(|hunt| cpu_time() >= hunt.until)
-                || is_replaying && turn.system >= REPLAYED_MAX
-            {
-                break;
-            }
-            let mut random = generators[turn.system].clone();
-            let drawn = draw(self, &mut random, turn.system)?;
-            let mut query = Query::new(std::mem::replace(&mut self.common, common.clone()));
-            (query.seed, query.guidance) = (random.below(u32::MAX as usize) as u64, drawn.guidance.clone());
-            generators.extend((turn.round == 0).then_some(random));
+        let mut generators = vec![Random::new(self.seed())];
+        let mut prepare = |test: &mut Self, system: usize| {
+            let mut random = generators[system].clone();
+            let drawn = draw(test, &mut random, system)?;
+            let mut query = Query::new(std::mem::replace(&mut test.common, common.clone()));
+            query.seed = random.below(u32::MAX as usize) as u64;
+            generators.extend((system + 1 == generators.len()).then_some(random));
+            query.guidance = drawn.guidance.clone();
             query.settings.faults = drawn.faults.clone();
             query.settings.prunes.extend(drawn.prunes.iter().cloned());
-            query.settings.minimize &= hunt.is_none() && !self.context.verdict_only;
-            turn.apply(&mut query);
-            query.settings.max_states = Some(turn.states.min(drawn.steps));
-            if let Some(hunt) = hunt {
-                hunt.adapt(&mut query, &drawn.start);
+            query.settings.minimize &= hunt.is_none() && !test.context.verdict_only;
+            Ok::<_, Failed>((drawn, query))
+        };
+        let mut reached = None;
+        if self.context.is_replaying() {
+            // The stage of the trace answers the viewer, and ends the process.
+            for system in 0..REPLAYED_MAX {
+                let (drawn, query) = prepare(self, system)?;
+                self.begin_system(system, &drawn, &query.settings)?;
             }
-            let Some(report) = self.guided_stage(turn.system, &drawn, &query, hunt.is_some())? else {
-                continue;
-            };
-            allocation.record(turn, &report);
-            let recovered = drawn.guidance.healing().zip(report.details.recovered);
-            let stats = report.results.stats;
-            reached = reached.or(recovered.map(|(goal, state)| Reached {
-                goal: goal.name().to_owned(),
-                states: vec![state],
-                stats,
-            }));
+        } else {
+            let steps = if hunt.is_some() { u64::MAX } else { self.context.states };
+            let all = Query::new(Settings::default().max_states(steps));
+            // Each search is judged as a stage, so their sum decides nothing.
+            let _sum = all.run_drawn(None, &mut |turn, adapt| {
+                if hunt.is_some_and(|hunt| cpu_time() >= hunt.until) {
+                    return Err(Unsearched::Absent);
+                }
+                let (drawn, mut query) = prepare(self, turn.system).map_err(Unsearched::Error)?;
+                adapt(&mut query);
+                query.settings.max_states = Some(turn.states.min(drawn.steps));
+                if let Some(hunt) = hunt {
+                    hunt.adapt(&mut query, &drawn.start);
+                }
+                let report = self
+                    .guided_stage(turn.system, &drawn, &query, hunt.is_some())
+                    .map_err(Unsearched::Error)?;
+                let recovered = drawn.guidance.healing().zip(report.details.recovered.clone());
+                reached = reached.take().or(recovered.map(|(goal, state)| Reached {
+                    goal: goal.name().to_owned(),
+                    states: vec![state],
+                    stats: report.results.stats.clone(),
+                }));
+                Ok(report)
+            })?;
         }
         let reason = "not decided: no healing run had anything to do, so progress was never checked";
         reached.ok_or_else(|| Failure::new(Judgement::Inconclusive, "not-decided", reason.to_owned()).into())
     }
 
-    /// Returns `None` if the test only runs to reach the stage of a trace.
-    fn guided_stage(
-        &mut self,
-        number: usize,
-        drawn: &Drawn,
-        query: &Query,
-        is_timed: bool,
-    ) -> Result<Option<Report>, Failed> {
-        let settings = &query.settings;
+    /// Begins the stage of a system, and returns its name. Fails if the failure of an earlier run repeats.
+    fn begin_system(&mut self, number: usize, drawn: &Drawn, settings: &Settings) -> Result<String, Failed> {
         let crashes = if drawn.faults.is_off() { "" } else { ", crashes" };
         let name = format!("system {}: {}{crashes}", number + 1, drawn.description);
         let context = &mut self.context;
@@ -152,11 +156,23 @@ impl SearchTest {
             context.end_stage(stage_record(&name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        if context.is_replaying() {
-            return Ok(None);
-        }
+        Ok(name)
+    }
+
+    fn guided_stage(
+        &mut self,
+        number: usize,
+        drawn: &Drawn,
+        query: &Query,
+        is_timed: bool,
+    ) -> Result<Report, Failed> {
+        let settings = &query.settings;
+        let name = self.begin_system(number, drawn, settings)?;
+        let context = &self.context;
+        let starts = std::slice::from_ref(&drawn.start);
+        let stage = StageContext { context, name: &name, settings, starts };
         let begun = cpu_time();
-        let mut report = effort::run(query, std::slice::from_ref(&drawn.start));
+        let mut report = query.run(&starts)?;
         // A breadth-first turn only adds to the walks of its system.
         if query.strategy.samples() {
             context.note_omissions(&report.omissions, settings);
@@ -172,7 +188,7 @@ impl SearchTest {
             corpus::keep(&stage, results, &failure);
             return Err(failure.into());
         }
-        Ok(Some(report))
+        Ok(report)
     }
 }
 

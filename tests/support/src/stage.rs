@@ -3,7 +3,8 @@
 use format::{Judgement, StageRecord};
 use framework::testing::{Predicate, StepPredicate};
 use search::{
-    CanFinish, Delivery, FinishAnswer, Liveness, Query, Report, Results, Settings, State, Strategy,
+    CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
+    Strategy,
 };
 
 use crate::context::StageContext;
@@ -167,7 +168,7 @@ impl<'a, Aim> Stage<'a, Aim> {
     fn run(
         &mut self,
         starts: &[State],
-        search: impl FnOnce(&Settings) -> Report,
+        search: impl FnOnce(&Settings) -> Result<Report, QueryError>,
         judge: Judge,
     ) -> Result<Results, Failed> {
         let context = &mut self.test.context;
@@ -178,7 +179,7 @@ impl<'a, Aim> Stage<'a, Aim> {
             context.end_stage(stage_record(&self.name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        let Report { results, details, omissions, .. } = search(&self.settings);
+        let Report { results, details, omissions, .. } = search(&self.settings)?;
         let out_of_work = details.out_of_work;
         context.note_omissions(&omissions, &self.settings);
         let mut failure = judge(&stage, &results);
@@ -225,8 +226,9 @@ fn found_with_lent_timers(
     settings: &Settings,
     starts: &[State],
     disturbs: Option<Disturbs>,
-) -> Option<Report> {
-    let (start, disturbs) = (&starts[0], disturbs?);
+) -> Result<Option<Report>, QueryError> {
+    let Some(disturbs) = disturbs else { return Ok(None) };
+    let start = &starts[0];
     let (nodes, delivery) = (start.addresses(), &settings.delivery);
     let mut lent = Settings { explain_missed: false, minimize: false, ..settings.clone() };
     for &node in nodes.iter().filter(|node| !delivery.may_fire(**node)) {
@@ -237,8 +239,10 @@ fn found_with_lent_timers(
         lent.prunes.push(disturbed);
     }
     let report =
-        (lent.prunes.len() > settings.prunes.len()).then(|| effort::search(starts, &lent, Need::Goal))?;
-    matches!(report.results.verdict, search::Verdict::GoalFound { .. }).then_some(report)
+        (lent.prunes.len() > settings.prunes.len()).then(|| effort::search(starts, &lent, Need::Goal));
+    Ok(report
+        .transpose()?
+        .filter(|report| matches!(report.results.verdict, search::Verdict::GoalFound { .. })))
 }
 
 impl Stage<'_, ToGoal> {
@@ -266,12 +270,12 @@ impl Stage<'_, ToGoal> {
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
         let (starts, disturbs) = (start.states(), self.test.disturbs);
         let search = |settings: &Settings| {
-            let report = effort::search(starts, settings, Need::Goal);
+            let report = effort::search(starts, settings, Need::Goal)?;
             if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
             {
-                return report;
+                return Ok(report);
             }
-            found_with_lent_timers(settings, starts, disturbs).unwrap_or(report)
+            Ok(found_with_lent_timers(settings, starts, disturbs)?.unwrap_or(report))
         };
         let results = self.run(starts, search, &judge::goal_stage)?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
@@ -344,19 +348,19 @@ impl Stage<'_, StillPossible> {
             return Ok(Explored { stats: search::Stats::default() });
         }
         let need = if self.aim.enough.is_some() { Need::Budget } else { Need::Decision };
-        let mut query =
-            Query::new(Settings { goals: Vec::new(), stuck: None, symmetry: false, ..settings.clone() });
+        let mut query = Query::new(settings.clone());
         query.liveness.push(Liveness::CanFinish(self.aim.goal.clone()));
         query.max_handler_calls = Some(effort::handler_calls(settings, need));
-        let report = effort::run(&query, starts);
+        let report = query.run(&starts)?;
         context.note_omissions(&report.omissions, settings);
         let is_deferred = |found: &CanFinish| {
-            let FinishAnswer::Trap(trap) = &found.answer else { return false };
+            let FinishAnswer::Trap(trap) = &found.answer else { return Ok(false) };
             let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };
-            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs).is_some()
+            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs)
+                .map(|report| report.is_some())
         };
         let failure = match report.can_finish.first() {
-            Some((_, found)) if self.aim.enough.is_some() && is_deferred(found) => {
+            Some((_, found)) if self.aim.enough.is_some() && is_deferred(found)? => {
                 context.note_undecided(self.aim.goal.name());
                 None
             }
@@ -398,9 +402,9 @@ impl Stage<'_, Covering> {
         let (aim, starts, seed) = (self.aim, start.states(), self.test.context.seed);
         let search = |settings: &Settings| match aim {
             Covering::Probes(probes) => {
-                let mut query = Query::new(Settings { symmetry: false, ..settings.clone() });
+                let mut query = Query::new(settings.clone());
                 (query.strategy, query.seed, query.probes) = (Strategy::Random, seed, Some(probes));
-                effort::run(&query, starts)
+                query.run(&starts)
             }
             Covering::States(_) => effort::search(starts, settings, Need::Budget),
             Covering::All | Covering::Depth(_) => effort::search(starts, settings, Need::Decision),

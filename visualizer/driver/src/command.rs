@@ -72,18 +72,20 @@ pub(crate) fn run(
     drop(noted);
     match job {
         Ok(job) => match verb {
-            Verb::Search if job.query.strategy == Strategy::Auto => {
-                auto::run(lab, job, &options::without_output_options(args), process, console)
-            }
+            Verb::Search if job.query.strategy == Strategy::Auto => auto::run(lab, &job, process, console),
             Verb::Search => job.run(&options::without_output_options(args), console),
             Verb::Doctor => job.examine(lab, console),
         },
-        Err(problem @ NoScenario::Panicked { .. }) => {
-            console.error(&problem);
-            ExitCode::HandlerPanicked
-        }
-        Err(NoScenario::Refused(problem)) => {
-            console.error(&problem);
+        Err(problem) => without_system(&problem, lab, verb, console),
+    }
+}
+
+/// Reports that a system cannot be built.
+fn without_system(problem: &NoScenario, lab: &dyn Lab, verb: Verb, console: &mut Console<'_>) -> ExitCode {
+    console.error(problem);
+    match problem {
+        NoScenario::Panicked { .. } => ExitCode::HandlerPanicked,
+        NoScenario::Refused(_) => {
             let help = format!("{} --help", shell::command(verb.word(), lab.name()));
             let _reader_is_gone = writeln!(console.err, "\nFor more information, try `{help}`.");
             ExitCode::Usage
@@ -123,11 +125,15 @@ mod tests {
     }
 
     fn run_in(here: &Path, line: &str) -> (u8, String, String) {
+        let lab: &dyn Lab = if line.contains("--max-round") { &Bounded } else { &Register };
+        run_with(lab, here, line)
+    }
+
+    fn run_with(lab: &dyn Lab, here: &Path, line: &str) -> (u8, String, String) {
         let (mut out, mut err) = (Vec::new(), Vec::new());
         let mut console = Console::buffered(&mut out, &mut err, here.to_owned());
         let process = Process { cancel: CancelToken::default(), supervision: Supervision::none() };
         let args: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
-        let lab: &dyn Lab = if line.contains("--max-round") { &Bounded } else { &Register };
         let code = super::run(lab, &args, &process, &mut console);
         (code.number(), String::from_utf8(out).unwrap(), String::from_utf8(err).unwrap())
     }
@@ -322,6 +328,71 @@ mod tests {
         for option in ["--symmetry", "--reduce", "--livelock", "--processes 2"] {
             let (code, _, err) = run(&format!("search --strategy guided {option}"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--strategy guided`"), "{err}");
+        }
+    }
+
+    /// The register, which draws these options in turn.
+    struct Varied(&'static [&'static [(&'static str, &'static str)]]);
+
+    impl Lab for Varied {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn vary(
+            &self,
+            _: &LabOptions,
+            system: usize,
+            _: &mut dyn FnMut(usize) -> usize,
+        ) -> Vec<(&'static str, String)> {
+            self.0[system % self.0.len()].iter().map(|(name, value)| (*name, (*value).to_owned())).collect()
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            Register.scenario(options)
+        }
+    }
+
+    #[test]
+    fn a_finding_of_auto_names_the_command_that_repeats_it() {
+        let here = folder();
+        let lab =
+            Varied(&[&[("crashes", "1")], &[("clients", "2"), ("links", "fifo")], &[("mood", "touchy")]]);
+        let line =
+            "search --strategy=auto --seed 3 --max-states 50000 --json --no-minimize --crash server1=off";
+        let json = |line: &str| {
+            serde_json::from_str::<serde_json::Value>(&run_with(&lab, here.path(), line).1).unwrap()
+        };
+        let found = json(line);
+        let options = "--no-minimize --crash server1=off --clients 2 --links fifo --strategy guided --seed 259 --max-states 4000";
+        assert_eq!(found["command"], format!("cargo lab search register {options}"));
+        let repeated = json(&format!("search {options} --json"));
+        assert_eq!((&found["verdict"], &found["events"]), (&"violated".into(), &repeated["events"]));
+
+        let all = json(&format!("{line} --keep-going"));
+        let failures = all["failures"].as_array().unwrap();
+        assert_eq!(
+            Vec::from_iter(failures.iter().map(|it| &it["verdict"])),
+            ["violated", "handler-panicked"]
+        );
+        let trace = TraceFile::load(&here.path().join(failures[1]["trace"].as_str().unwrap())).unwrap();
+        assert_eq!(trace.origin.options.own["mood"], "touchy");
+    }
+
+    #[test]
+    fn auto_reports_the_systems_that_it_cannot_build() {
+        let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 20000");
+        let (code, out, _) = run(Varied(&[&[("mood", "sad")]]));
+        assert!(code == 0 && out.contains("note: skipped 64 drawn systems; the first: "), "{out}");
+        let (code, out, _) = run(Varied(&[&[("mood", "sad")], &[("clients", "1")]]));
+        assert!(code == 20 && out.contains("note: skipped 4 drawn systems"), "{out}");
+        for lab in [Varied(&[&[("clients", "many")]]), Varied(&[&[("clinets", "2")]])] {
+            let (code, _, err) = run(lab);
+            assert!(code == 64 && err.starts_with("error: the drawn option `--cli"), "{err}");
         }
     }
 

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::PossibleValuesParser;
+use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use framework::Drift;
 use framework::testing::{Bound, Lab, LabOption, LabOptions, Links};
@@ -65,6 +66,8 @@ pub(crate) struct Request {
     pub(crate) trace: Option<PathBuf>,
     /// The command line, without the options that affect only the output.
     pub(crate) command: String,
+    /// The options that the user gave: the name of each, and its value unless it is a flag.
+    pub(crate) given: Vec<(String, Option<String>)>,
 }
 
 /// The command line of `search` or `doctor`.
@@ -123,10 +126,29 @@ pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Res
                 None if request.reduce && verb != "search" => {
                     Err(format!("`{program} {verb}` counts all states; leave `--reduce` out"))
                 }
-                None => Ok(Request { bounds: bounds::given(lab.bounds(), &matches), ..request }),
+                None => Ok(Request {
+                    bounds: bounds::given(lab.bounds(), &matches),
+                    given: given(&command, &matches),
+                    ..request
+                }),
             }
         })
         .map_err(|message| command.error(clap::error::ErrorKind::ArgumentConflict, message))
+}
+
+fn given(command: &Command, matches: &ArgMatches) -> Vec<(String, Option<String>)> {
+    let mut given = Vec::new();
+    for option in command.get_arguments() {
+        let id = option.get_id().as_str();
+        if matches.value_source(id) == Some(ValueSource::CommandLine) {
+            let name = option.get_long().unwrap_or(id);
+            let values =
+                matches.get_raw(id).unwrap_or_default().map(|value| value.to_string_lossy().into_owned());
+            let is_flag = !option.get_action().takes_values();
+            given.extend(values.map(|value| (name.to_owned(), (!is_flag).then_some(value))));
+        }
+    }
+    given
 }
 
 /// The request of `explore`: a system, and the permitted events.
@@ -394,6 +416,7 @@ fn request(
         json: matches.get_flag("json"),
         trace: matches.get_one("trace").cloned(),
         command: shell::line(command, &without_output_options(args)),
+        given: Vec::new(),
     })
 }
 

@@ -1,15 +1,20 @@
 //! A search as the body of a test.
 
+use std::error::Error;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::{slice, thread};
 
 use foreign::{Host, Identity};
-use framework::Drift;
 use framework::testing::{Lab, LabOptions, Links, Predicate};
-use search::{Disk, Liveness, Omission, Query, Results, Search, Settings, Start, State, Strategy, Verdict};
+use framework::{Address, Drift};
+use search::{
+    Disk, DrawnOption, Liveness, Omission, Query, Results, Search, Settings, Start, State, Strategy, Turn,
+    Unsearched, Variation, Verdict,
+};
 use trace::file::{Options, Origin};
 
+use crate::drawn::{self, Systems};
 use crate::model::Model;
 use crate::notices;
 use crate::report::{Report, UNNAMED};
@@ -27,6 +32,17 @@ pub struct Check {
     query: Query,
     origin: Origin,
     foreign: Option<(Identity, Build)>,
+    crashes: Crashes,
+    systems: Rc<Systems>,
+}
+
+/// The choices about crashes that must survive later calls.
+#[derive(Clone, Default)]
+struct Crashes {
+    is_given: bool,
+    restarts: Option<u16>,
+    only: Option<Vec<Address>>,
+    spared: Vec<Address>,
 }
 
 impl Check {
@@ -34,26 +50,35 @@ impl Check {
     pub fn new(model: Model) -> Self {
         let mut query = Query::of(&model.scenario);
         query.guidance = model.guidance.clone();
-        Self { model, query, origin: Origin::default(), foreign: None }
+        Self {
+            model,
+            query,
+            origin: Origin::default(),
+            foreign: None,
+            crashes: Crashes::default(),
+            systems: Rc::default(),
+        }
     }
 
     /// A check of a [`Protocol`](crate::Protocol). Its traces can also be replayed by the protocol's program.
+    ///
+    /// With [`Strategy::Auto`], it also searches the systems that [`Lab::vary`] draws from the seed of the options. Options that are
+    /// given here or through a method stay fixed.
     ///
     /// # Panics
     ///
     /// When the protocol rejects the options.
     #[track_caller]
     pub fn of(protocol: &dyn Lab, mut options: LabOptions) -> Self {
+        let given = options.clone();
         for option in protocol.options() {
             options.own.entry(option.name.to_owned()).or_insert_with(|| option.default.to_owned());
         }
-        let scenario = protocol.scenario(&options).expect("the protocol should accept the options");
-        let guidance = protocol.guidance(&options, &scenario.system);
-        let requirements = protocol.requirements(&options);
-        let LabOptions { servers, clients, workload, seed, own } = options;
-        let options = Options { servers, clients, workload, seed, own };
-        let origin = Origin { lab: protocol.name().to_owned(), options, ..Origin::default() };
-        let mut check = Self { origin, ..Self::new(Model { scenario, guidance, requirements }) };
+        let model = Model::of(protocol, &options).expect("the protocol should accept the options");
+        let systems = Rc::new(Systems::draw(protocol, &given, &options));
+        let origin =
+            Origin { lab: protocol.name().to_owned(), options: recorded(options), ..Origin::default() };
+        let mut check = Self { origin, systems, ..Self::new(model) };
         check.query.strict = protocol.is_strict();
         check
     }
@@ -79,9 +104,29 @@ impl Check {
         self
     }
 
-    /// Allows this many crashes, and as many restarts.
+    /// Allows this many crashes, and as many restarts unless [`restarts`](Self::restarts) says otherwise.
     pub fn crashes(mut self, count: u16) -> Self {
-        self.query.settings = self.query.settings.crashes(count).restarts(count);
+        self.crashes.is_given = true;
+        self.query.settings.faults.crashes(count).restarts(self.crashes.restarts.unwrap_or(count));
+        self
+    }
+
+    /// Allows this many restarts. With 0, a node that crashes stays down.
+    pub fn restarts(mut self, count: u16) -> Self {
+        self.crashes.restarts = Some(count);
+        self.query.settings.faults.restarts(count);
+        self
+    }
+
+    /// Lets only these nodes crash, which may include clients. By default, all nodes except clients may.
+    pub fn crashing(mut self, nodes: impl IntoIterator<Item = Address>) -> Self {
+        self.crashes.only.get_or_insert_default().extend(nodes);
+        self
+    }
+
+    /// Keeps a node from crashing.
+    pub fn sparing(mut self, node: Address) -> Self {
+        self.crashes.spared.push(node);
         self
     }
 
@@ -172,13 +217,14 @@ impl Check {
 
     /// Chooses a strategy, and the seed of its walks.
     pub fn strategy(mut self, strategy: Strategy, seed: u64) -> Self {
-        (self.query.strategy, self.query.seed, self.query.reduce) = (strategy, seed, false);
+        self.query.strategy = strategy;
+        self.query.seed = seed;
         self
     }
 
-    /// Searches breadth first, and [drops dominated states](search::BreadthFirst::reduce).
+    /// Makes a breadth-first search [drop dominated states](search::BreadthFirst::reduce). Other strategies refuse it.
     pub fn reduce(mut self) -> Self {
-        (self.query.strategy, self.query.reduce) = (Strategy::Bfs, true);
+        self.query.reduce = true;
         self
     }
 
@@ -234,7 +280,8 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the model has no nodes or they cannot be started, the options do not combine, or a checkpoint is unusable.
+    /// When the model has no nodes or they cannot be started, the options do not combine or name a node that the model lacks,
+    /// or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
         assert!(!self.model.system().is_empty(), "the model has no nodes");
@@ -247,23 +294,136 @@ impl Check {
         self.origin.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
         let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
-        let Query { settings, reachable, strategy, .. } = &mut self.query;
+        let Query { settings, reachable, .. } = &mut self.query;
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
-        // `configure` asks for symmetry where it applies.
-        settings.symmetry &= !strategy.samples() && settings.step_invariants.is_empty();
         settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
-        self.query.require(&self.model.requirements);
-        let (links, drift) = (self.model.system().links(), self.model.system().drift());
-        let answer = match &self.foreign {
-            Some((identity, build)) => self.query.run(&Foreign { identity: *identity, build, links, drift }),
-            None => self.query.run(&start),
-        };
-        match answer {
-            Ok(answer) => Report::new(&self.query, answer, &self.origin, &name),
+        match self.answer(&start, &name) {
+            Ok(report) => report,
             Err(error) => panic!("{error}"),
         }
     }
+
+    fn answer(&self, start: &State, name: &str) -> Result<Report, Box<dyn Error>> {
+        let query = self.query()?;
+        let (links, drift) = (self.model.system().links(), self.model.system().drift());
+        let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
+            identity: *identity,
+            build,
+            links,
+            drift,
+        });
+        let start = foreign.as_ref().map_or(start as &dyn Start, |foreign| foreign);
+        let own = (&query, &self.origin);
+        if query.strategy != Strategy::Auto {
+            return Ok(Report::new(query.run(start)?, own, &[], name));
+        }
+        let mut finders = Vec::new();
+        let mut answer = query.run_drawn::<Box<dyn Error>>(Some(start), &mut |turn, adapt| {
+            let (check, variation) = self.drawn(turn)?;
+            let mut query = check.query().map_err(Unsearched::Refused)?;
+            adapt(&mut query);
+            let answer = query.run(check.model.system()).map_err(|error| Unsearched::Error(error.into()))?;
+            if answer.failures().next().is_some() {
+                finders.push((turn, query, check.origin, variation));
+            }
+            Ok(answer)
+        })?;
+        answer
+            .notes
+            .extend(finders.iter().map(|(.., variation)| format!("found in the system with {variation}")));
+        let finder = |found_in: &Option<Turn>| {
+            let finder = finders.iter().find(|(turn, ..)| Some(*turn) == *found_in);
+            finder.map_or(own, |(_, query, origin, _)| (query, origin))
+        };
+        let finders: Vec<_> = answer.details.found_in.iter().map(finder).collect();
+        Ok(Report::new(answer, own, &finders, name))
+    }
+
+    /// Returns the complete query, unless it names a node that the model lacks.
+    fn query(&self) -> Result<Query, String> {
+        let mut query = self.query.clone();
+        let nodes: Vec<Address> = self.model.system().nodes().map(|(address, _)| address).collect();
+        let Settings { faults, delivery, .. } = &mut query.settings;
+        if let Some(only) = &self.crashes.only {
+            for node in nodes.iter().chain(only) {
+                faults.node(*node, only.contains(node));
+            }
+        }
+        for node in &self.crashes.spared {
+            faults.node(*node, false);
+        }
+        if let Some(unknown) =
+            faults.addresses().chain(delivery.addresses()).find(|node| !nodes.contains(node))
+        {
+            let nodes: Vec<String> = nodes.iter().map(Address::to_string).collect();
+            let nodes = nodes.join(", ");
+            return Err(format!(
+                "the check names `{unknown}`, but the model has no such node; its nodes are {nodes}"
+            ));
+        }
+        query.require(&self.model.requirements);
+        Ok(query)
+    }
+
+    /// Returns the same check of the system of a turn, with the options that were drawn for it.
+    fn drawn(&self, turn: Turn) -> Result<(Self, Variation), Unsearched<Box<dyn Error>>> {
+        let (mut variation, model) = self.systems.get(turn.system)?;
+        variation.of_search.retain(|option| !self.is_given(option.name));
+        if variation.is_empty() {
+            return Err(Unsearched::Absent);
+        }
+        let mut check = Self { model, ..self.clone() };
+        drawn::exchange(&mut check.query.settings, &self.model.scenario, &check.model.scenario);
+        check.query.guidance = check.model.guidance.clone();
+        check.query.seed = Variation::seed(self.query.seed, turn.system);
+        check.origin.options = recorded(variation.options.clone());
+        if self.is_given("links") {
+            check = check.links(self.model.system().links());
+        }
+        if let Some(drift) = self.model.system().drift().filter(|_| self.is_given("drift")) {
+            check = check.drift(drift);
+        }
+        let check = variation
+            .of_search
+            .iter()
+            .try_fold(check, Self::with)
+            .map_err(|problem| Unsearched::Error(problem.into()))?;
+        Ok((check, variation))
+    }
+
+    /// Returns whether a method has fixed an option of the command.
+    fn is_given(&self, option: &str) -> bool {
+        let Settings { faults, max_depth, .. } = &self.query.settings;
+        match option {
+            "links" => self.origin.options.own.contains_key(shell::LINKS_OPTION),
+            "drift" => self.origin.options.own.contains_key(shell::DRIFT_OPTION),
+            "crashes" => self.crashes.is_given || faults.max_crashes() > 0,
+            "restarts" => self.crashes.restarts.is_some(),
+            "max-depth" => max_depth.is_some(),
+            _ => false,
+        }
+    }
+
+    fn with(self, option: &DrawnOption) -> Result<Self, String> {
+        Ok(match option.name {
+            "links" => self.links(option.parse()?),
+            "drift" => self.drift(option.parse()?),
+            "crashes" => self.crashes(option.parse()?),
+            "restarts" => self.restarts(option.parse()?),
+            "max-depth" => self.max_depth(option.parse()?),
+            _ => {
+                let (bound, max) = option.bound(&self.systems.bounds)?;
+                self.prune((bound.beyond)(max))
+            }
+        })
+    }
+}
+
+/// Returns options as a trace stores them.
+fn recorded(options: LabOptions) -> Options {
+    let LabOptions { servers, clients, workload, seed, own } = options;
+    Options { servers, clients, workload, seed, own }
 }
 
 /// The test harness names each thread after its test.

@@ -43,6 +43,7 @@ rustflags = [\"--cfg\", \"tokio_unstable\"]"
 mod check;
 #[cfg(feature = "cli")]
 mod cli;
+mod drawn;
 mod model;
 mod notices;
 mod protocol;

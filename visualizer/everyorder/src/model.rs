@@ -3,8 +3,8 @@
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::{
-    Action, Guidance, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System, SystemError,
-    Workload,
+    Action, Guidance, Lab, LabOptions, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System,
+    SystemError, Workload,
 };
 use framework::{Address, Client, Drift, Node};
 
@@ -23,6 +23,19 @@ impl Model {
     /// A model without nodes.
     pub fn new() -> Self {
         System::new().into()
+    }
+
+    /// Builds the model of a protocol, as the command does.
+    pub(crate) fn of(protocol: &dyn Lab, options: &LabOptions) -> Result<Self, String> {
+        let mut scenario = protocol.scenario(options)?;
+        if let Some(links) = options.own.get(shell::LINKS_OPTION) {
+            scenario.system.set_links(links.parse()?);
+        }
+        if let Some(drift) = options.own.get(shell::DRIFT_OPTION) {
+            scenario.system.set_drift(drift.parse()?);
+        }
+        let guidance = protocol.guidance(options, &scenario.system);
+        Ok(Self { scenario, guidance, requirements: protocol.requirements(options) })
     }
 
     /// Adds a node.

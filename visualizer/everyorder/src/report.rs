@@ -15,6 +15,9 @@ use trace::text::{self, Layout};
 /// The name of a check outside a test.
 pub(crate) const UNNAMED: &str = "check";
 
+/// A query, and the origin of its traces.
+type Source<'a> = (&'a Query, &'a Origin);
+
 /// The result of a [`Check`](crate::Check). It displays as the message of a failed test.
 #[derive(Clone, Debug)]
 #[must_use = "a test that ignores the report always passes; use `assert_ok`"]
@@ -33,15 +36,17 @@ pub struct Report {
 }
 
 impl Report {
-    /// Saves the traces of an answer under the name of the test.
-    pub(crate) fn new(query: &Query, answer: search::Report, origin: &Origin, test: &str) -> Self {
+    /// Saves the traces of an answer under the name of the test. `finders` has the source of each failure, if there were several.
+    pub(crate) fn new(answer: search::Report, own: Source<'_>, finders: &[Source<'_>], test: &str) -> Self {
         let (results, failures): (_, Vec<Results>) =
             (answer.results.clone(), answer.failures().cloned().collect());
-        let found = failures.iter().map(|failure| {
+        let found = failures.iter().enumerate().map(|(index, failure)| {
+            let (query, origin) = finders.get(index).copied().unwrap_or(own);
             (vec![text::one_line(&failure.verdict.to_string())], query.record(failure, origin.clone()))
         });
         let mut found: Vec<_> = found.collect();
         if matches!(answer.conclusion, Conclusion::GoalNotFound | Conclusion::Trapped) {
+            let (query, origin) = own;
             let why = answer.missed.iter().flat_map(|missed| missed.lines());
             found.push((
                 iter::once(answer.headline()).chain(why).collect(),

@@ -1,94 +1,127 @@
-//! `--strategy auto`: searches the systems that a lab draws. Each search is that of an ordinary command line, which a finding prints.
-
-use std::ffi::OsString;
+//! `--strategy auto`: builds the systems that a lab draws. Each search is that of an ordinary command line, which a finding prints.
 
 use child::Process;
-use framework::testing::{Lab, guard};
-use search::{Conclusion, Random, Turn, Verdict};
-use shell::{Console, ExitCode};
+use framework::Drift;
+use framework::testing::{Lab, Links};
+use search::{DrawnOption, QueryError, Turn, Unsearched, Variation};
+use shell::{Console, DRIFT_OPTION, ExitCode, LINKS_OPTION};
 use supervisor::Activity;
 
 use super::job::{Job, failed};
 use super::output::Output;
-use crate::options;
+use super::{Verb, without_system};
+use crate::options::Request;
+use crate::set_up::NoScenario;
+use crate::switches;
 
-/// The options that each search has its own values for.
-const PER_SEARCH: [&str; 4] = ["--strategy", "--seed", "--max-states", "--max-time"];
+/// The options that the command line of one search does not take from the user's.
+const NOT_REPEATED: [&str; 6] = ["strategy", "seed", "max-states", "max-time", "json", "trace"];
 
-/// Searches and reports. `args` are those of `job`, without the options for the output.
-pub(super) fn run(
-    lab: &dyn Lab,
-    job: Job<'_>,
-    args: &[String],
-    process: &Process,
-    console: &mut Console<'_>,
-) -> ExitCode {
-    if variation(lab, &job, 0).is_empty() {
-        return job.run(args, console);
-    }
-    let mut found = None;
-    let report = job.query.run_systems(&job.scenario.system, &mut |turn, adapt| {
-        let noted = process.supervision.note_text(Activity::SetUp, "the set-up of the lab");
-        let request = options::parse(lab, "search", &arguments(lab, &job, args, turn)).ok()?;
-        let mut drawn = Job::new(lab, request, process).ok()?;
-        drop(noted);
-        let seed = drawn.query.seed;
+/// The reason why the searches have no report.
+#[derive(Debug, thiserror::Error)]
+enum Stop {
+    #[error(transparent)]
+    Query(#[from] QueryError),
+    #[error("{0}")]
+    Lab(NoScenario),
+}
+
+/// Searches and reports.
+pub(super) fn run(lab: &dyn Lab, job: &Job<'_>, process: &Process, console: &mut Console<'_>) -> ExitCode {
+    let mut finders = Vec::new();
+    let report = job.query.run_drawn(Some(&job.scenario.system), &mut |turn, adapt| {
+        let mut drawn = draw(lab, &job.request, turn, process)?;
         adapt(&mut drawn.query);
-        drawn.query.seed = seed;
-        let report = drawn.query.run(&drawn.scenario.system);
-        let has_trace = |report: &search::Report| {
-            report.conclusion == Conclusion::Failed
-                || matches!(report.results.verdict, Verdict::GoalFound { .. })
-        };
-        found = report.as_ref().is_ok_and(has_trace).then_some(drawn);
-        Some(report)
+        // `--seed` selects both the workload and the walks.
+        drawn.query.seed = drawn.request.lab.seed;
+        let report =
+            drawn.query.run(&drawn.scenario.system).map_err(|error| Unsearched::Error(error.into()))?;
+        if report.results.trace.is_some() || report.failures().next().is_some() {
+            finders.push((turn, drawn));
+        }
+        Ok(report)
     });
     let mut report = match report {
         Ok(report) => report,
-        Err(error) => return failed(&error, console),
+        Err(Stop::Query(error)) => return failed(&error, console),
+        Err(Stop::Lab(problem)) => return without_system(&problem, lab, Verb::Search, console),
     };
-    let job = match found {
-        Some(mut drawn) => {
-            report.notes.push(format!("found by: {}", drawn.request.command));
-            (drawn.request.json, drawn.request.trace) = (job.request.json, job.request.trace);
-            drawn
-        }
-        None => job,
+    let finder = |found_in: &Option<Turn>| {
+        finders.iter().find(|(turn, _)| Some(*turn) == *found_in).map_or(job, |(_, drawn)| drawn)
     };
-    report.notes.splice(..0, job.notes.iter().cloned());
+    let jobs: Vec<&Job<'_>> = report.details.found_in.iter().map(finder).collect();
+    let assumed = if report.earlier.is_empty() { jobs.first().unwrap_or(&job) } else { job };
+    report.notes.splice(..0, assumed.notes.iter().cloned());
+    report.notes.extend(finders.iter().map(|(_, drawn)| format!("found by: {}", drawn.request.command)));
     let _noted = process.supervision.note_text(Activity::Report, "the report");
-    Output { job: &job, report: &report }.write(console)
+    Output { job, report: &report, finders: &jobs }.write(console)
 }
 
-/// Returns the options that the lab draws for a system.
-fn variation(lab: &dyn Lab, job: &Job<'_>, system: usize) -> Vec<(&'static str, String)> {
-    let options = &job.request.lab;
-    let mut random = Random::new(options.seed.rotate_left(32) ^ system as u64);
-    guard::catch(|| lab.vary(options, system, &mut |limit| random.below(limit))).unwrap_or_default()
-}
-
-/// Returns the command line of a turn: the user's options, and drawn values for the others.
-fn arguments(lab: &dyn Lab, job: &Job<'_>, args: &[String], turn: Turn) -> Vec<OsString> {
-    let name = |arg: &str| arg.split('=').next().unwrap_or_default().to_owned();
-    let (mut given, mut kept) = (args.iter(), Vec::new());
-    while let Some(arg) = given.next() {
-        if !PER_SEARCH.contains(&name(arg).as_str()) {
-            kept.push(arg.clone());
-        } else if !arg.contains('=') {
-            given.next();
-        }
+/// Builds the search of a turn: the user's options, and drawn values for the others.
+fn draw<'a>(
+    lab: &'a dyn Lab,
+    given: &Request,
+    turn: Turn,
+    process: &Process,
+) -> Result<Job<'a>, Unsearched<Stop>> {
+    let _noted = process.supervision.note_text(Activity::SetUp, "the set-up of the lab");
+    let invalid = |problem| Unsearched::Error(Stop::Lab(NoScenario::Refused(problem)));
+    let is_given = |name: &str| given.given.iter().any(|(option, _)| option == name);
+    let variation = Variation::draw(lab, &given.lab, &is_given, turn.system).map_err(invalid)?;
+    if variation.is_empty() {
+        return Err(Unsearched::Absent);
     }
-    let seed = job.request.lab.seed.wrapping_add((turn.system as u64) << 8).wrapping_add(turn.round);
-    let own = [
-        ("strategy", turn.strategy.to_string()),
-        ("seed", seed.to_string()),
-        ("max-states", turn.states.to_string()),
+    let mut request = Request { lab: variation.options.clone(), ..given.clone() };
+    request.lab.seed = request.lab.seed.wrapping_add(turn.round);
+    for option in &variation.of_search {
+        apply(lab, option, &mut request).map_err(invalid)?;
+    }
+    request.command = command_line(lab, &request, &variation, turn);
+    let command = request.command.clone();
+    Job::new(lab, request, process).map_err(|problem| match problem {
+        NoScenario::Refused(reason) => Unsearched::Refused(reason),
+        NoScenario::Panicked { lab, text } => {
+            let text = format!("{text}\nin the drawn system of: {command}");
+            Unsearched::Error(Stop::Lab(NoScenario::Panicked { lab, text }))
+        }
+    })
+}
+
+fn apply(lab: &dyn Lab, option: &DrawnOption, request: &mut Request) -> Result<(), String> {
+    let Request { lab: options, switches, .. } = request;
+    let invalid = |reason: String| option.invalid(&reason);
+    let node = || switches::node_switch(&option.value).map_err(invalid);
+    match option.name {
+        "links" => _ = options.own.insert(LINKS_OPTION.to_owned(), option.parse::<Links>()?.to_string()),
+        "drift" => _ = options.own.insert(DRIFT_OPTION.to_owned(), option.parse::<Drift>()?.to_string()),
+        "crashes" => switches.crashes = option.parse()?,
+        "restarts" => switches.restarts = Some(option.parse()?),
+        "crash" => switches.crash.push(node()?),
+        "sender" => switches.senders.push(node()?),
+        "receiver" => switches.receivers.push(node()?),
+        "timers" => switches.timers.push(node()?),
+        "link" => switches.links.push(switches::link_switch(&option.value).map_err(invalid)?),
+        "partition" => switches.partition = Some(switches::partition(&option.value).map_err(invalid)?),
+        "max-depth" => request.max_depth = Some(option.parse()?),
+        _ => request.bounds.push(option.bound(&lab.bounds())?),
+    }
+    Ok(())
+}
+
+/// Returns the command that repeats the search of a turn.
+fn command_line(lab: &dyn Lab, request: &Request, variation: &Variation, turn: Turn) -> String {
+    let drawn = variation.of_system.iter().chain(&variation.of_search);
+    let drawn = drawn.map(|option| (option.name, Some(option.value.clone())));
+    let given = request.given.iter().map(|(name, value)| (name.as_str(), value.clone()));
+    let of_turn = [
+        ("strategy", Some(turn.strategy.to_string())),
+        ("seed", Some(request.lab.seed.to_string())),
+        ("max-states", Some(turn.states.to_string())),
     ];
-    for (option, value) in variation(lab, job, turn.system).into_iter().chain(own) {
-        let option = format!("--{option}");
-        if kept.iter().all(|arg| name(arg) != option) {
-            kept.extend([option, value]);
-        }
-    }
-    kept.into_iter().map(OsString::from).collect()
+    let options = given.chain(drawn).filter(|(name, _)| !NOT_REPEATED.contains(name)).chain(of_turn);
+    let words = options.flat_map(|(name, value)| match value {
+        Some(value) if value.starts_with('-') => vec![format!("--{name}={value}")],
+        value => [format!("--{name}")].into_iter().chain(value).collect(),
+    });
+    shell::line(&shell::command("search", lab.name()), &words.collect::<Vec<_>>())
 }

@@ -77,7 +77,7 @@ impl<'a> Job<'a> {
         match self.search(together) {
             Ok(report) => {
                 let _noted = supervision.note_text(Activity::Report, "the report");
-                Output { job: &self, report: &report }.write(console)
+                Output { job: &self, report: &report, finders: &[] }.write(console)
             }
             Err(error) => failed(&error, console),
         }

@@ -19,9 +19,12 @@ use crate::{bounds, finish, json, missed};
 const WAY_LINES: usize = 16;
 
 /// A report, with the job that made it.
+#[derive(Clone, Copy)]
 pub(super) struct Output<'a> {
     pub(super) job: &'a Job<'a>,
     pub(super) report: &'a Report,
+    /// For each finding, the job that made it, if there were several.
+    pub(super) finders: &'a [&'a Job<'a>],
 }
 
 impl<'a> Output<'a> {
@@ -29,10 +32,14 @@ impl<'a> Output<'a> {
     pub(super) fn write(&self, console: &mut Console<'_>) -> ExitCode {
         let code = conclusion_code(self.report);
         if self.report.earlier.is_empty() {
-            self.write_one(code, console)
+            self.of_finding(0).write_one(code, console)
         } else {
             self.write_all(code, console)
         }
+    }
+
+    fn of_finding(&self, index: usize) -> Self {
+        Self { job: self.finders.get(index).copied().unwrap_or(self.job), ..*self }
     }
 
     fn write_one(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
@@ -47,7 +54,7 @@ impl<'a> Output<'a> {
         let saved =
             trace.map(|trace| self.save(trace, console)).transpose().map_err(|error| console.error(error));
         let path = saved.clone().ok().flatten().flatten();
-        let output = Output { job: self.job, report: &report };
+        let output = Output { report: &report, ..*self };
         let written = if request.json {
             let json = json::Report {
                 trace: path.as_deref(),
@@ -77,7 +84,8 @@ impl<'a> Output<'a> {
         let failures: Vec<&Results> = self.report.failures().collect();
         let (mut lines, mut paths) = (Vec::new(), Vec::new());
         for (number, failure) in (1..).zip(&failures) {
-            let trace = self.record(failure);
+            let finder = self.of_finding(number - 1);
+            let trace = finder.record(failure);
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
             lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
             lines.extend(self.trace_lines(trace.as_ref(), path.as_deref(), console.width));
@@ -85,16 +93,15 @@ impl<'a> Output<'a> {
             paths.push(path);
         }
         let written = if self.job.request.json {
-            let of = |results: &'a Results| self.json(results, exit_code(&results.verdict));
             // The details describe the last search.
             let failure = |i: usize| json::Report {
                 trace: paths[i].as_deref(),
                 guided: None,
                 reduction: None,
-                ..of(failures[i])
+                ..self.of_finding(i).json(failures[i], exit_code(&failures[i].verdict))
             };
-            let (all, rest) =
-                ((0..failures.len()).map(failure).collect(), Box::new(of(&self.report.results)));
+            let all = (0..failures.len()).map(failure).collect();
+            let rest = Box::new(self.json(&self.report.results, exit_code(&self.report.results.verdict)));
             print_json(&json::Report { failures: all, rest: Some(rest), ..failure(0) }, console)
         } else {
             lines.push(format!("Found {}. The search for more:", counted(failures.len() as u64, "failure")));

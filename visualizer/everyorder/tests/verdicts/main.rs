@@ -1,12 +1,15 @@
 //! Small protocols with a known verdict, each of which combines several features of the model.
 #![cfg(test)]
 
+mod auto;
 mod bounds;
 mod clients;
+mod crash_options;
 mod histories;
 mod inits;
 mod losses;
 mod open_choices;
+mod refusals;
 mod strategies;
 mod timers;
 mod viewer;
