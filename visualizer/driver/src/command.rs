@@ -448,10 +448,7 @@ mod tests {
 
         let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3");
         assert_eq!(code, 20);
-        assert!(
-            out.contains("whether every fair run reaches `all writers are done` is not decided"),
-            "{out}"
-        );
+        assert!(out.contains("liveness is not decided after 10 states"), "{out}");
         let (code, out, _) = run("search --livelock");
         assert_eq!(code, 0);
         assert!(out.contains("no livelock: every fair run reaches `all writers are done`"), "{out}");
@@ -501,7 +498,6 @@ mod tests {
             "search --mood sad",
             "search --livelock --strategy random",
             "search --livelock --until-goal",
-            "search --livelock --prune-done",
             "search --link server1:client7=off",
             "search --partition client1,server1|server2",
             "search --symmetry --can-finish",
