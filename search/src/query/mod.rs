@@ -25,6 +25,8 @@ use std::sync::Arc;
 use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
 use crate::analysis::liveness::Liveness;
+use crate::analysis::profile::{self, Profile};
+use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::storage::peers::Peers;
@@ -181,6 +183,11 @@ impl Query {
                 self.unchecked.push(name);
             }
         }
+    }
+
+    /// Returns the [profile](fn@crate::profile) of the states within the query's limits and assumptions.
+    pub fn profile(&self, start: &State) -> Profile {
+        profile::assuming(start, &self.settings, &self.assumptions)
     }
 
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.

@@ -16,7 +16,7 @@ use crate::results::Results;
 use crate::settings::Settings;
 use crate::strategy::bfs::Bfs;
 use crate::strategy::engine::Engine;
-use framework::testing::guard;
+use framework::testing::{Predicate, guard};
 
 /// The causes of the number of states of a system.
 #[derive(Clone, Debug)]
@@ -125,6 +125,11 @@ impl ProfileRow {
 ///
 /// Invariants, monitors, goals and stuck states of the settings are ignored; prunes and budgets apply as always.
 pub fn profile(start: &State, settings: &Settings) -> Profile {
+    assuming(start, settings, &[])
+}
+
+/// Does the same for the states that satisfy the assumptions.
+pub(crate) fn assuming(start: &State, settings: &Settings, assumptions: &[Predicate]) -> Profile {
     let settings = Settings {
         invariants: Vec::new(),
         step_invariants: Vec::new(),
@@ -135,7 +140,7 @@ pub fn profile(start: &State, settings: &Settings) -> Profile {
         ..settings.clone()
     };
     let starts = std::slice::from_ref(start);
-    let config = Config::new(&settings, starts, &[]);
+    let config = Config::new(&settings, starts, assumptions);
     let engine = match Engine::new(starts, &config) {
         Ok(engine) => engine,
         Err(search) => {

@@ -26,7 +26,7 @@ impl Job<'_> {
             self.query.settings.max_states = Some(profile::STATES);
             self.notes.push(format!("assumed `--max-states {}`", profile::STATES));
         }
-        let profile = search::profile(&start, &self.query.settings);
+        let profile = self.query.profile(&start);
         // An incomplete search has a profile, too.
         let mut code = match exit_code(&profile.search.verdict) {
             ExitCode::BudgetSpent | ExitCode::MemorySpent => ExitCode::Success,
@@ -76,6 +76,7 @@ impl Job<'_> {
         };
         let mut query = Query::new(settings);
         (query.strategy, query.seed) = (Strategy::Random, self.query.seed);
+        query.assumptions.clone_from(&self.query.assumptions);
         let found = query.run(start).ok()?.results;
         let Some(mut state) = found.goal_state().cloned() else {
             // A handler may fail on the way. A missing result alone says nothing about the nodes.
@@ -86,6 +87,6 @@ impl Job<'_> {
         };
         // The messages in the network belong to the beginning.
         state.drop_pending_messages();
-        Some(Later { profile: search::profile(&state, &self.query.settings), from_a_result: true })
+        Some(Later { profile: self.query.profile(&state), from_a_result: true })
     }
 }
