@@ -6,6 +6,7 @@ use std::time::Instant;
 use trace::numbers::counted;
 
 use super::allocation::{Allocation, Turn};
+use super::omission::Omission;
 use super::report::{Conclusion, QueryError, Report};
 use super::run::Run;
 use super::start::Start;
@@ -65,6 +66,9 @@ impl Query {
             report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
         }
         if let Some(start) = own.filter(|_| report.earlier.is_empty()) {
+            if is_own_complete && report.omissions.contains(&Omission::IdleClients) {
+                self.repeat_for_idle_clients(start, &mut report)?;
+            }
             let strategies: &[_] =
                 if is_own_complete { &[Strategy::Bfs] } else { &[Strategy::Guided, Strategy::Bfs] };
             self.reach_goals_with(strategies, start, &mut report)?;
@@ -96,7 +100,7 @@ impl Query {
                 turn.apply(query);
                 query.settings.max_time =
                     self.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
-                query.accept_bound = false;
+                query.accept_bound = self.accept_bound;
                 query.reachable.clear();
                 failures.iter().for_each(|failure| keep_going::skip(&mut query.settings, &failure.verdict));
                 checked.replace(query.settings.invariant_names().map(str::to_owned).collect());
@@ -159,6 +163,19 @@ impl Query {
     fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { DEFAULT_STATES };
         self.settings.max_states.unwrap_or(default)
+    }
+
+    /// Gives the whole budget to the search with lazy clients, which may have more states than the turn that exhausted the system.
+    fn repeat_for_idle_clients(&self, start: &dyn Start, report: &mut Report) -> Result<(), QueryError> {
+        let mut query = Self { strategy: Strategy::Bfs, reachable: Vec::new(), ..self.clone() };
+        query.settings.max_states = Some(self.budget());
+        let repeated = query.run(start)?;
+        if repeated.conclusion == Conclusion::Failed {
+            *report = repeated;
+        } else if !repeated.omissions.contains(&Omission::IdleClients) {
+            report.omissions.retain(|omission| *omission != Omission::IdleClients);
+        }
+        Ok(())
     }
 
     /// Gives each strategy the whole budget for the goals that those before it have missed.

@@ -92,6 +92,7 @@ impl Totals {
             healed: self.healed,
         });
         report.details.recovered = recovered;
+        report.missed_goals.clear();
         report.results.stats.elapsed = elapsed;
         let (systems, steps) = (counted(systems, "system"), counted(steps, "step"));
         let within = if is_cut { " up to the depth limit" } else { "" };
