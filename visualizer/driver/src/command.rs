@@ -112,7 +112,7 @@ mod tests {
     use std::fs;
     use std::path::Path;
 
-    use framework::testing::{Bound, LabOption, LabOptions, Predicate, Scenario};
+    use framework::testing::{Bound, LabOption, LabOptions, Predicate, Requirements, Scenario};
     use models::register::Register;
     use tempfile::TempDir;
     use trace::TraceFile;
@@ -467,6 +467,38 @@ mod tests {
         assert_eq!((code, &json["states"], &json["verdict"]), (0, &5.into(), &"budget-states".into()));
         assert_eq!(json["command"], "cargo lab doctor register --clients 2 --max-states 5");
         assert!(json["profile"].as_array().is_some_and(|rows| !rows.is_empty()), "{json}");
+    }
+
+    /// The register, under the assumption that no message is sent.
+    struct Silent;
+
+    impl Lab for Silent {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn requirements(&self, _: &LabOptions) -> Requirements {
+            let mut requirements = Requirements::default();
+            requirements.assumptions.push(Predicate::holds("silent", |view| view.envelopes().count() == 0));
+            requirements
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            Register.scenario(options)
+        }
+    }
+
+    #[test]
+    fn the_doctor_respects_assumptions() {
+        let states = |lab: &dyn Lab| {
+            let (_, out, _) = run_with(lab, folder().path(), "doctor --json");
+            serde_json::from_str::<serde_json::Value>(&out).unwrap()["states"].as_u64().unwrap()
+        };
+        assert!(states(&Silent) < states(&Register));
     }
 
     #[test]
