@@ -1,6 +1,5 @@
 //! Runs the liveness checks of a query, and adds their answers to its report.
 
-use framework::testing::Links;
 use trace::numbers::counted;
 
 use super::omission::Omission;
@@ -13,13 +12,10 @@ use crate::results::{Results, Verdict};
 
 impl Run<'_> {
     /// Checks the liveness properties, and deadlock where the main search cannot decide it.
-    pub(super) fn check_liveness(&self, report: &mut Report, links: Links) -> Result<(), QueryError> {
+    pub(super) fn check_liveness(&self, report: &mut Report) -> Result<(), QueryError> {
         let query = self.query;
-        // The main search loses no message, not even one that a FIFO link drops unseen, and takes an excluded step for progress.
-        let may_miss_deadlock =
-            query.losses.is_some() || links == Links::Fifo || !query.assumptions.is_empty();
-        let mut stuck =
-            self.settings.stuck.as_deref().filter(|_| may_miss_deadlock && !query.strategy.samples());
+        let may_miss_deadlock = query.losses.is_some() || report.details.may_miss_deadlock;
+        let mut stuck = self.settings.stuck.as_deref().filter(|_| may_miss_deadlock);
         let mut properties = query.liveness.clone();
         if !report.missed_goals.is_empty() {
             // That no state satisfies a goal says more than a run that misses it.

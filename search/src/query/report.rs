@@ -99,6 +99,8 @@ pub struct Details {
     pub found_in: Vec<Option<Turn>>,
     /// See [`Searched::undecodable`](crate::Searched).
     pub(super) undecodable: BTreeSet<String>,
+    /// See [`Searched::may_miss_deadlock`](crate::Searched).
+    pub(super) may_miss_deadlock: bool,
 }
 
 impl Report {

@@ -1,6 +1,6 @@
 //! Runs a query: the main search, then a search for each goal, then the liveness checks.
 
-use framework::testing::{Links, guard};
+use framework::testing::guard;
 use trace::numbers::counted;
 
 use super::auto::Unsearched;
@@ -41,13 +41,13 @@ impl Query {
             settings.max_states = Some(DEFAULT_STATES);
         }
         let run = Run { query: self, start, settings };
-        let (mut report, links) = run.main_search()?;
+        let mut report = run.main_search()?;
         if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
             report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
         }
         if report.earlier.is_empty() {
             run.reach_goals(&mut report)?;
-            run.check_liveness(&mut report, links)?;
+            run.check_liveness(&mut report)?;
         }
         report.conclusion = self.conclude(&report);
         if report.conclusion == Conclusion::Failed {
@@ -73,13 +73,20 @@ impl Query {
             Strategy::Bfs => {
                 let search =
                     Exhaustive { settings: config, reduce: self.reduce, max_handler_calls: self.calls() };
-                let Searched { results, reduction, shares, out_of_work, undecodable } =
+                let Searched { results, reduction, shares, out_of_work, undecodable, may_miss_deadlock } =
                     match (&self.peers, disk) {
                         (Some(peers), _) => search.run_with(starts, peers)?,
                         (None, Some(disk)) => search.run_on_disk(starts, disk)?,
                         (None, None) => search.run(starts),
                     };
-                let details = Details { reduction, shares, out_of_work, undecodable, ..Details::default() };
+                let details = Details {
+                    reduction,
+                    shares,
+                    out_of_work,
+                    undecodable,
+                    may_miss_deadlock,
+                    ..Details::default()
+                };
                 return Ok((results, details));
             }
             Strategy::Random => {
@@ -176,20 +183,17 @@ pub(super) struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// Also returns the links of the system.
-    fn main_search(&self) -> Result<(Report, Links), QueryError> {
+    fn main_search(&self) -> Result<Report, QueryError> {
         let query = self.query;
         let mut notes = Vec::new();
         let mut details = Details::default();
         let mut vacuous = Vec::new();
         let mut pace = None;
-        let mut links = Links::default();
         let mut once = |settings: &Settings, ignored: &Ignored| {
             self.search(settings, &mut notes, &mut |starts, config| {
                 if let Some(results) = query.objection(starts, &config) {
                     return Ok(results);
                 }
-                links = starts[0].links();
                 let config = Config { ignored: ignored.clone(), ..config };
                 let results;
                 (results, details) = query.search(starts, &config, query.disk.as_ref())?;
@@ -214,7 +218,7 @@ impl Run<'_> {
         if report.earlier.is_empty() {
             self.check_idle_clients(&mut report, pace)?;
         }
-        Ok((report, links))
+        Ok(report)
     }
 
     /// Searches for each goal, within the limits of the main search.

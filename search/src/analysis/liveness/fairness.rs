@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use ahash::{AHashMap, AHashSet};
+use framework::model::Input;
 use framework::testing::{Envelope, Event, PendingTimer};
 
 use super::components::Components;
@@ -171,7 +172,7 @@ impl Graph<'_> {
     pub(super) fn timers(&self, state: u32, excluded: Excluded) -> Vec<Timer> {
         let (space, ids) = (self.space(), self.ids(state));
         let mut timers = Vec::new();
-        for node in (0..space.len()).filter(|node| space.delivery.may_fire(space.addresses[*node])) {
+        for node in 0..space.len() {
             if excluded == Excluded::Impossible && self.is_held_up(state, node) {
                 let own = space.own_events(node, ids[node]).map(|event| (node, event));
                 let allowed = own.filter(|place| self.is_allowed(state, *place));
@@ -182,6 +183,9 @@ impl Graph<'_> {
                 );
             }
         }
+        timers.retain(|(node, timer)| {
+            space.delivery.may_fire(space.addresses[*node]) || !Input::from(timer).is_stoppable()
+        });
         timers
     }
 

@@ -124,7 +124,8 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
         prunes.insert(config.assumptions.len(), goals);
         config.assumptions.len()
     });
-    let (stuck, symmetry) = (None, false);
+    // The events that are enabled depend on whether deadlocks are looked for.
+    let stuck = Some(Vec::new());
     let settings = Settings {
         invariants,
         step_invariants,
@@ -132,7 +133,7 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
         goals,
         prunes,
         stuck,
-        symmetry,
+        symmetry: false,
         ..Settings::clone(config)
     };
     let config = config.with(settings);

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use ahash::AHashMap;
 use framework::Address;
 use framework::model::{Input, Links, Sent, Transition, guard};
-use framework::testing::{Envelope, Event, Local, PendingTimer, Source};
+use framework::testing::{Envelope, Event, Local, PendingTimer};
 
 use crate::model::state::State;
 use crate::storage::peers::Peers;
@@ -285,11 +285,9 @@ impl<'s> Stepper<'s> {
         if self.moves.iter().filter(is_own).count() > CHOICES_MAX {
             return Err(Halt::Endless);
         }
-        // A crash at an open choice equals one before the handler, and only `init` has no state before it.
-        let may_crash = self.engine.space.state_ref(at).is_initializing(node);
         let mut next = at.to_vec();
-        for step @ ((of, event), _) in self.events(at)? {
-            if of == node && (may_crash || !self.engine.space.is_crash(event)) {
+        for step @ ((of, _), _) in self.events(at)? {
+            if of == node {
                 self.take((at, &mut next), step, fair, steps)?;
             }
         }

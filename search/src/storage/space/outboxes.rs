@@ -84,6 +84,12 @@ impl Space {
         self.consumed(node, event).is_some_and(overtakes)
     }
 
+    /// Returns whether a link has held a message that it [may drop unseen](framework::model::Links::may_drop_unseen).
+    pub(crate) fn has_unseen_drops(&self) -> bool {
+        let mut outboxes = (0..self.outboxes.len()).flat_map(|node| self.outboxes_of(node));
+        outboxes.any(|outbox| (0..outbox.len()).any(|place| self.links.may_drop_unseen(outbox, place)))
+    }
+
     /// Returns whether a known step only sends a node's message to itself again.
     pub(super) fn restores_outbox(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
         if self.consumed(node, event).is_none_or(|(from, _)| from != node) {

@@ -60,6 +60,8 @@ pub struct Searched {
     pub out_of_work: bool,
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
     pub(crate) undecodable: BTreeSet<String>,
+    /// Whether it may have missed a deadlock, because a link can drop a message unseen, or a step was excluded and not impossible.
+    pub(crate) may_miss_deadlock: bool,
 }
 
 /// The report of [`BreadthFirst::reduce`].
@@ -103,6 +105,7 @@ impl Searched {
             shares: Vec::new(),
             out_of_work: false,
             undecodable: BTreeSet::new(),
+            may_miss_deadlock: false,
         }
     }
 }
@@ -273,7 +276,10 @@ impl Exhaustive<'_> {
             Mode::Unreduced(reason) => Some(reason.clone()),
         };
         let reduction = reason.map(|reason| Reduction::Off { reason });
-        Ok(Some(Searched { reduction, shares, undecodable: bfs.engine.undecodable, ..Searched::of(results) }))
+        let Engine { space, pruned, undecodable, .. } = bfs.engine;
+        let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
+        let may_miss_deadlock = self.settings.stuck.is_some() && (excludes || space.has_unseen_drops());
+        Ok(Some(Searched { reduction, shares, undecodable, may_miss_deadlock, ..Searched::of(results) }))
     }
 }
 
