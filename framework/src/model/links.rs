@@ -56,7 +56,7 @@ impl Links {
         place == 0 || self.may_lose() || !self.keep_order()
     }
 
-    /// Whether the message at `place` of a sender's [outbox](super::Outbox) may vanish although no delivery shows it.
+    /// Whether the message at `place` of a sender's [outbox](super::Outbox) may be dropped by a delivery that does not show it.
     ///
     /// A FIFO link drops it when a later one arrives. If that is an equal one, the event is the same as the arrival of the earlier. No
     /// invariant of nodes can tell the difference, but a node that waits for both is stuck.

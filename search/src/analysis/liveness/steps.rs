@@ -113,8 +113,8 @@ struct Loss {
     envelope: Rc<Envelope>,
     /// The word that has its sender's messages, without this one.
     word: ComponentId,
-    /// Whether its link may drop it although nothing is lost by a fault.
-    is_free: bool,
+    /// Whether its link [may drop it unseen](Links::may_drop_unseen).
+    has_later_copy: bool,
 }
 
 /// Computes steps from the engine's tables, and extends those as needed.
@@ -168,23 +168,51 @@ impl<'s> Stepper<'s> {
         steps.clear();
         self.moves.clear();
         let mut next = words.to_vec();
-        for (place, successor) in self.events(words)? {
+        let mut events = self.events(words)?;
+        for &(place, successor) in &events {
             let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
             self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
         }
-        let lost = words.len() - 1;
-        let may_lose = words[lost] < self.budget.unwrap_or(0).into();
-        if !may_lose && self.engine.space.links != Links::Fifo {
-            return Ok(());
+        if self.engine.space.links == Links::Fifo {
+            let quiet = self.engine.space.quiet_events(words);
+            events.extend(quiet.into_iter().map(|place| (place, words[place.0])));
+            events.into_iter().try_for_each(|step| self.take_later_copies(words, step, steps))?;
         }
-        for node in 0..self.engine.space.len() {
-            for loss in self.losses_at(words, node).iter().filter(|loss| may_lose || loss.is_free) {
-                next.copy_from_slice(words);
-                next[self.network_word(node)] = loss.word;
-                next[lost] += u32::from(!loss.is_free);
-                steps.push(Step { to: &next, moves: &[Move::Lose(Rc::clone(&loss.envelope))], fair: None });
+        let lost = words.len() - 1;
+        if words[lost] < self.budget.unwrap_or(0).into() {
+            for node in 0..self.engine.space.len() {
+                for Loss { envelope, word, .. } in self.losses_at(words, node).iter() {
+                    next.copy_from_slice(words);
+                    next[self.network_word(node)] = *word;
+                    next[lost] += 1;
+                    steps.push(Step { to: &next, moves: &[Move::Lose(Rc::clone(envelope))], fair: None });
+                }
             }
         }
+        Ok(())
+    }
+
+    /// Adds the steps in which an event delivers a later copy of its message, and the link drops the earlier ones.
+    fn take_later_copies(
+        &mut self,
+        words: &[ComponentId],
+        step: (Place, ComponentId),
+        steps: &mut Steps,
+    ) -> Result<(), Halt> {
+        let ((node, event), _) = step;
+        let space = &self.engine.space;
+        let Event::Deliver(delivered) = space.event(node, space.layer_of(event).1) else { return Ok(()) };
+        let sender = space.base_group(event);
+        let mut from = words.to_vec();
+        loop {
+            let losses = self.losses_at(&from, sender);
+            let first = losses.iter().find(|loss| *loss.envelope == delivered);
+            let Some(first) = first.filter(|loss| loss.has_later_copy) else { break };
+            from[self.network_word(sender)] = first.word;
+            self.moves.push(Move::Lose(Rc::clone(&first.envelope)));
+            self.take((&from, &mut words.to_vec()), step, None, steps)?;
+        }
+        self.moves.clear();
         Ok(())
     }
 
@@ -374,7 +402,7 @@ impl<'s> Stepper<'s> {
                     message: message.clone(),
                 }),
                 word: after.expect("these nodes were encoded before")[word],
-                is_free: state.links().may_drop_unseen(&in_flight, place),
+                has_later_copy: state.links().may_drop_unseen(&in_flight, place),
             }
         };
         let losses: Rc<[Loss]> = in_flight.iter().enumerate().map(lose).collect();

@@ -94,3 +94,12 @@ fn a_fifo_link_can_drop_a_message_that_equals_a_later_one() {
         assert!(!Check::new(model).links(Links::Fifo).can_finish().run().is_ok());
     }
 }
+
+#[test]
+fn a_fifo_link_drops_equal_messages_only_when_a_later_one_arrives() {
+    let heard =
+        Predicate::holds("heard", |view| view.node::<Peer>(RECEIVERS[0]).is_some_and(|it| it.received > 0));
+    let model = model(&Peer { messages: vec![1, 1], ..Peer::default() }).eventually_always(heard);
+    let losing = |count| verdict(Check::new(model.clone()).links(Links::Fifo).lose(count));
+    assert_eq!([1, 2].map(losing), ["exhausted", "stuck"]);
+}
