@@ -484,7 +484,7 @@ mod tests {
         }
         fn requirements(&self, _: &LabOptions) -> Requirements {
             let mut requirements = Requirements::default();
-            requirements.assumptions.push(Predicate::holds("silent", |view| view.envelopes().count() == 0));
+            requirements.assumptions.push(Predicate::holds("silent", |view| view.envelopes().is_empty()));
             requirements
         }
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
