@@ -27,7 +27,7 @@ pub struct Faults {
     restarts: u16,
     nodes: BTreeMap<Address, bool>,
     /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
-    /// takes only settings. Nothing but the conversion into a configuration reads it.
+    /// takes only settings. Only entry points read it.
     pub(crate) ignored: Ignored,
 }
 

@@ -11,7 +11,7 @@ use super::report::{Conclusion, QueryError, Report};
 use super::run::Run;
 use super::start::Start;
 use super::totals::Totals;
-use super::{DEFAULT_STATES, Query, Strategy, keep_going};
+use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Results, Verdict};
 
 /// The number of the query's own system in turns.
@@ -102,7 +102,7 @@ impl Query {
                     self.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
                 query.accept_bound = self.accept_bound;
                 query.reachable.clear();
-                failures.iter().for_each(|failure| keep_going::skip(&mut query.settings, &failure.verdict));
+                failures.iter().for_each(|failure| query.ignore(&failure.verdict));
                 checked.replace(query.settings.invariant_names().map(str::to_owned).collect());
             };
             let searched = match own.filter(|_| turn.system == OWN) {

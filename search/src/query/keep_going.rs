@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::time::Instant;
 
+use super::Query;
 use crate::config::Ignored;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
@@ -31,22 +32,23 @@ pub struct Findings {
 /// A step that is not taken may be the only way forward, so liveness is not checked after a panic either.
 /// [`max_time`](Settings::max_time) covers all searches together; the other limits apply to each.
 pub fn keep_going(settings: &Settings, mut search: impl FnMut(&Settings) -> Results) -> Findings {
-    let Ok(findings) = repeat::<Infallible>(settings, |settings, ignored| {
-        let mut settings = settings.clone();
-        settings.faults.ignored = ignored.clone();
-        Ok(search(&settings))
-    });
+    let Ok(findings) =
+        repeat::<Infallible>(settings, settings.faults.ignored.clone(), |settings, ignored| {
+            let mut settings = settings.clone();
+            settings.faults.ignored = ignored.clone();
+            Ok(search(&settings))
+        });
     findings
 }
 
 /// Does the work of [`keep_going`], with a search that may fail.
 pub(super) fn repeat<E>(
     settings: &Settings,
+    mut ignored: Ignored,
     mut search: impl FnMut(&Settings, &Ignored) -> Result<Results, E>,
 ) -> Result<Findings, E> {
     let begun = Instant::now();
     let mut left = settings.clone();
-    let mut ignored = settings.faults.ignored.clone();
     let mut failures = Vec::new();
     loop {
         let results = search(&left, &ignored)?;
@@ -58,11 +60,17 @@ pub(super) fn repeat<E>(
     }
 }
 
-/// Makes another query ignore a failure.
-pub(super) fn skip(settings: &mut Settings, verdict: &Verdict) {
-    let mut ignored = std::mem::take(&mut settings.faults.ignored);
-    ignore(settings, &mut ignored, verdict);
-    settings.faults.ignored = ignored;
+impl Query {
+    /// Makes the query ignore a failure that another has reported.
+    pub(super) fn ignore(&mut self, verdict: &Verdict) {
+        let mut ignored = self.ignored().clone();
+        ignore(&mut self.settings, &mut ignored, verdict);
+        self.ignored = Some(ignored);
+    }
+
+    pub(super) fn ignored(&self) -> &Ignored {
+        self.ignored.as_ref().unwrap_or(&self.settings.faults.ignored)
+    }
 }
 
 /// Makes later searches ignore a failure. Returns whether they did not already.

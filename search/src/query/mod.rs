@@ -26,6 +26,7 @@ use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
+use crate::config::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
@@ -115,6 +116,8 @@ pub struct Query {
     pub reduce: bool,
     /// Whether the search [continues after a failure](crate::keep_going).
     pub keep_going: bool,
+    /// The failures that earlier turns of [`Strategy::Auto`] have reported.
+    ignored: Option<Ignored>,
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.
     pub reachable: Vec<Predicate>,

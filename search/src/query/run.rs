@@ -206,10 +206,10 @@ impl Run<'_> {
             })
         };
         let (earlier, results) = if query.keep_going {
-            let findings = keep_going::repeat(&self.settings, once)?;
+            let findings = keep_going::repeat(&self.settings, query.ignored().clone(), once)?;
             (findings.failures, findings.rest)
         } else {
-            (Vec::new(), once(&self.settings, &self.settings.faults.ignored)?)
+            (Vec::new(), once(&self.settings, query.ignored())?)
         };
         let omissions = omission::of(query, &results, &details);
         let mut report = Report { omissions, details, earlier, notes, ..Report::of(results) };
@@ -268,11 +268,14 @@ impl Run<'_> {
     ) -> Result<Results, QueryError> {
         let mut error = None;
         let mut configured = |starts: &[State], settings: &Settings| {
-            search(starts, Config::new(settings, starts, &self.query.assumptions)).unwrap_or_else(|failure| {
-                // A start needs results. It has nothing to confirm in these.
-                error = Some(failure);
-                Verdict::Canceled.into()
-            })
+            let config = Config::new(settings, starts, &self.query.assumptions);
+            search(starts, Config { ignored: self.query.ignored().clone(), ..config }).unwrap_or_else(
+                |failure| {
+                    // A start needs results. It has nothing to confirm in these.
+                    error = Some(failure);
+                    Verdict::Canceled.into()
+                },
+            )
         };
         let results = self.start.search(settings, &mut configured, notes);
         error.map_or(Ok(results), Err)
