@@ -222,8 +222,9 @@ impl Check {
         self
     }
 
-    /// Makes a breadth-first search [drop dominated states](search::BreadthFirst::reduce). Other strategies refuse it.
+    /// Searches breadth first, and [drops dominated states](search::BreadthFirst::reduce). Another strategy after it is refused.
     pub fn reduce(mut self) -> Self {
+        self.query.strategy = Strategy::Bfs;
         self.query.reduce = true;
         self
     }
