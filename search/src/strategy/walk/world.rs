@@ -324,6 +324,7 @@ impl<'r> World<'r> {
         Some(before)
     }
 
+    #[inline]
     fn add(&mut self, message: Move) {
         self.table.entries[message.id()].place = self.rest.messages.len();
         self.rest.messages.push(message);
