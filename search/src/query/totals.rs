@@ -94,7 +94,8 @@ impl Totals {
         report.details.recovered = recovered;
         report.missed_goals.clear();
         report.results.stats.elapsed = elapsed;
-        let (systems, steps) = (counted(systems, "system"), counted(steps, "step"));
+        let systems = counted(systems, "system");
+        let steps = counted(steps, "step");
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
         if let Some(first) = self.skipped.first() {

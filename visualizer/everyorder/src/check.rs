@@ -307,7 +307,8 @@ impl Check {
 
     fn answer(&self, start: &State, name: &str) -> Result<Report, Box<dyn Error>> {
         let query = self.query()?;
-        let (links, drift) = (self.model.system().links(), self.model.system().drift());
+        let links = self.model.system().links();
+        let drift = self.model.system().drift();
         let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
             identity: *identity,
             build,
