@@ -6,6 +6,7 @@ use std::ops::Deref;
 use framework::Address;
 use framework::testing::{Outcome, Predicate, StepPredicate, View, guard};
 
+use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
 
@@ -61,32 +62,6 @@ impl Deref for Config {
 
     fn deref(&self) -> &Settings {
         &self.settings
-    }
-}
-
-/// The failures that a search which keeps going has already reported.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ignored {
-    panics: BTreeSet<String>,
-    pub(crate) liveness: bool,
-}
-
-impl Ignored {
-    /// Adds a panic by its text. Returns whether its location is new.
-    pub(crate) fn add_panic(&mut self, text: &str) -> bool {
-        self.panics.insert(Self::location(text).to_owned())
-    }
-
-    pub(crate) fn has_panics(&self) -> bool {
-        !self.panics.is_empty()
-    }
-
-    pub(crate) fn has_panic(&self, text: &str) -> bool {
-        self.panics.contains(Self::location(text))
-    }
-
-    fn location(text: &str) -> &str {
-        text.rsplit_once(", at ").map_or(text, |(_, location)| location)
     }
 }
 

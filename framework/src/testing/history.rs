@@ -70,7 +70,15 @@ impl<H: Data> HistoryVariable<H> {
             );
             checked.check(&value, view).expect("a search keeps only values that it can decode")
         });
-        predicate.reading(vec![monitor])
+        predicate.reading(vec![Arc::new(monitor)])
+    }
+}
+
+impl Predicate {
+    /// A monitor for each [history variable](HistoryVariable::predicate) that it reads.
+    #[doc(hidden)]
+    pub fn history_monitors(&self) -> impl Iterator<Item = &Monitor> {
+        self.histories().iter().filter_map(|monitor| monitor.downcast_ref())
     }
 }
 

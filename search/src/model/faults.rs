@@ -6,7 +6,7 @@ use std::fmt;
 use framework::Address;
 use framework::testing::AnyNode;
 
-use crate::config::Ignored;
+use crate::model::ignored::Ignored;
 
 /// The numbers of crashes and restarts that a search may use, counted from its start, and the nodes that may crash. By
 /// default, nothing crashes.

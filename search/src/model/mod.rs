@@ -6,6 +6,7 @@ pub(crate) mod digest;
 pub(crate) mod faults;
 pub(crate) mod fields;
 pub(crate) mod handler;
+pub(crate) mod ignored;
 pub(crate) mod observe;
 pub(crate) mod order;
 pub(crate) mod pool;

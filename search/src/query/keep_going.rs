@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::time::Instant;
 
 use super::Query;
-use crate::config::Ignored;
+use crate::model::ignored::Ignored;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
 

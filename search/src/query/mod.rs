@@ -26,7 +26,7 @@ use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
 use crate::analysis::liveness::Liveness;
 use crate::analysis::profile::{self, Profile};
-use crate::config::Ignored;
+use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
 use crate::storage::disk::Disk;

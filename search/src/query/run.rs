@@ -9,7 +9,8 @@ use super::report::{Conclusion, Details, QueryError, Report};
 use super::start::Start;
 use super::{DEFAULT_STATES, Query, Strategy, idle_clients, keep_going, omission, vacuity};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
-use crate::config::{Config, Ignored};
+use crate::config::Config;
+use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
 use crate::results::{Budget, Results, Trace, Verdict};
@@ -175,6 +176,9 @@ impl Query {
     }
 }
 
+/// One search of a query, given its start states and its configuration.
+type ConfiguredSearch<'a> = &'a mut dyn FnMut(&[State], Config) -> Result<Results, QueryError>;
+
 /// A query with its start, and its settings with the defaults filled in.
 pub(super) struct Run<'a> {
     pub(super) query: &'a Query,
@@ -264,7 +268,7 @@ impl Run<'_> {
         &self,
         settings: &Settings,
         notes: &mut Vec<String>,
-        search: &mut dyn FnMut(&[State], Config) -> Result<Results, QueryError>,
+        search: ConfiguredSearch<'_>,
     ) -> Result<Results, QueryError> {
         let mut error = None;
         let mut configured = |starts: &[State], settings: &Settings| {

@@ -6,12 +6,12 @@ mod rule;
 mod standard;
 mod trial;
 
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
 use crate::address::Address;
 use crate::context::Durable;
-use crate::linearizability::monitor::Monitor;
 use crate::model::event::Event;
 use crate::node::Data;
 use crate::testing::view::View;
@@ -142,6 +142,10 @@ pub struct Step<'a> {
     pub after: &'a View<'a>,
 }
 
+/// A monitor for each [history variable](crate::testing::HistoryVariable::predicate) that a predicate reads. Monitors build on
+/// predicates, so their type is erased here.
+type Histories = Vec<Arc<dyn Any + Send + Sync>>;
+
 /// A named function over something.
 struct Named<F: ?Sized> {
     name: String,
@@ -149,8 +153,7 @@ struct Named<F: ?Sized> {
     parts: Parts,
     /// The two predicates of which it is the conjunction, if it is one.
     both: Option<(Predicate, Predicate)>,
-    /// A monitor for each history variable that it reads.
-    histories: Vec<Monitor>,
+    histories: Histories,
 }
 
 impl<F: ?Sized> Named<F> {
@@ -311,14 +314,12 @@ impl Predicate {
         Self(Arc::new(Named { name: name.into(), check, parts, both, histories: self.0.histories.clone() }))
     }
 
-    /// A monitor for each [history variable](crate::testing::HistoryVariable::predicate) that it reads.
-    #[doc(hidden)]
-    pub fn histories(&self) -> &[Monitor] {
+    pub(crate) fn histories(&self) -> &[Arc<dyn Any + Send + Sync>] {
         &self.0.histories
     }
 
     /// Notes the history variables that a new predicate reads.
-    pub(crate) fn reading(mut self, histories: Vec<Monitor>) -> Self {
+    pub(crate) fn reading(mut self, histories: Histories) -> Self {
         Arc::get_mut(&mut self.0).expect("a new predicate is not shared").histories = histories;
         self
     }

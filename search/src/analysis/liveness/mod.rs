@@ -62,8 +62,8 @@ impl Liveness {
 
     /// Returns a monitor for each history variable that it reads.
     pub(crate) fn histories(&self) -> impl Iterator<Item = &Monitor> {
-        let trigger = if let Self::LeadsTo(trigger, _) = self { trigger.histories() } else { &[] };
-        trigger.iter().chain(self.goal().histories())
+        let trigger = if let Self::LeadsTo(trigger, _) = self { Some(trigger) } else { None };
+        trigger.into_iter().chain([self.goal()]).flat_map(Predicate::history_monitors)
     }
 }
 

@@ -37,8 +37,9 @@ use hashbrown::HashTable;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use crate::config::{Config, Ignored};
+use crate::config::Config;
 use crate::model::faults::{Faults, Used};
+use crate::model::ignored::Ignored;
 use crate::model::observe;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
