@@ -22,8 +22,8 @@ pub(crate) struct Config {
 
 impl Config {
     /// Returns the configuration of a search from `starts`. States that violate an assumption are neither expanded nor checked, and
-    /// are no goals. Neither are those in which an `init` waits for a choice: predicates see its node as down, so that a property of
-    /// all nodes may hold vacuously.
+    /// are no goals. No goal and no prune holds while an `init` waits for a choice: predicates see its node as down, so that a
+    /// property of all nodes may hold vacuously.
     pub(crate) fn new(settings: &Settings, starts: &[State], assumptions: &[Predicate]) -> Self {
         let mut settings = settings.clone();
         for assumption in assumptions {
@@ -31,17 +31,17 @@ impl Config {
             settings.step_invariants.iter_mut().for_each(|it| *it = restricted_step(it, assumption));
             settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, assumption, false));
         }
-        // Checkpoints store these names.
-        let exclusion = |it: &Predicate| it.not().named(format!("violates the assumption: {}", it.name()));
-        settings.prunes.splice(..0, assumptions.iter().map(exclusion));
-
         let choosing: BTreeSet<Address> = starts.iter().flat_map(State::initializing).collect();
         if !choosing.is_empty() {
             let started = Predicate::holds("every `init` has ended", move |view| {
                 !choosing.iter().any(|node| view.is_initializing(*node))
             });
-            settings.goals.iter_mut().for_each(|goal| *goal = restricted(goal, &started, false));
+            let waiting = settings.goals.iter_mut().chain(&mut settings.prunes);
+            waiting.for_each(|predicate| *predicate = restricted(predicate, &started, false));
         }
+        // Checkpoints store these names.
+        let exclusion = |it: &Predicate| it.not().named(format!("violates the assumption: {}", it.name()));
+        settings.prunes.splice(..0, assumptions.iter().map(exclusion));
         Self { ignored: settings.faults.ignored.clone(), assumptions: assumptions.to_vec(), settings }
     }
 

@@ -49,6 +49,16 @@ fn a_goal_waits_until_every_init_has_chosen() {
 }
 
 #[test]
+fn a_prune_waits_until_every_init_has_chosen() {
+    let all_small =
+        Predicate::for_each::<Voter>("all inputs are small", |_, voter| (voter.input < Some(4)).into());
+    let differ = Predicate::for_each_pair::<Voter>("not both 0", |(_, a), (_, b)| {
+        ((a.input, b.input) != (Some(0), Some(0))).into()
+    });
+    Check::new(voters().invariant(differ)).prune(all_small).assert_violates("not both 0");
+}
+
+#[test]
 fn an_invariant_of_nodes_that_choose_in_init_is_not_vacuous() {
     let agree = Predicate::for_each_pair::<Voter>("agreement", |(_, a), (_, b)| {
         (!(a.decided && b.decided) || a.input == b.input).into()
