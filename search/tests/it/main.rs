@@ -13,6 +13,7 @@ mod edges;
 mod effects;
 mod fairness;
 mod guided;
+mod histories;
 mod keep_going;
 mod limits;
 mod links;

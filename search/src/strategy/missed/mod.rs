@@ -100,7 +100,7 @@ fn near_miss(
         parts: parts.collect(),
         states: all.states,
         at_rest: !can_change,
-        trace,
+        trace: trace.with_crashes_in_init(),
         state: state.clone(),
     })
 }

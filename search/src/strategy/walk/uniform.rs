@@ -135,6 +135,10 @@ impl Menu {
                 Choice::Crash | Choice::Restart => {}
             }
             if !effects.is_step {
+                // A history variable sees even this event, so it counts against the caller's limits.
+                if effects.happened && walker.plan.sees_all {
+                    return Ok(Some(effects));
+                }
                 continue;
             }
             let world = &walker.world;

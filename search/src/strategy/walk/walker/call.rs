@@ -13,7 +13,7 @@ use crate::model::handler::{Effect, Subject};
 use crate::storage::space::{FaultKind, GROWTH_BYTES};
 use crate::strategy::walk::lock;
 use crate::strategy::walk::sampler::Care;
-use crate::strategy::walk::table::Move;
+use crate::strategy::walk::table::{Move, Sort};
 use crate::strategy::walk::walked::{End, Found};
 use crate::strategy::walk::world::fingerprint;
 
@@ -21,6 +21,8 @@ use crate::strategy::walk::world::fingerprint;
 pub(super) struct Called {
     pub(super) sent: Vec<Sent>,
     pub(super) persisted: bool,
+    /// Whether the node crashed. A crash in a handler happens only where it makes a difference.
+    pub(super) crashed: bool,
     /// The number of calls of persist, from the first, before which a crash has to be considered; 0 unless it was asked for.
     pub(super) interruptions: usize,
 }
@@ -38,12 +40,18 @@ fn attempt(local: &mut Local, event: &Event, counts_interruptions: bool) -> Atte
     guard::catch(|| {
         let (node, transition) = (event.node(), event.transition());
         let (Transition::Handle(input), false) = (transition, counts_interruptions) else {
-            let Applied { sent, crash_points, .. } = local.apply_lazily(node, transition)?;
-            return Ok(Called { sent, persisted: false, interruptions: crash_points });
+            let Applied { sent, crash_points, is_interrupted, .. } = local.apply_lazily(node, transition)?;
+            let crashed = is_interrupted || matches!(transition, Transition::Crash);
+            return Ok(Called { sent, persisted: false, crashed, interruptions: crash_points });
         };
         let unsaved = local.apply_unsaved(node, input)?;
         unsaved.sent.iter().try_for_each(|(_, message)| message.encoded().map(drop))?;
-        Ok(Called { sent: unsaved.sent, persisted: unsaved.persisted.is_some(), interruptions: 0 })
+        Ok(Called {
+            sent: unsaved.sent,
+            persisted: unsaved.persisted.is_some(),
+            crashed: false,
+            interruptions: 0,
+        })
     })
 }
 
@@ -179,7 +187,8 @@ impl Walker<'_> {
             Effect::Unsound(problem) => Err(self.fault(FaultKind::Unsound, problem)),
             // A foreign node would have to replay its history for another run. A fast walk needs to know whether it persisted.
             Effect::Change { local: Some((after, _)), sent, interruptions } if self.care > Care::Fast => {
-                let called = Called { sent, persisted: false, interruptions };
+                let called =
+                    Called { sent, persisted: false, crashed: step.sort == Sort::Crash, interruptions };
                 self.audited = Some((Arc::unwrap_or_clone(after), called));
                 Ok(true)
             }

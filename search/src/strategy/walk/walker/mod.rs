@@ -197,8 +197,7 @@ impl<'p> Walker<'p> {
                 return if effects.happened { Ok(effects) } else { self.take(step, true) };
             }
         }
-        if step.sort == Sort::Crash && self.world.is_up(node) {
-            // A crash in a handler happens only where it makes a difference.
+        if step.sort == Sort::Crash && !called.crashed {
             return Ok(Effects::default());
         }
         if let Some(problem) = zone::refusal(guard.is_some(), self.world.local(node)) {
