@@ -1,4 +1,4 @@
-//! Guided search: its findings against the enumerator, its independence of threads, and progress after healing.
+//! Guided search: its independence of threads, and progress after healing.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -7,49 +7,10 @@ use framework::testing::{
     Event, Guidance, Healing, Lab, LabOptions, Outcome, Predicate, System, View, Workload,
 };
 use framework::{Address, Client, Context, Node};
-use search::{Budget, Conclusion, Guided, Query, Settings, State, Strategy, Target, Verdict};
+use search::{Budget, Conclusion, Guided, Query, Settings, State, Strategy, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::brute_force::{
-    Dice, End, Mishaps, Question, StepClaim, Switches, Table, World, enumerate, follow, table,
-};
-use crate::random_systems::{claims, fingerprint, initial, settings};
-
-#[test]
-fn finds_what_the_enumerator_finds_and_nothing_else() {
-    let (mut there, mut found) = (0, 0);
-    for seed in 0..400 {
-        let dice = &mut Dice::new(seed);
-        let table = Table { panics: if dice.once_in(4) { 60 } else { 0 }, ..table(seed ^ 0x6666_0000) };
-        let question = Question {
-            switches: Switches::random(&table, dice),
-            mishaps: if dice.once_in(2) { Mishaps::random(&table, dice) } else { Mishaps::default() },
-            never: claims(&table, dice, 1),
-            prunes: claims(&table, dice, 1),
-            never_steps: (0..dice.below(2)).map(|_| StepClaim::random(&table, dice)).collect(),
-            max_depth: Some(5),
-            ..Question::default()
-        };
-        let (start, worlds) = initial(&table);
-        let Some(answer) = enumerate(&table, &worlds, &question, 5_000) else { continue };
-        let is_there = !matches!(answer.end, End::Exhausted | End::Depth);
-        there += u32::from(is_there);
-        let settings = Settings { minimize: seed % 2 == 0, ..settings(&question) }.max_states(2_000);
-        let results = search::guided(&start, &settings, &Guidance::default(), seed).results;
-        let Some(trace) = &results.trace else { continue };
-        assert!(is_there && trace.found_len <= 5, "seed {seed}: {}", results.verdict);
-        found += 1;
-        let states = search::replay(trace, &settings.delivery).unwrap();
-        follow(&table, &question, &states, &trace.events);
-        if settings.minimize {
-            assert!(search::is_one_minimal(trace, &Target::new(&results.verdict, &settings)), "seed {seed}");
-        } else {
-            // Undone steps must not stay in the trace.
-            assert!(states.windows(2).all(|pair| World::of(&pair[0]) != World::of(&pair[1])), "seed {seed}");
-        }
-    }
-    assert!(there > 100 && 100 * found >= 97 * there, "{found} of {there}");
-}
+use crate::together::fingerprint;
 
 #[test]
 fn the_budget_is_exact_and_threads_change_nothing() {

@@ -1,117 +1,20 @@
-//! Links that consume their messages: every strategy against the enumerator, and state counts against Stateright's networks.
+//! Links that consume their messages: state counts against Stateright's networks, and what they rule out.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
-use framework::testing::{Guidance, Links, Predicate, System};
+use framework::testing::{Links, Predicate, System};
 use framework::{Address, Context, Node};
 use search::{BreadthFirst, RandomDfs, Reduction, Settings, State, Verdict};
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
 use stateright::{Checker, Expectation, Model, StateRecorder};
-use trace::file::Origin;
-use trace::model::pending;
 
-use crate::brute_force::{
-    Dice, End, Mishaps, Question, StepClaim, Switches, Table, address, enumerate_some, table,
-};
-use crate::random_systems::{
-    Naming, cap, check_steps, claims, compare, fingerprint, initial, settings, tally,
-};
-use crate::sample::{seeds, share};
-use crate::together::run_together;
+use crate::dice::Dice;
 
-fn drawn(seed: u64) -> (Table, Question) {
-    let dice = &mut Dice::new(seed);
-    let panics = if dice.once_in(6) { 60 } else { 0 };
-    let table =
-        Table { panics, careful: dice.once_in(2), links: 1 + dice.below(3), ..table(seed ^ 0x7171_0000) };
-    let question = Question {
-        switches: Switches::random(&table, dice),
-        mishaps: if dice.once_in(3) { Mishaps::random(&table, dice) } else { Mishaps::default() },
-        never: claims(&table, dice, 1),
-        goals: if dice.once_in(3) { claims(&table, dice, 1) } else { Vec::new() },
-        prunes: if dice.once_in(3) { claims(&table, dice, 1) } else { Vec::new() },
-        never_steps: (0..dice.below(4) / 3).map(|_| StepClaim::random(&table, dice)).collect(),
-        stuck: dice.once_in(4).then(|| claims(&table, dice, 1)),
-        max_depth: Some(30),
-    };
-    (table, question)
-}
-
-#[test]
-fn breadth_first_search_agrees_with_the_enumerator() {
-    let mut ends = [0; 7];
-    for seed in seeds(1200) {
-        let _naming = Naming("links", seed);
-        let (table, mut question) = drawn(seed);
-        let (start, worlds) = initial(&table);
-        let answer = enumerate_some(&table, &worlds, &mut question, cap(seed));
-        tally(&mut ends, &answer.end);
-        let starts = [start];
-        compare(seed, &table, &starts, &question, &answer);
-        if seed % 25 == 1 {
-            let settings = settings(&question);
-            let shared = &run_together(3, &starts, &settings, false)[0].results;
-            assert_eq!(fingerprint(shared), fingerprint(&search::bfs_from(&starts, &settings)));
-        }
-    }
-    assert!(ends.iter().all(|count| *count > share(15)), "{ends:?}");
-}
-
-#[test]
-fn walks_find_what_the_enumerator_finds_and_nothing_else() {
-    let (mut there, mut found) = (0, [0; 2]);
-    for seed in 0..400 {
-        let _naming = Naming("walks on links", seed);
-        let (table, mut question) = drawn(seed);
-        let (start, worlds) = initial(&table);
-        let answer = enumerate_some(&table, &worlds, &mut question, 250);
-        let is_there = !matches!(answer.end, End::Exhausted | End::Depth);
-        there += u32::from(is_there);
-        let settings =
-            Settings { minimize: seed % 2 == 0, ..settings(&question) }.max_states(1_500).threads(1);
-        let random = search::random_dfs(&start, &settings, RandomDfs { seed, probes: None });
-        let guided = search::guided(&start, &settings, &Guidance::default(), seed).results;
-        for (results, found) in [random, guided].iter().zip(&mut found).filter(|(r, _)| r.trace.is_some()) {
-            assert!(is_there, "{}", results.verdict);
-            check_steps(&table, &question, &settings, results);
-            *found += 1;
-        }
-    }
-    assert!(there > 100 && found.iter().all(|found| 100 * found >= 95 * there), "{found:?} of {there}");
-}
-
-#[test]
-fn a_trace_file_shows_the_network_of_every_state() {
-    let mut steps = 0;
-    for seed in 0..300 {
-        let _naming = Naming("traces of links", seed);
-        let (table, question) = drawn(seed);
-        let settings = Settings { minimize: false, ..settings(&question) }.threads(1);
-        let results = search::random_dfs(&initial(&table).0, &settings, RandomDfs { seed, probes: Some(5) });
-        let Some(file) = search::record::record(&results, &settings, Origin::default(), "random") else {
-            continue;
-        };
-        let model = trace::model::Model::new(file);
-        for (step, state) in
-            search::replay(&results.trace.unwrap(), &settings.delivery).unwrap().iter().enumerate()
-        {
-            let shown: Vec<_> =
-                (0..model.nodes()).flat_map(|node| pending::messages(&model, node, step)).collect();
-            assert_eq!(shown.len(), state.network().len());
-            let open = shown
-                .iter()
-                .filter(|message| message.blocked.is_none())
-                .map(|message| model.sentence(&trace::file::Happening::Deliver { message: message.id }, 80));
-            let events = state.events(&settings.delivery).into_iter().map(|event| event.to_string());
-            let deliveries: BTreeSet<String> = events.filter(|event| event.contains("receives")).collect();
-            assert_eq!(open.collect::<BTreeSet<_>>(), deliveries);
-            steps += 1;
-        }
-    }
-    assert!(steps > 300, "{steps}");
+fn address(node: u8) -> Address {
+    Address::server(u16::from(node) + 1)
 }
 
 const RELAYS: u8 = 3;

@@ -7,8 +7,9 @@
 )]
 
 mod analyses;
-mod brute_force;
 mod clocks;
+mod dice;
+mod differential;
 mod edges;
 mod effects;
 mod fairness;
@@ -17,12 +18,10 @@ mod histories;
 mod keep_going;
 mod limits;
 mod links;
-mod livelocks;
 mod memory;
 mod monitors;
 mod on_disk;
 mod oracles;
-mod random_systems;
 mod reduced;
 mod resumes;
 mod sample;
@@ -31,7 +30,6 @@ mod starts;
 mod stateright_agrees;
 mod step_predicates;
 mod symmetry;
-mod temporal;
 mod together;
 mod traces;
 mod zoo;

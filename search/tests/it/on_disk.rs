@@ -16,7 +16,7 @@ use search::{
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
-use crate::brute_force::Dice;
+use crate::dice::Dice;
 
 /// Returns a folder in memory, if the machine has one: tests need no disk that is slow.
 fn folder() -> TempDir {
@@ -41,8 +41,20 @@ pub(crate) fn run_on_disk(
     dice: &mut Dice,
     (interrupted, reduce): (bool, bool),
 ) -> Searched {
+    with_interruptions(settings, dice, if interrupted { usize::MAX } else { 0 }, |settings, disk| {
+        BreadthFirst::new(settings).reduce(reduce).run_on_disk(starts, disk).unwrap()
+    })
+}
+
+/// Does the same with any search, which it cancels and resumes at most so many times.
+pub(crate) fn with_interruptions<R>(
+    settings: &Settings,
+    dice: &mut Dice,
+    mut times: usize,
+    search: impl Fn(&Settings, &Disk) -> R,
+) -> R {
     let folder = folder();
-    let interval = if interrupted { Duration::ZERO } else { Duration::MAX };
+    let interval = if times > 0 { Duration::ZERO } else { Duration::MAX };
     let mut disk = Disk { interval, ..Disk::new(folder.path()) };
     loop {
         let (token, left) = (CancelToken::default(), AtomicU64::new(u64::from(dice.below(4)) + 1));
@@ -50,7 +62,7 @@ pub(crate) fn run_on_disk(
         let settings = Settings {
             max_memory: settings.max_memory.or(Some(1)),
             cancel: token.clone(),
-            progress: interrupted.then(|| -> search::ProgressCallback {
+            progress: (times > 0).then(|| -> search::ProgressCallback {
                 Arc::new(move |_| {
                     if left.fetch_sub(1, Ordering::Relaxed) == 1 {
                         cancel.cancel();
@@ -59,12 +71,13 @@ pub(crate) fn run_on_disk(
             }),
             ..settings.clone()
         };
-        let results = BreadthFirst::new(&settings).reduce(reduce).run_on_disk(starts, &disk).unwrap();
+        let results = search(&settings, &disk);
         // If the search had just found something, only its trace was not shortened to the end.
         if !token.is_canceled() {
             return results;
         }
         disk.resume = true;
+        times -= 1;
     }
 }
 

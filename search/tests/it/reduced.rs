@@ -1,6 +1,6 @@
-//! Compares reduced searches with brute force: they reach the same tuples of local states, and the same verdicts.
+//! Reduced searches of Raft and of endless systems: their counts, their budgets, and why they turn themselves off.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -9,10 +9,8 @@ use framework::{Address, Context, Node};
 use search::{BreadthFirst, Budget, Reduction, Searched, Settings, State, Target, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::brute_force::{Dice, End, Mishaps, Question, StepClaim, Switches, Table, World, enumerate, table};
+use crate::dice::Dice;
 use crate::on_disk::run_on_disk;
-use crate::random_systems::{Naming, check_steps, claims, end_of, initial, settings};
-use crate::sample::{seeds, share};
 use crate::together::{report, run_together};
 
 fn reduce(starts: &[State], settings: &Settings) -> Searched {
@@ -42,114 +40,6 @@ pub(crate) fn reduce_in_all_ways(starts: &[State], settings: &Settings, seed: u6
         assert_eq!((report(&other.results), &other.reduction), (report(&alone.results), &alone.reduction));
     }
     alone
-}
-
-/// Draws a system, its links and faults, and starts: the initial state, or the goal states of an earlier stage.
-fn draw(seed: u64, dice: &mut Dice, panics: u8) -> (Table, Question, Vec<State>, Vec<(World, u32)>) {
-    let table = Table { panics, careful: dice.once_in(3), fuel: dice.below(2), ..table(seed ^ 0xbbbb_0000) };
-    let table = Table { asleep: if dice.once_in(8) { 1 << dice.below(table.nodes) } else { 0 }, ..table };
-    let mut starts = vec![initial(&table).0];
-    if dice.once_in(4) {
-        let first = Question { goals: claims(&table, dice, 2), max_depth: Some(3), ..Question::default() };
-        let goals = search::bfs(&starts[0], &settings(&first)).goal_states;
-        starts = if goals.is_empty() { starts } else { goals };
-    }
-    let worlds = starts.iter().map(|start| (World::of(start), start.depth())).collect();
-    let mishaps = if dice.once_in(3) { Mishaps::random(&table, dice) } else { Mishaps::default() };
-    (
-        table,
-        Question { switches: Switches::random(&table, dice), mishaps, ..Question::default() },
-        starts,
-        worlds,
-    )
-}
-
-fn tuple_of(world: &World) -> World {
-    let mut tuple = world.clone();
-    tuple.drop_all();
-    tuple
-}
-
-/// An unsound reduction: drops a state if another has its tuple and as many messages, whichever they are.
-fn tuples_by_count(table: &Table, question: &Question, starts: &[(World, u32)]) -> BTreeSet<World> {
-    let mut most: BTreeMap<World, usize> = BTreeMap::new();
-    let mut open: Vec<World> = starts.iter().map(|(world, _)| world.clone()).collect();
-    while let Some(world) = open.pop() {
-        let (count, most) = (world.clone().drop_all().len() + 1, most.entry(tuple_of(&world)).or_default());
-        if count > *most {
-            *most = count;
-            let happenings = world.happenings(table, &question.switches, &question.mishaps);
-            open.extend(happenings.into_iter().filter_map(|happening| world.after(table, happening)));
-        }
-    }
-    most.into_keys().collect()
-}
-
-#[test]
-fn reaches_the_tuples_of_brute_force() {
-    let (mut compared, mut halved, mut caught) = (0, 0, 0);
-    for seed in 0..1600 {
-        let _naming = Naming("tuples", seed);
-        let (table, question, starts, worlds) = draw(seed, &mut Dice::new(seed), 0);
-        let Some(answer) = enumerate(&table, &worlds, &question, 300) else { continue };
-        let expected: BTreeSet<World> = answer.states.keys().map(tuple_of).collect();
-        let seen: Arc<Mutex<BTreeSet<World>>> = Arc::default();
-        let note = Arc::clone(&seen);
-        let noted = Predicate::holds("noted", move |view| {
-            note.lock().unwrap().insert(World::of_nodes(view));
-            true
-        });
-        let searched = reduce_in_all_ways(&starts, &settings(&question).invariant(noted), seed);
-        assert_eq!(searched.results.verdict, Verdict::Exhausted);
-        assert_eq!(*seen.lock().unwrap(), expected.iter().map(World::shown).collect());
-        // Without the reduction, there must have been nothing to reduce.
-        assert_eq!(tuples(&searched).unwrap_or(answer.total()), expected.len() as u64);
-        compared += 1;
-        halved += u32::from(searched.results.stats.states * 2 <= answer.total());
-        caught += u32::from(caught < 3 && tuples_by_count(&table, &question, &worlds) != expected);
-    }
-    assert!(compared > 1000 && halved > 100, "{compared} {halved}");
-    assert_eq!(caught, 3, "these systems do not expose an unsound reduction");
-}
-
-#[test]
-fn has_the_verdicts_of_brute_force() {
-    let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
-    for seed in seeds(2000) {
-        let _naming = Naming("reduced verdicts", seed);
-        let dice = &mut Dice::new(seed);
-        // One kind of finding at a time: which of several comes first depends on the order of states.
-        let kind = dice.below(4);
-        let (table, mut question, starts, worlds) = draw(seed, dice, if kind == 0 { 20 } else { 0 });
-        question.prunes = claims(&table, dice, 1);
-        match kind {
-            1 => question.never = claims(&table, dice, 3),
-            2 => question.goals = claims(&table, dice, 3),
-            3 => question.never_steps = vec![StepClaim::random(&table, dice)],
-            _ => {}
-        }
-        let Some(answer) = enumerate(&table, &worlds, &question, 300) else { continue };
-        let settings = Settings { minimize: dice.once_in(2), ..settings(&question) };
-        let searched = reduce_in_all_ways(&starts, &settings, seed);
-        let results = &searched.results;
-        assert_eq!(std::mem::discriminant(&end_of(results)), std::mem::discriminant(&answer.end));
-        check_steps(&table, &question, &settings, results);
-        for state in &results.goal_states {
-            assert!(question.goals.iter().any(|goal| goal.is_true(&table, &World::of(state))));
-            let step = |state: State, event| state.step(&event, &search::Delivery::default()).unwrap();
-            assert_eq!(
-                World::of(&state.history().into_iter().fold(initial(&table).0, step)),
-                World::of(state)
-            );
-        }
-        if let Some(tuples) = tuples(&searched) {
-            *counts.entry(results.verdict.word()).or_default() += 1;
-            if answer.end == End::Exhausted {
-                assert_eq!(tuples, answer.states.keys().map(tuple_of).collect::<BTreeSet<_>>().len() as u64);
-            }
-        }
-    }
-    assert!(counts.len() == 4 && counts.values().all(|count| *count > share(40)), "{counts:?}");
 }
 
 /// The lab's Raft with one command for each client, up to a term.

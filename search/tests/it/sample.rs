@@ -1,22 +1,39 @@
-//! The seeds of the slow property tests. A run takes the quarter that [`designs::sample`] selects; `SEARCH_SEEDS=all` takes all.
+//! The seeds of the tests on random systems.
 
 use std::env;
-use std::ops::{Div, Range};
 
-fn is_whole() -> bool {
-    env::var_os("SEARCH_SEEDS").is_some_and(|word| word == "all")
-}
-
-/// Returns this run's part of `0..count`. It is contiguous, because tests derive their settings from a seed's remainders.
-pub(crate) fn seeds(count: u64) -> Range<u64> {
-    if is_whole() {
-        return 0..count;
+/// Calls `test` with the seeds below `core`, and with the quarter of the next `rest` that [`designs::sample`] selects.
+///
+/// `SEARCH_SYSTEMS` replaces them by one seed, or by a range such as `0..20000`. Returns whether the core was tested, without which
+/// a caller cannot expect results of every kind.
+pub(crate) fn systems(core: u64, rest: u64, test: impl FnMut(u64)) -> bool {
+    let Ok(chosen) = env::var("SEARCH_SYSTEMS") else {
+        let first = core + rest / 4 * (designs::sample() as u64 % 4);
+        (0..core).chain(first..first + rest / 4).for_each(test);
+        return true;
+    };
+    let number =
+        |text: &str| text.parse::<u64>().expect("SEARCH_SYSTEMS is a seed, or a range like 0..20000");
+    let seeds = match chosen.split_once("..") {
+        Some((first, end)) => number(first)..number(end),
+        None => number(&chosen)..number(&chosen) + 1,
+    };
+    assert!(!seeds.is_empty(), "SEARCH_SYSTEMS selects no seed");
+    let has_core = seeds.start == 0 && seeds.end >= core;
+    seeds.for_each(test);
+    if !has_core {
+        eprintln!("the variety of systems and results is not checked without the seeds below {core}");
     }
-    let quarter = designs::sample() as u64 % 4;
-    count * quarter / 4..count * (quarter + 1) / 4
+    has_core
 }
 
-/// Scales the number of cases that all seeds must produce to this run. Cases spread unevenly, so a quarter needs an eighth.
-pub(crate) fn share<T: From<u8> + Div<Output = T>>(cases: T) -> T {
-    if is_whole() { cases } else { cases / T::from(8) }
+/// Prints what a test was doing if it fails.
+pub(crate) struct Doing<'a>(pub(crate) &'a dyn Fn() -> String);
+
+impl Drop for Doing<'_> {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            eprintln!("in {}", self.0());
+        }
+    }
 }

@@ -9,10 +9,10 @@ use framework::{Address, Context, Durable, Node};
 use search::{Faults, Results, Settings, State, Stats, Verdict};
 use serde::{Deserialize, Serialize};
 
-use crate::brute_force::Dice;
+use crate::dice::Dice;
 use crate::on_disk::search_on_disk;
-use crate::random_systems::Naming;
 use crate::reduced::{reduce_in_all_ways, tuples};
+use crate::sample::Doing;
 
 /// The behavior of a system's nodes.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -271,7 +271,7 @@ fn search(start: &State, settings: &Settings, seed: u64) -> Results {
 fn visits_one_state_of_each_orbit() {
     let (mut smaller, mut off) = (0, BTreeMap::new());
     for seed in 0..400 {
-        let _naming = Naming("orbits", seed);
+        let _doing = Doing(&|| format!("seed {seed}"));
         let dice = &mut Dice::new(seed);
         let flaw = [Flaw::None, Flaw::None, Flaw::Order, Flaw::Place][usize::from(dice.below(4))];
         let servers = 2 + dice.below(3);
@@ -341,7 +341,7 @@ fn claim(dice: &mut Dice) -> (Predicate, bool) {
 fn finds_the_same_as_a_search_without_symmetry() {
     let mut ends: BTreeMap<String, u32> = BTreeMap::new();
     for seed in 0..500 {
-        let _naming = Naming("symmetric findings", seed);
+        let _doing = Doing(&|| format!("seed {seed}"));
         let dice = &mut Dice::new(seed ^ 0x7777_0000);
         let flaw = if dice.once_in(6) { Flaw::Order } else { Flaw::None };
         let start = State::initial(&system(Rules { seed, flaw }, 3, dice.once_in(3))).unwrap();
@@ -418,7 +418,7 @@ fn orbits_add_up_to_known_numbers_of_states() {
 fn a_reduced_search_checks_the_same_nodes() {
     let (mut symmetric, mut traces) = (0, 0);
     for seed in 0..350 {
-        let _naming = Naming("reduced orbits", seed);
+        let _doing = Doing(&|| format!("seed {seed}"));
         let dice = &mut Dice::new(seed);
         let flaw = if dice.once_in(8) { Flaw::Order } else { Flaw::None };
         let starts =

@@ -7,9 +7,6 @@ use std::thread;
 use framework::testing::{Lab, LabOptions, Scenario};
 use search::{BreadthFirst, Peers, Results, Searched, Settings, State};
 
-use crate::brute_force::{Dice, Mishaps, Question, StepClaim, Switches, Table, table};
-use crate::random_systems::{Naming, claims, fingerprint, initial, settings};
-
 fn number(stream: &mut impl Read) -> usize {
     let mut bytes = [0; 8];
     stream.read_exact(&mut bytes).unwrap();
@@ -53,31 +50,45 @@ fn pass_on(mut processes: Vec<UnixStream>) {
     }
 }
 
-/// Lets several processes, which are threads here, share a search. Returns the results of each.
+/// Runs a search in several processes, which are threads here. Returns the results of each.
+pub(crate) fn in_processes<R: Send>(count: usize, search: impl Fn(usize, Peers) -> R + Sync) -> Vec<R> {
+    let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| UnixStream::pair().unwrap()).unzip();
+    thread::scope(|scope| {
+        scope.spawn(|| pass_on(theirs));
+        let search = &search;
+        let spawn = |(number, socket)| scope.spawn(move || search(number, Peers::join(socket).unwrap()));
+        let searches: Vec<_> = ours.into_iter().enumerate().map(spawn).collect();
+        searches.into_iter().map(|search| search.join().unwrap()).collect()
+    })
+}
+
+/// Lets several processes share a breadth-first search.
 pub(crate) fn run_together(
     count: usize,
     starts: &[State],
     settings: &Settings,
     reduce: bool,
 ) -> Vec<Searched> {
-    let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| UnixStream::pair().unwrap()).unzip();
-    thread::scope(|scope| {
-        scope.spawn(|| pass_on(theirs));
-        let searches = ours.into_iter().enumerate().map(|(number, socket)| {
-            let settings = Settings { threads: Some(1 + number % 2), ..settings.clone() };
-            scope.spawn(move || {
-                BreadthFirst::new(&settings)
-                    .reduce(reduce)
-                    .run_with(starts, &Peers::join(socket).unwrap())
-                    .unwrap()
-            })
-        });
-        let searches: Vec<_> = searches.collect();
-        searches.into_iter().map(|search| search.join().unwrap()).collect()
+    in_processes(count, |number, peers| {
+        let settings = settings.clone().threads(1 + number % 2);
+        BreadthFirst::new(&settings).reduce(reduce).run_with(starts, &peers).unwrap()
     })
 }
 
-/// Everything in the results of a lab's system that does not depend on time, as text.
+/// Returns the [`report`] together with the states that were found and the sizes of the engine's tables.
+pub(crate) fn fingerprint(results: &Results) -> String {
+    let Results { trace, goal_states, missed, stats, .. } = results;
+    let near = missed.iter().flat_map(|missed| &missed.goals).map(|near| &near.state);
+    let states = trace.iter().map(|trace| &trace.start).chain(goal_states).chain(near);
+    let states: Vec<_> = states.map(State::encode).collect();
+    let found =
+        (trace.as_ref().map(|trace| trace.found_len), missed.as_ref().map(|missed| &missed.obstacles));
+    let numbers =
+        (stats.depth, stats.handler_calls, stats.components, stats.locals, stats.messages, stats.probes);
+    format!("{}\n{states:?}\n{found:?}\n{numbers:?}", report(results))
+}
+
+/// Returns the verdict, the traces and the counts of a search, as text.
 pub(crate) fn report(results: &Results) -> String {
     let Results { verdict, trace, missed, coverage, stats, .. } = results;
     let events = trace.as_ref().map(|trace| &trace.events);
@@ -87,48 +98,20 @@ pub(crate) fn report(results: &Results) -> String {
     format!("{verdict:?}\n{events:?}\n{near:?}\n{coverage:?}\n{numbers:?}")
 }
 
-/// Checks that each of several processes finds what one process finds, as `text` says it. Returns that.
-fn compare(counts: &[usize], start: &State, settings: &Settings, text: fn(&Results) -> String) -> Results {
+/// Checks that each of several processes finds what one process finds, and returns that.
+fn compare(counts: &[usize], start: &State, settings: &Settings) -> Results {
     let alone = search::bfs(start, &Settings { threads: Some(1), ..settings.clone() });
-    let expected = text(&alone);
+    let expected = report(&alone);
     for count in counts {
         for Searched { results, shares, .. } in
             run_together(*count, std::slice::from_ref(start), settings, false)
         {
-            assert_eq!(text(&results), expected, "{count} processes");
+            assert_eq!(report(&results), expected, "{count} processes");
             assert_eq!(results.stats.represented, alone.stats.represented);
             assert_eq!(shares.iter().map(|share| share.states).sum::<u64>(), alone.stats.states);
         }
     }
     alone
-}
-
-#[test]
-fn several_processes_find_on_random_systems_what_one_does() {
-    let mut words = std::collections::BTreeMap::new();
-    for seed in 0..600 {
-        let _naming = Naming("together", seed);
-        let dice = &mut Dice::new(seed);
-        let table = Table { panics: if dice.once_in(6) { 60 } else { 0 }, ..table(seed ^ 0x7777_0000) };
-        let question = Question {
-            switches: Switches::random(&table, dice),
-            never: claims(&table, dice, 1),
-            goals: claims(&table, dice, 2),
-            prunes: if dice.once_in(3) { claims(&table, dice, 1) } else { Vec::new() },
-            mishaps: if dice.once_in(3) { Mishaps::random(&table, dice) } else { Mishaps::default() },
-            never_steps: (0..dice.below(7) / 5).map(|_| StepClaim::random(&table, dice)).collect(),
-            stuck: dice.once_in(3).then(|| claims(&table, dice, 2)),
-            max_depth: Some(12),
-        };
-        let (start, _) = initial(&table);
-        let max_states = Some(if dice.once_in(3) { 100 } else { 2000 });
-        let settings = Settings { max_states, ..settings(&question) };
-        let count = [1, 2, 3, 7][usize::try_from(seed % 4).unwrap()];
-        *words.entry(compare(&[count], &start, &settings, fingerprint).verdict.word()).or_insert(0) += 1;
-    }
-    let common =
-        ["exhausted", "violated", "stuck", "handler-panicked", "goal-found", "budget-depth", "budget-states"];
-    assert!(common.iter().all(|word| words.get(word).is_some_and(|count| *count >= 10)), "{words:?}");
 }
 
 fn scenario(lab: &dyn Lab, servers: u16, clients: u16, workload: Option<&str>) -> (State, Settings) {
@@ -149,18 +132,18 @@ fn scenario(lab: &dyn Lab, servers: u16, clients: u16, workload: Option<&str>) -
 #[test]
 fn several_processes_share_levels_of_many_rounds_monitors_and_symmetry() {
     let (start, settings) = scenario(&raft_lab::Raft, 3, 1, None);
-    let found = compare(&[2, 7], &start, &settings.clone().max_depth(8), report);
+    let found = compare(&[2, 7], &start, &settings.clone().max_depth(8));
     assert!(found.missed.is_some());
     let (start, settings) = scenario(&raft_lab::Raft, 3, 0, None);
     let settings = Settings { goals: Vec::new(), ..settings.max_depth(9) };
-    let found = compare(&[3], &start, &settings, report);
+    let found = compare(&[3], &start, &settings);
     assert!(found.stats.levels[8] > 32_768, "one round expands the whole level");
     let settings = Settings { symmetry: true, ..settings.max_depth(8) };
-    let found = compare(&[3], &start, &settings, report);
+    let found = compare(&[3], &start, &settings);
     assert!(found.coverage.symmetry.contains("are alike"), "{}", found.coverage.symmetry);
     let (start, settings) = scenario(&clientserver::ClientServer, 1, 2, Some("PUT:k:%a,GET:k"));
     assert!(!settings.monitors.is_empty());
-    compare(&[2, 3], &start, &Settings { goals: Vec::new(), ..settings }, report);
+    compare(&[2, 3], &start, &Settings { goals: Vec::new(), ..settings });
 }
 
 #[test]

@@ -1,10 +1,8 @@
-//! Leases and waits: random systems against an enumerator with integer clocks, protocols with known bounds, and the edges.
+//! Leases and waits: protocols with known bounds, the times in traces, and the edges.
 
-mod digital;
 mod edges;
 mod protocols;
-mod random;
-mod times;
+pub(crate) mod times;
 
 use std::time::Duration;
 

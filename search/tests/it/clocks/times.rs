@@ -8,7 +8,7 @@ use trace::file::{Clocks, Origin};
 use super::protocols::{Bug, leases, one_holder};
 
 /// Checks the times of a trace against its events, up to their rounding, and returns them.
-pub(super) fn check_times(results: &Results, settings: &Settings) -> Option<Clocks> {
+pub(crate) fn check_times(results: &Results, settings: &Settings) -> Option<Clocks> {
     let file = search::record::record(results, settings, Origin::default(), "bfs")?;
     let Some(clocks) = file.clocks() else {
         let states = file.start.nodes.iter().chain(file.steps.iter().flat_map(|step| &step.after));

@@ -1,0 +1,126 @@
+//! A random system that is small enough to enumerate, with its graph and its start for the engine.
+
+use std::collections::BTreeSet;
+
+use search::{Query, State, Trace};
+
+use super::claims::{Claim, Observable};
+use super::enumerator::{Event, Input, Semantics, World};
+use super::generator::{Feature, Setup, features};
+use super::graph::Graph;
+use super::program::FIRST_CLIENT;
+use crate::dice::Dice;
+
+pub(super) struct Case {
+    seed: u64,
+    pub(super) setup: Setup,
+    /// The states that the assumption excludes.
+    pub(super) excluded: Option<Claim>,
+    pub(super) prune: Option<Claim>,
+    /// The graph for safety. It continues past the assumption and the prune.
+    pub(super) graph: Graph,
+    pub(super) starts: Vec<State>,
+    /// The depth and the number of each start in the graph.
+    pub(super) start_depths: Vec<(u32, usize)>,
+}
+
+impl Case {
+    /// Draws the system of a seed. One that is trivial or too large is drawn again, at first with the same features.
+    pub(super) fn draw(seed: u64, without: &[Feature]) -> Self {
+        let dice = &mut Dice::keyed(seed, b"system");
+        // Some effects occur only in larger searches.
+        let sizes = if seed % 200 == 199 { 300..2_000 } else { 8..160 };
+        loop {
+            let features = features(dice, without);
+            for _ in 0..6 {
+                let setup = Setup::draw(features, dice);
+                let graph = Graph::of(&setup, Semantics::Safety, sizes.end);
+                if let Some(graph) = graph.filter(|graph| graph.worlds.len() >= sizes.start) {
+                    return Self::new(seed, setup, graph, dice);
+                }
+            }
+        }
+    }
+
+    fn new(seed: u64, setup: Setup, graph: Graph, dice: &mut Dice) -> Self {
+        let program = setup.program;
+        let [excluded, prune] = [Feature::Assumption, Feature::Prune].map(|feature| {
+            let holds = |claim: &Claim, worlds: &[World]| worlds.iter().any(|it| claim.holds(program, it));
+            let (starts, rest) = graph.worlds.split_at(graph.starts);
+            let mut claims =
+                (0..8).map(|_| Claim::draw_bound(program, dice)).filter(|_| program.has(feature));
+            claims.find(|claim| !holds(claim, starts) && holds(claim, rest))
+        });
+        let starts = vec![State::initial(&setup.system(false)).unwrap()];
+        // Each crash in an `init` is an event.
+        let start_depths =
+            (0..graph.starts).map(|start| (graph.worlds[start].crashes.into(), start)).collect();
+        Self { seed, setup, excluded, prune, graph, starts, start_depths }
+    }
+
+    pub(super) fn has(&self, feature: Feature) -> bool {
+        self.setup.program.has(feature)
+    }
+
+    /// Returns whether the engine has the same states. It drops included zones, and most invocations are no events.
+    pub(super) fn is_countable(&self) -> bool {
+        !self.has(Feature::Clocks) && !self.has(Feature::Clients)
+    }
+
+    pub(super) fn excludes(&self, world: &World) -> bool {
+        self.excluded.is_some_and(|claim| claim.holds(self.setup.program, world))
+    }
+
+    /// Returns a query with the faults, the switches and the assumption.
+    pub(super) fn query(&self) -> Query {
+        let mut query = Query::new(self.setup.settings());
+        query.seed = self.seed;
+        query.assumptions.extend(self.excluded.map(|claim| claim.negation(self.setup.program, "assumed")));
+        query
+    }
+
+    /// Replays a trace, and checks that it is a path of the graph. Returns the engine's states, and those of the graph in which the path
+    /// may end: the events of clients need not correspond one to one.
+    pub(super) fn follow(&self, trace: &Trace) -> (Vec<State>, BTreeSet<usize>) {
+        let states = search::replay(trace, &self.setup.settings().delivery).unwrap();
+        let events: Vec<Event> = trace.events.iter().map(Event::of).collect();
+        let is_in_init = |(event, before): &(&Event, &State)| {
+            event.input == Input::Restart && before.local(event.node.into()).up
+        };
+        let first = events.iter().zip(&states).take_while(is_in_init).count();
+        let worlds = &self.graph.worlds;
+        let after = |from: &BTreeSet<usize>, wanted: &dyn Fn(Event) -> bool| -> BTreeSet<usize> {
+            let edges = from.iter().flat_map(|state| &self.graph.edges[*state]);
+            edges.filter(|(step, _)| wanted(step.event)).map(|(_, to)| *to).collect()
+        };
+        let mut ends: BTreeSet<usize> =
+            (0..self.graph.starts).filter(|start| usize::from(worlds[*start].crashes) == first).collect();
+        for (place, state) in states.iter().enumerate().skip(first) {
+            if place > first && events[place - 1].node < FIRST_CLIENT {
+                ends = after(&ends, &|event| event == events[place - 1]);
+            }
+            while let more = after(&ends, &|event| event.node >= FIRST_CLIENT)
+                && !more.is_subset(&ends)
+            {
+                ends.extend(more);
+            }
+            let (sight, network) = state.view().whole();
+            ends.retain(|end| worlds[*end].sight() == sight);
+            ends.retain(|end| self.has(Feature::Clients) || worlds[*end].network() == network);
+            assert!(!ends.is_empty(), "the enumerator cannot follow event {place} of {:#?}", trace.events);
+        }
+        (states, ends)
+    }
+}
+
+impl Drop for Case {
+    /// Says how to repeat a failure.
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            let Self { seed, setup, excluded, prune, .. } = self;
+            let test = std::thread::current().name().unwrap_or_default().to_owned();
+            eprintln!("{setup:?}\n{:?}, excluding {excluded:?}, pruning {prune:?}", setup.program.features());
+            eprintln!("repeat this system with: SEARCH_SYSTEMS={seed} cargo test --test it {test}");
+        }
+    }
+}

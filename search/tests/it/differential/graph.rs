@@ -1,0 +1,97 @@
+//! All states and steps of a random system.
+
+use ahash::AHashMap;
+
+use super::enumerator::{Enumerator, Semantics, Step, World};
+use super::generator::Setup;
+
+pub(super) struct Graph {
+    pub(super) worlds: Vec<World>,
+    /// The first so many worlds are the starts.
+    pub(super) starts: usize,
+    /// The steps of each state, with the states that they lead to.
+    pub(super) edges: Vec<Vec<(Step, usize)>>,
+    /// The steps of each state that only time rules out.
+    pub(super) untimely: Vec<Vec<Step>>,
+}
+
+impl Graph {
+    /// Returns the graph from the initial state, unless it has more than `limit` states.
+    pub(super) fn of(setup: &Setup, semantics: Semantics, limit: usize) -> Option<Self> {
+        Self::from(Enumerator::new(setup, semantics).starts(), setup, semantics, limit)
+    }
+
+    pub(super) fn from(
+        starts: Vec<World>,
+        setup: &Setup,
+        semantics: Semantics,
+        limit: usize,
+    ) -> Option<Self> {
+        let mut numbers = AHashMap::new();
+        let mut number = |worlds: &mut Vec<World>, world: World| {
+            *numbers.entry(world).or_insert_with_key(|world| {
+                worlds.push(world.clone());
+                worlds.len() - 1
+            })
+        };
+        let mut worlds = Vec::new();
+        starts.into_iter().for_each(|start| _ = number(&mut worlds, start));
+        let mut graph = Self { starts: worlds.len(), worlds, edges: Vec::new(), untimely: Vec::new() };
+        let mut enumerator = Enumerator::new(setup, semantics);
+        while let Some(world) = graph.worlds.get(graph.edges.len()) {
+            let mut edges = Vec::new();
+            let mut untimely = Vec::new();
+            for (step, next) in enumerator.steps(world) {
+                match next.timings.is_possible() {
+                    true => edges.push((step, number(&mut graph.worlds, next))),
+                    false => untimely.push(step),
+                }
+            }
+            graph.edges.push(edges);
+            graph.untimely.push(untimely);
+            if graph.worlds.len() > limit {
+                return None;
+            }
+        }
+        Some(graph)
+    }
+
+    /// Returns the steps of a state that fairness may demand. One that only time rules out counts as enabled.
+    pub(super) fn enabled(&self, state: usize) -> impl Iterator<Item = &Step> {
+        let steps = self.edges[state].iter().map(|(step, _)| step).chain(&self.untimely[state]);
+        steps.filter(|step| !step.is_fault)
+    }
+
+    /// Returns whether only faults can change a state. A handler that chooses counts as a whole.
+    pub(super) fn is_at_rest(&self, state: usize) -> bool {
+        let origin = &self.worlds[state];
+        let mut open = vec![(state, None)];
+        while let Some((state, chooser)) = open.pop() {
+            let counts =
+                |step: &Step| !step.event.is_crash() && chooser.is_none_or(|it| it == step.event.node);
+            if self.untimely[state].iter().any(|step| counts(step) && step.changes) {
+                return false;
+            }
+            for (step, to) in self.edges[state].iter().filter(|(step, _)| counts(step)) {
+                let next = &self.worlds[*to];
+                if next.local(step.event.node).open.is_some() {
+                    open.push((*to, Some(step.event.node)));
+                } else if next.nodes != origin.nodes || next.network != origin.network {
+                    return false;
+                }
+            }
+        }
+        true
+    }
+
+    /// Returns which states are reachable from some others, by steps that `may_step` accepts.
+    pub(super) fn reach(&self, mut open: Vec<usize>, may_step: impl Fn(usize, usize) -> bool) -> Vec<bool> {
+        let mut reached = vec![false; self.worlds.len()];
+        while let Some(state) = open.pop() {
+            if !std::mem::replace(&mut reached[state], true) {
+                open.extend(self.edges[state].iter().map(|(_, to)| *to).filter(|to| may_step(state, *to)));
+            }
+        }
+        reached
+    }
+}

@@ -1,0 +1,243 @@
+//! Judges deadlock and liveness on the graph of whole handlers, by the definitions in `docs/liveness.md`.
+
+use std::collections::BTreeSet;
+
+use search::Conclusion;
+
+use super::case::Case;
+use super::claims::Observable;
+use super::enumerator::{Event, Input, Message, Step};
+use super::graph::Graph;
+
+/// A property of a goal. Goals and triggers are sets of [summaries](Observable::summary).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Property {
+    NoDeadlock,
+    CanFinish,
+    Eventually,
+    LeadsTo { trigger: u128 },
+    EventuallyAlways,
+}
+
+/// For each state, the events that a fair run does not neglect.
+type Demands = Vec<Vec<Event>>;
+
+/// Selects the steps that a cycle may take.
+pub(super) type Usable<'a> = &'a dyn Fn(&Step) -> bool;
+
+pub(super) struct Judge<'a> {
+    pub(super) graph: &'a Graph,
+    summaries: Vec<u8>,
+    /// The states that are reachable within the assumption and the prune.
+    visited: Vec<bool>,
+    pruned: Vec<bool>,
+    demands: Demands,
+    /// The same if events into excluded states count as disabled.
+    relaxed_demands: Demands,
+}
+
+impl<'a> Judge<'a> {
+    pub(super) fn new(case: &Case, graph: &'a Graph) -> Self {
+        let states = 0..graph.worlds.len();
+        let allowed: Vec<bool> = graph.worlds.iter().map(|world| !case.excludes(world)).collect();
+        let is_pruned = |world| case.prune.is_some_and(|prune| prune.holds(case.setup.program, world));
+        let pruned: Vec<bool> = graph.worlds.iter().map(is_pruned).collect();
+        let starts = (0..graph.starts).filter(|start| allowed[*start]).collect();
+        let visited = graph.reach(starts, |from, to| !pruned[from] && allowed[to]);
+        let demanded = |state: usize| {
+            let pending =
+                case.setup.program.nodes().filter(|node| case.setup.has_timers_on(*node)).flat_map(|node| {
+                    graph.worlds[state]
+                        .local(node)
+                        .timers
+                        .iter()
+                        .map(move |timer| Event::new(node, Input::Timer(*timer)))
+                });
+            graph.enabled(state).map(|step| step.event).chain(pending).collect()
+        };
+        let demands: Demands = states.clone().map(demanded).collect();
+        let mut relaxed_demands = demands.clone();
+        for state in states {
+            let steps = || graph.edges[state].iter().filter(|(step, _)| !step.is_fault);
+            let is_allowed = |event: Event| steps().any(|(step, to)| step.event == event && allowed[*to]);
+            let is_held_up =
+                |node| steps().any(|(step, _)| step.event.node == node && !is_allowed(step.event));
+            relaxed_demands[state].retain(|event| is_allowed(*event) || !is_held_up(event.node));
+        }
+        let summaries = graph.worlds.iter().map(Observable::summary).collect();
+        Self { graph, summaries, visited, pruned, demands, relaxed_demands }
+    }
+
+    /// Returns the visited states whose summary is in a set.
+    pub(super) fn among(&self, set: u128) -> impl Iterator<Item = usize> {
+        (0..self.visited.len())
+            .filter(move |state| self.visited[*state] && set >> self.summaries[*state] & 1 == 1)
+    }
+
+    /// Returns the set of the summaries of all visited states.
+    pub(super) fn all(&self) -> u128 {
+        self.among(u128::MAX).fold(0, |set, state| set | 1 << self.summaries[state])
+    }
+
+    pub(super) fn conclude(&self, property: Property, goal: u128) -> Conclusion {
+        let (fails, is_open) = match property {
+            Property::NoDeadlock => {
+                let short = || self.among(!goal).filter(|state| !self.pruned[*state]);
+                let is_hindered = |state: usize| {
+                    let steps =
+                        || self.graph.edges[state].iter().filter(|(step, _)| !step.is_fault && step.changes);
+                    steps().next().is_some() && steps().all(|(_, to)| !self.visited[*to])
+                };
+                (short().any(|state| self.graph.is_at_rest(state)), short().any(is_hindered))
+            }
+            Property::CanFinish if !self.traps(goal).is_empty() => return Conclusion::Trapped,
+            Property::CanFinish => (false, self.among(!goal).any(|state| self.pruned[state])),
+            _ => {
+                let fails = !self.counterexamples(property, goal, &|_| true).is_empty();
+                let is_cut = self.waiting(property, goal).iter().any(|state| self.pruned[*state]);
+                let is_hindered =
+                    || !self.cycles(property, goal, &|_| true, &self.relaxed_demands).is_empty();
+                (fails, !fails && (is_cut || self.relaxed_demands != self.demands && is_hindered()))
+            }
+        };
+        match (fails, is_open) {
+            (true, _) => Conclusion::Failed,
+            (_, true) => Conclusion::Undecided,
+            _ => Conclusion::Passed,
+        }
+    }
+
+    /// Returns the states that reach neither the goal nor a pruned state.
+    pub(super) fn traps(&self, goal: u128) -> Vec<usize> {
+        let mut traps: Vec<usize> = self.among(!goal).filter(|state| !self.pruned[*state]).collect();
+        let mut is_trap = vec![false; self.visited.len()];
+        traps.iter().for_each(|state| is_trap[*state] = true);
+        let escapes = |state: usize, is_trap: &[bool]| {
+            self.graph.edges[state].iter().any(|(_, to)| self.visited[*to] && !is_trap[*to])
+        };
+        while let Some(place) = traps.iter().rposition(|state| escapes(*state, &is_trap)) {
+            is_trap[traps.remove(place)] = false;
+        }
+        traps
+    }
+
+    /// Returns the states in which a counterexample may stay forever.
+    fn waiting(&self, property: Property, goal: u128) -> Vec<usize> {
+        let first = match property {
+            Property::LeadsTo { trigger } => self.among(trigger & !goal).collect(),
+            Property::Eventually => self.among(!goal).filter(|state| *state < self.graph.starts).collect(),
+            _ => return self.among(u128::MAX).collect(),
+        };
+        let waits = |from: usize, to: usize| {
+            !self.pruned[from] && self.visited[to] && goal >> self.summaries[to] & 1 == 0
+        };
+        let reached = self.graph.reach(first, waits);
+        (0..reached.len()).filter(|state| reached[*state]).collect()
+    }
+
+    /// Returns the greatest sets of states that a fair run which violates a property visits again and again.
+    pub(super) fn counterexamples(
+        &self,
+        property: Property,
+        goal: u128,
+        usable: Usable<'_>,
+    ) -> Vec<Vec<usize>> {
+        self.cycles(property, goal, usable, &self.demands)
+    }
+
+    fn cycles(
+        &self,
+        property: Property,
+        goal: u128,
+        usable: Usable<'_>,
+        demands: &Demands,
+    ) -> Vec<Vec<usize>> {
+        let mut fair = Vec::new();
+        let mut open = vec![self.waiting(property, goal)];
+        open[0].retain(|state| !self.pruned[*state]);
+        while let Some(states) = open.pop() {
+            for mut component in self.components(&states, usable) {
+                if component.iter().all(|state| goal >> self.summaries[*state] & 1 == 1) {
+                    continue;
+                }
+                let turns = self.turns(&self.steps_within(&component, usable));
+                let is_neglected = |event: &Event| {
+                    let is_timer = matches!(event.input, Input::Timer(_));
+                    !turns.contains(event)
+                        && (is_timer || component.iter().all(|it| demands[*it].contains(event)))
+                };
+                let rest: Vec<usize> = component
+                    .iter()
+                    .copied()
+                    .filter(|state| !demands[*state].iter().any(is_neglected))
+                    .collect();
+                if rest.len() == component.len() {
+                    fair.push(std::mem::take(&mut component));
+                } else if !rest.is_empty() {
+                    open.push(rest);
+                }
+            }
+        }
+        fair
+    }
+
+    /// Returns the steps without faults between some states, which are sorted.
+    pub(super) fn steps_within(&self, states: &[usize], usable: Usable<'_>) -> Vec<&'a Step> {
+        let edges = states.iter().flat_map(|state| &self.graph.edges[*state]);
+        let inner =
+            edges.filter(|(step, to)| !step.is_fault && usable(step) && states.binary_search(to).is_ok());
+        inner.map(|(step, _)| step).collect()
+    }
+
+    /// Returns the events that have their turn in a cycle of these steps: they happen, or are timers that a fresh step cancels.
+    fn turns(&self, steps: &[&Step]) -> BTreeSet<Event> {
+        let mut fresh = steps.to_vec();
+        while !self.graph.worlds[0].consumes {
+            let count = fresh.len();
+            let sent: BTreeSet<Message> = fresh.iter().flat_map(|step| step.sent.iter().copied()).collect();
+            fresh.retain(|step| !matches!(step.event.input, Input::Message(it) if !sent.contains(&it)));
+            if fresh.len() == count {
+                break;
+            }
+        }
+        let cancelled = fresh.iter().flat_map(|step| {
+            step.cancelled.iter().map(|timer| Event::new(step.event.node, Input::Timer(*timer)))
+        });
+        steps.iter().map(|step| step.event).chain(cancelled).collect()
+    }
+
+    /// Returns the strongly connected components of some states, each sorted, by Kosaraju's algorithm.
+    fn components(&self, states: &[usize], usable: Usable<'_>) -> Vec<Vec<usize>> {
+        let mut forward = vec![Vec::new(); states.len()];
+        let mut backward = forward.clone();
+        for (from, state) in states.iter().enumerate() {
+            for (_, to) in self.graph.edges[*state].iter().filter(|(step, _)| !step.is_fault && usable(step))
+            {
+                if let Some(to) = states.binary_search(to).ok().filter(|to| *to != from) {
+                    forward[from].push(to);
+                    backward[to].push(from);
+                }
+            }
+        }
+        let mut order = Vec::new();
+        let mut seen = vec![false; states.len()];
+        (0..states.len()).for_each(|root| postorder(&forward, root, &mut seen, &mut order));
+        seen.fill(false);
+        let mut components = Vec::new();
+        for root in order.into_iter().rev() {
+            let mut members = Vec::new();
+            postorder(&backward, root, &mut seen, &mut members);
+            members.sort_unstable();
+            components
+                .extend((!members.is_empty()).then(|| members.iter().map(|place| states[*place]).collect()));
+        }
+        components
+    }
+}
+
+fn postorder(edges: &[Vec<usize>], state: usize, seen: &mut [bool], order: &mut Vec<usize>) {
+    if !std::mem::replace(&mut seen[state], true) {
+        edges[state].iter().for_each(|to| postorder(edges, *to, seen, order));
+        order.push(state);
+    }
+}
