@@ -56,12 +56,6 @@ impl Graph {
         Some(graph)
     }
 
-    /// Returns the steps of a state that fairness may demand. One that only time rules out counts as enabled.
-    pub(super) fn enabled(&self, state: usize) -> impl Iterator<Item = &Step> {
-        let steps = self.edges[state].iter().map(|(step, _)| step).chain(&self.untimely[state]);
-        steps.filter(|step| !step.is_fault)
-    }
-
     /// Returns whether only faults can change a state. A handler that chooses counts as a whole.
     pub(super) fn is_at_rest(&self, state: usize) -> bool {
         let origin = &self.worlds[state];

@@ -53,7 +53,11 @@ impl<'a> Judge<'a> {
                         .iter()
                         .map(move |timer| Event::new(node, Input::Timer(*timer)))
                 });
-            graph.enabled(state).map(|step| step.event).chain(pending).collect()
+            // An event waits for an overdue lease only if that can expire.
+            let postponed =
+                graph.untimely[state].iter().filter(|step| case.setup.has_timers_on(step.event.node));
+            let enabled = graph.edges[state].iter().map(|(step, _)| step).chain(postponed);
+            enabled.filter(|step| !step.is_fault).map(|step| step.event).chain(pending).collect()
         };
         let demands: Demands = states.clone().map(demanded).collect();
         let mut relaxed_demands = demands.clone();
@@ -192,10 +196,11 @@ impl<'a> Judge<'a> {
     /// Returns the events that have their turn in a cycle of these steps: they happen, or are timers that a fresh step cancels.
     fn turns(&self, steps: &[&Step]) -> BTreeSet<Event> {
         let mut fresh = steps.to_vec();
-        while !self.graph.worlds[0].consumes {
+        let may_duplicate = !self.graph.worlds[0].consumes;
+        loop {
             let count = fresh.len();
             let sent: BTreeSet<Message> = fresh.iter().flat_map(|step| step.sent.iter().copied()).collect();
-            fresh.retain(|step| !matches!(step.event.input, Input::Message(it) if !sent.contains(&it)));
+            fresh.retain(|step| !matches!(step.event.input, Input::Message(it) if may_duplicate && !sent.contains(&it)));
             if fresh.len() == count {
                 break;
             }

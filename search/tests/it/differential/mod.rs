@@ -128,7 +128,7 @@ fn every_search_agrees_with_the_enumerator() {
     let features: Vec<Feature> = Feature::all().collect();
     let mut pairs = BTreeSet::new();
     let mut tally = Tally::default();
-    let is_sample = systems(600, 1_600, |seed| {
+    let is_sample = systems(800, 400, |seed| {
         let occurred = compare(seed, &mut tally);
         pairs.extend(occurred.iter().flat_map(|a| occurred.iter().map(|b| (*a, *b))));
         occurred.iter().for_each(|feature| tally.count(format!("with {feature:?}")));

@@ -17,7 +17,7 @@ pub(super) struct Question {
     pub(super) never: Vec<Claim>,
     /// No step that changes a mode leads from the first claim to the second.
     pub(super) never_steps: Vec<(Claim, Claim)>,
-    /// The history variable never has its last value where this holds.
+    /// The history variable keeps its first value wherever this holds.
     pub(super) never_late: Option<Claim>,
     pub(super) is_monitored: bool,
     pub(super) goals: Vec<Claim>,
@@ -123,7 +123,7 @@ impl Question {
             |claims: &[Claim]| Vec::from_iter((0..claims.len()).filter(|number| holds(&claims[*number])));
         let mut findings: Vec<Finding> = those(&self.never).into_iter().map(Finding::Violation).collect();
         findings.extend(
-            self.never_late.filter(|it| world.history == 2 && holds(it)).map(|_| Finding::LateViolation),
+            self.never_late.filter(|it| world.history > 0 && holds(it)).map(|_| Finding::LateViolation),
         );
         findings.extend((self.is_monitored && world.has_stale_read).then_some(Finding::StaleRead));
         if !world.is_starting() {

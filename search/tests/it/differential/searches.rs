@@ -67,7 +67,7 @@ impl Question {
         settings.monitors.extend(self.never_late.map(|claim| {
             case.setup
                 .history()
-                .invariant("late", move |it, view| (*it < 2 || !claim.holds(program, view)).into())
+                .invariant("late", move |it, view| (*it == 0 || !claim.holds(program, view)).into())
         }));
         settings.monitors.extend(self.is_monitored.then(|| Monitor::linearizable(Flag)));
         settings.goals = predicates("goal", &self.goals);
@@ -281,7 +281,8 @@ impl<'a> Comparison<'a> {
             _ => found.is_none(),
         };
         let earlier = report.earlier.iter().filter_map(|results| finding(&results.verdict));
-        if is_complete && !query.keep_going || is_complete && self.question.ends.is_none() {
+        // After a panic, `keep_going` no longer looks for deadlocks.
+        if is_complete && (!query.keep_going || self.question.ends.is_none()) {
             assert_eq!(BTreeSet::from_iter(earlier), answer.findings.keys().copied().collect(), "{report}");
         }
         if self.question.is_open {
@@ -369,7 +370,9 @@ impl<'a> Comparison<'a> {
     fn check_budget(&self, budget: u64, results: &Results) {
         let levels = self.answer.levels(self.answer.first().map_or(u32::MAX, |(_, level)| level));
         let total = levels.iter().sum();
-        assert_eq!(results.stats.states, budget.min(total));
+        // Every start is checked, even a deeper one that comes after the budget is spent.
+        let least = budget.min(total);
+        assert!((least..least + self.case.graph.starts as u64).contains(&results.stats.states));
         assert!(budget < total || results.verdict != Verdict::BudgetSpent(Budget::States));
         let (_, complete) = results.stats.levels.split_last().unwrap();
         assert_eq!(complete, &levels[..complete.len()]);
