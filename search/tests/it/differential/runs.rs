@@ -230,7 +230,12 @@ impl Comparison<'_> {
             if round == 0 { rests } else { !rests || steps.iter().any(|step| starves(step, &steps)) }
         };
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");
-        // A replay keeps the lost messages.
-        assert!(losses.is_some() || states[begin].is_same_state(last), "the round does not close");
+        // A replay keeps the lost messages, also those that a FIFO link drops before an equal one.
+        let has_loss = report.results.verdict.to_string().contains(" is lost ");
+        assert!(
+            losses.is_some() || has_loss || states[begin].is_same_state(last),
+            "the round does not close"
+        );
+        assert_eq!(states[begin].view().sight(), sight, "the round does not close");
     }
 }
