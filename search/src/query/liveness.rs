@@ -84,7 +84,7 @@ impl Run<'_> {
                 Answer::Limited => {}
                 Answer::Pruned(_) if self.query.required.contains(&name) => report.omit([Omission::Unchecked(name)]),
                 Answer::Pruned(prune) => report.undecided.push(format!(
-                    "the prune `{prune}` cuts a run short that may still violate `{name}`; no fair run within the bound does"
+                    "the prune `{prune}` cuts a run short, which leaves `{name}` open; there is no counterexample within the bound"
                 )),
                 Answer::Prevented(event) => report.undecided.push(prevented(&format!("a run violates `{name}`"), &event)),
             }

@@ -2,7 +2,7 @@
 
 use framework::testing::{Envelope, Outcome, View, guard};
 
-use super::graph::{Graph, events};
+use super::graph::{Graph, Status, events};
 use super::steps::Move;
 use crate::model::state::State;
 use crate::results::Trace;
@@ -64,7 +64,9 @@ impl Graph<'_> {
     /// Describes an event that an assumption prevents in a state, and the way there.
     pub(super) fn prevention(&mut self, starts: &[State], state: u32) -> String {
         let (trace, losses, _) = self.way_to(starts, state);
-        let edge = self.prevented(state).next().expect("the caller found one");
+        // An event may also choose between an excluded state and no change.
+        let excluded = self.fair(state).iter().filter(|edge| self.is(edge.to, Status::Excluded));
+        let edge = self.prevented(state).chain(excluded).next().expect("the caller found one");
         let (node, event) = self.place(edge);
         let excluded = self.space().state_ref(self.ids(edge.to));
         let assumption = self.stepper.engine.settings.excluding(&View::new(&excluded)).unwrap_or_default();

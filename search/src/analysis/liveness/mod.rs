@@ -259,8 +259,8 @@ impl Checker<'_> {
             let graph = &self.graph;
             let goes_nowhere = |edge: &Edge| edge.to == state || graph.is(edge.to, Status::Excluded);
             let is_idle = graph.is(state, Status::Expanded) && graph.space().is_idle(graph.ids(state));
-            let is_held_up =
-                graph.fair(state).iter().all(goes_nowhere) && graph.prevented(state).next().is_some();
+            let is_held_up = graph.fair(state).iter().all(goes_nowhere)
+                && graph.fair(state).iter().any(|edge| edge.to != state);
             if !is_idle && !is_held_up {
                 continue;
             }

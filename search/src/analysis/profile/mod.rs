@@ -141,6 +141,7 @@ pub(crate) fn assuming(start: &State, settings: &Settings, assumptions: &[Predic
     };
     let starts = std::slice::from_ref(start);
     let config = Config::new(&settings, starts, assumptions);
+    let starts = &State::with_crashes_in_init(starts, &config);
     let engine = match Engine::new(starts, &config) {
         Ok(engine) => engine,
         Err(search) => {

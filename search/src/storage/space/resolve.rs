@@ -104,8 +104,11 @@ impl Space {
                     Ok(found) => of_local[found].3.clone(),
                     Err(_) => self.nodes[i].transitions.get(&(local, miss.event)).cloned(),
                 };
-                let stays =
-                    (self.sees_all || self.moves_deadline(i, component, miss.event)).then_some(component);
+                // A crash in `recover` may only use up a restart, which can cause a deadlock.
+                let is_step = self.sees_all
+                    || self.moves_deadline(i, component, miss.event)
+                    || self.seeks_deadlocks && self.crashes(miss.event);
+                let stays = is_step.then_some(component);
                 let successor = match transition.expect("every missing transition was worked out") {
                     Transition::Change { local, sent } if self.links.consume() => {
                         let sends = self.note_sends(i, (component, miss.event), &sent);

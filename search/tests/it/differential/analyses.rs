@@ -217,10 +217,6 @@ fn a_profile_counts_what_the_enumerator_counts() {
             seed,
             &[&without[..], &[AtMostOnce, Fifo, ReliableFifo, History, Assumption]].concat(),
         );
-        // A profile has no crashes in `init`.
-        if case.graph.starts > 1 {
-            return;
-        }
         let question = Question::default();
         let visited = question.judge(&case).depths;
         let settings = case.setup.settings();

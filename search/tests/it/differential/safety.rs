@@ -156,7 +156,7 @@ impl Question {
             step.event.input == Input::Crash && open.as_ref().is_some_and(|it| it.input != Input::Init);
         // A crash in `recover` may change nothing but the budgets, which no safety property can need.
         let is_futile = step.event.is_crash() && !step.changes && !case.setup.program.has(Feature::History);
-        !(is_futile || ends_choice && self.ends.is_some())
+        if self.ends.is_some() { !ends_choice } else { !is_futile }
     }
 
     /// Searches the graph level by level.

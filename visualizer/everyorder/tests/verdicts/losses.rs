@@ -1,6 +1,6 @@
 //! Deadlock and liveness checks lose the messages that the links and the options allow, and no others.
 
-use everyorder::{Address, Check, Context, Durable, Links, Model, Node, Predicate};
+use everyorder::{Address, Check, Context, Durable, Links, Model, Node, Predicate, System};
 use serde::{Deserialize, Serialize};
 
 const SENDER: Address = Address::server(1);
@@ -102,4 +102,31 @@ fn a_fifo_link_drops_equal_messages_only_when_a_later_one_arrives() {
     let model = model(&Peer { messages: vec![1, 1], ..Peer::default() }).eventually_always(heard);
     let losing = |count| verdict(Check::new(model.clone()).links(Links::Fifo).lose(count));
     assert_eq!([1, 2].map(losing), ["exhausted", "stuck"]);
+}
+
+/// Announces that it is back, and then saves that.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Returner;
+
+impl Node for Returner {
+    type Message = ();
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn recover(&mut self, _: Option<Durable>, ctx: &mut Context<(), ()>) {
+        ctx.send(SENDER, ());
+        ctx.persist(());
+    }
+}
+
+#[test]
+fn a_crash_in_recover_that_changes_nothing_still_uses_a_restart() {
+    let mut system = System::new();
+    system.add_down(SENDER, Box::new(Returner)).unwrap();
+    let model = Model::from(system).goal(Predicate::holds("up", |view| view.is_up(SENDER)));
+    for check in [Check::deadlock, Check::livelock] {
+        let restarting = |count| verdict(check(Check::new(model.clone())).crashes(2).restarts(count));
+        assert_eq!([2, 3].map(restarting), ["stuck", "exhausted"]);
+    }
 }

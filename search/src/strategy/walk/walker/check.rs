@@ -144,7 +144,7 @@ impl Walker<'_> {
     /// Checks for a deadlock in which handlers still choose, but no option changes anything.
     pub(crate) fn check_behind_choices(&self) -> Result<(), End> {
         let settings = &self.plan.settings;
-        if settings.stuck.is_none() {
+        if settings.stuck.is_none() || self.depth() >= self.plan.deepest {
             return Ok(());
         }
         let (state, events) = (self.world.to_state(&self.plan.start), self.world.events());
