@@ -62,7 +62,7 @@ impl Case {
         self.setup.program.has(feature)
     }
 
-    /// Returns whether the engine has the same states. It drops included zones, and most invocations are no events.
+    /// Returns whether the engine has the same states. It drops included zones, and most invocations are not events.
     pub(super) fn is_countable(&self) -> bool {
         !self.has(Feature::Clocks) && !self.has(Feature::Clients)
     }

@@ -2,7 +2,7 @@
 
 use ahash::AHashMap;
 
-use super::enumerator::{Enumerator, Semantics, Step, World};
+use super::enumerator::{Enumerator, Input, Semantics, Step, World};
 use super::generator::Setup;
 
 pub(super) struct Graph {
@@ -61,8 +61,9 @@ impl Graph {
         let origin = &self.worlds[state];
         let mut open = vec![(state, None)];
         while let Some((state, chooser)) = open.pop() {
-            let counts =
-                |step: &Step| !step.event.is_crash() && chooser.is_none_or(|it| it == step.event.node);
+            let counts = |Step { event, .. }: &Step| {
+                !event.is_crash() && event.input != Input::Loss && chooser.is_none_or(|it| it == event.node)
+            };
             if self.untimely[state].iter().any(|step| counts(step) && step.changes) {
                 return false;
             }

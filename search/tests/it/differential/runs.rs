@@ -182,10 +182,10 @@ impl Comparison<'_> {
     fn check_trace(&self, report: &Report) {
         let Self { case, judge, property, goal, losses } = *self;
         let trap = report.can_finish.iter().find_map(|(_, found)| match &found.answer {
-            FinishAnswer::Trap(trap) => Some(&trap.trace),
+            FinishAnswer::Trap(trap) => Some(trap),
             _ => None,
         });
-        let Some(trace) = report.results.trace.as_ref().or(trap) else {
+        let Some(trace) = report.results.trace.as_ref().or(trap.map(|trap| &trap.trace)) else {
             return assert!(
                 matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided),
                 "{report}"
@@ -198,13 +198,18 @@ impl Comparison<'_> {
         let is_end = |state: &usize| judge.graph.worlds[*state].sight() == sight;
         let round = match (&report.results.verdict, property) {
             (_, Property::CanFinish) => {
-                return assert!(judge.traps(goal).iter().any(is_end), "it is no trap");
+                let (trap, traps) = (trap.unwrap(), judge.traps(goal));
+                if trap.exhausted && case.is_countable() {
+                    let deadlocks = traps.iter().filter(|state| judge.graph.is_at_rest(**state)).count();
+                    assert_eq!((trap.traps, trap.at_rest), (traps.len() as u64, deadlocks as u64));
+                }
+                return assert!(traps.iter().any(is_end), "it is not a trap");
             }
             (Verdict::Stuck { .. }, Property::NoDeadlock) => {
                 let mut deadlocks = judge.among(!goal).filter(|state| judge.graph.is_at_rest(*state));
                 let rests = ends.iter().any(|end| case.graph.is_at_rest(*end))
                     && goal >> last.view().summary() & 1 == 0;
-                return assert!(rests || deadlocks.any(|state| is_end(&state)), "it is no deadlock");
+                return assert!(rests || deadlocks.any(|state| is_end(&state)), "it is not a deadlock");
             }
             (Verdict::Stuck { .. }, _) => 0,
             (Verdict::Livelock { round: round @ 1.., .. }, _) => *round,

@@ -41,7 +41,7 @@ enum Way {
     Processes(usize),
 }
 
-/// What predicates have seen: the nodes, the history variable, and whether it was while all leases held.
+/// A state as predicates have seen it: the nodes, the history variable, and whether it was while all leases held.
 type Seen = BTreeSet<(Sight, u8, bool)>;
 
 fn note(seen: &mut Seen, sight: Sight, history: u8, leases_hold: bool) {
