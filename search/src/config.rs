@@ -22,7 +22,7 @@ pub(crate) struct Config {
 
 impl Config {
     /// Returns the configuration of a search from `starts`. States that violate an assumption are neither expanded nor checked, and
-    /// are no goals. No goal and no prune holds while an `init` waits for a choice: predicates see its node as down, so that a
+    /// are never goals. No goal and no prune holds while an `init` waits for a choice: predicates see its node as down, so that a
     /// property of all nodes may hold vacuously.
     pub(crate) fn new(settings: &Settings, starts: &[State], assumptions: &[Predicate]) -> Self {
         let mut settings = settings.clone();

@@ -31,7 +31,7 @@ impl DrawnOption {
     ///
     /// # Errors
     ///
-    /// When it is none, or its value is no number.
+    /// When the lab has no such bound, or the value is not a number.
     pub fn bound(&self, bounds: &[Bound]) -> Result<(Bound, u64), String> {
         let bound = bounds.iter().find(|bound| bound.name == self.name);
         Ok((*bound.ok_or_else(|| self.invalid(&"no such option can be drawn here"))?, self.parse()?))

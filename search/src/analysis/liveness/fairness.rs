@@ -28,7 +28,7 @@ use super::steps::{Effects, Move, Place};
 pub(super) enum Excluded {
     /// It is possible, as if the assumption were a bound. A run that is fair even so is certain to be one of the system.
     Possible,
-    /// The environment prevents it. Every state then has a fair continuation, so no property holds for want of runs.
+    /// The environment prevents it. Every state then has a fair continuation, so no property holds vacuously.
     Impossible,
 }
 

@@ -56,8 +56,8 @@ pub struct Trap {
     pub trace: Trace,
     /// The number of such states that were found.
     pub traps: u64,
-    /// The number of them in which nothing can happen any more. From the others the system moves, but not towards the
-    /// goal.
+    /// The number of them that are deadlocks: only a crash can change them. From the others the system moves, but not
+    /// towards the goal.
     pub at_rest: u64,
     /// The number of states that satisfy the goal.
     pub goal_states: u64,

@@ -42,7 +42,7 @@ impl Space {
                 let successor = tables.components.successor(layout, ids[node], id);
                 let is_step = steps.contains(&(node, id));
                 let agrees = match state.enabled(node, &event, &self.delivery, limits) {
-                    // A crash in `init` leads to a further start, and is no step.
+                    // A crash in `init` leads to a further start, and is not a step.
                     _ if local.up && input == Some(Input::Restart) => !is_step,
                     Ok(()) => {
                         let is_no_op =

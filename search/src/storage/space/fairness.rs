@@ -1,4 +1,4 @@
-//! The events of a state that are no steps of a search, but matter for fairness.
+//! The events of a state that a search does not take as steps, but that matter for fairness.
 
 use framework::testing::PendingTimer;
 
