@@ -122,7 +122,10 @@ fn traps_are_counted_as_by_the_enumerator() {
         let dice = &mut Dice::new(seed);
         let goal = (0..128).filter(|_| dice.once_in(2)).map(|summary| 1 << summary).sum();
         let predicate = Claim::Among(goal).predicate(case.setup.program, "goal");
-        let answer = question.judge(&case);
+        let searched = question.judge(&case).depths.len() as u64;
+        // As in a search for deadlocks, a crash that only uses up a restart is a step.
+        let (ends, max_depth) = (Some(Vec::new()), question.max_depth);
+        let answer = Question { ends, max_depth, ..Question::open(&case) }.judge(&case);
         let is_whole = !answer.is_cut && case.prune.take().is_none();
         let judge = Judge::new(&case, &case.graph);
         let visited = |state: &usize| answer.depths.contains_key(state);
@@ -133,7 +136,7 @@ fn traps_are_counted_as_by_the_enumerator() {
             |settings| search::can_always_finish(&case.starts[0], settings, &predicate),
             |found| format!("{:?}", found.answer),
         );
-        assert_eq!(found.search.stats.states, answer.depths.len() as u64);
+        assert_eq!(found.search.stats.states, searched);
         match found.answer {
             FinishAnswer::Always { goal_states: counted } => {
                 assert!(!answer.is_cut && traps.is_empty() && counted == goal_states);

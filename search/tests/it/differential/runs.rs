@@ -200,8 +200,10 @@ impl Comparison<'_> {
             (_, Property::CanFinish) => {
                 let (trap, traps) = (trap.unwrap(), judge.traps(goal));
                 if trap.exhausted && case.is_countable() {
+                    assert_eq!(trap.traps, traps.len() as u64);
+                    // This graph also has the later copies of a FIFO link, which a deadlock leaves out.
                     let deadlocks = traps.iter().filter(|state| judge.graph.is_at_rest(**state)).count();
-                    assert_eq!((trap.traps, trap.at_rest), (traps.len() as u64, deadlocks as u64));
+                    assert!(trap.at_rest == deadlocks as u64 || case.has(Feature::Fifo));
                 }
                 return assert!(traps.iter().any(is_end), "it is not a trap");
             }
