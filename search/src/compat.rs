@@ -61,7 +61,7 @@ pub fn bfs_on_disk(starts: &[State], settings: &Settings, disk: &Disk) -> Result
     BreadthFirst::new(settings).run_on_disk(starts, disk).map(|searched| searched.results)
 }
 
-/// Decides whether a goal is reachable from every reachable state. See [`FinishAnswer`](crate::FinishAnswer) and `docs/liveness.md`.
+/// Decides whether a goal is reachable from every reachable state. See [`FinishAnswer`] and `docs/liveness.md`.
 ///
 /// Goals and stuck states of the settings are ignored; invariants are checked as always.
 pub fn can_always_finish(start: &State, settings: &Settings, goal: &Predicate) -> CanFinish {

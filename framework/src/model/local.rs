@@ -59,7 +59,7 @@ pub struct Applied {
     pub cancelled: Vec<Payload>,
 }
 
-/// The reason why an event is not [enabled](super::enabled).
+/// The reason why an event is not [enabled](super::enabled()).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal<'a> {
@@ -174,7 +174,7 @@ impl Local {
         }
     }
 
-    /// Checks that the node accepts an input now. This is the part of [`enabled`](super::enabled) that needs only the node.
+    /// Checks that the node accepts an input now. This is the part of [`enabled`](super::enabled()) that needs only the node.
     ///
     /// # Errors
     ///

@@ -3,7 +3,7 @@
 //! | rule | defined by |
 //! |---|---|
 //! | what a step or a crash does to its node | [`Local::apply`], for a [`Transition`] |
-//! | which events are enabled, and why not | [`enabled`], given an [`Environment`]; [`TimerQueue::fireable`] lists the timers to ask about |
+//! | which events are enabled, and why not | [`enabled()`], given an [`Environment`]; [`TimerQueue::fireable`] lists the timers to ask about |
 //! | when a client invokes its next command | [`Pace`](crate::testing::Pace) |
 //! | which timer waits for which | [`blockers`] |
 //! | how long leases and waits last, and what an overdue lease rules out | [`Drift`], [`TimerQueue::overdue_lease`], [`TimerQueue::binding_leases`] |

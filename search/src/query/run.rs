@@ -30,7 +30,7 @@ impl Query {
     ///
     /// # Panics
     ///
-    /// Without a start state, or with several for anything but a breadth-first search and [`Liveness::CanFinish`].
+    /// Without a start state, or with several for anything but a breadth-first search and [`CanFinish`](crate::Liveness::CanFinish).
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
         self.validate()?;
         let _memory = Scope::enter();

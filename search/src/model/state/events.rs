@@ -1,4 +1,4 @@
-//! The events that are [enabled](framework::model::enabled) in a [`State`].
+//! The events that are [enabled] in a [`State`].
 
 use std::sync::Arc;
 

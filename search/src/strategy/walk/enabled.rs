@@ -1,4 +1,4 @@
-//! The moves that are [enabled](framework::model::enabled) in the state of a walk.
+//! The moves that are [enabled] in the state of a walk.
 
 use framework::model::{Environment, Input, Transition, enabled};
 use framework::testing::{Links, Local, PendingTimer};
