@@ -580,9 +580,10 @@ impl World {
     pub(crate) fn add(
         &mut self,
         address: Address,
-        node: Box<dyn AnyNode>,
+        mut node: Box<dyn AnyNode>,
         fate: Fate,
     ) -> Result<usize, RunError> {
+        node.join_system();
         self.record.system.add_down(address, node.boxed()).map_err(RunError::System)?;
         self.nodes.push(Cell::new(address, Local::new_down(node), self.now, fate));
         self.draw_clock_rate(self.nodes.len() - 1);

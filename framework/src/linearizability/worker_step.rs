@@ -117,7 +117,7 @@ mod tests {
     use crate::client::Client;
     use crate::context::Context;
     use crate::node::Node;
-    use crate::testing::{ClientWorker, Pace, Workload};
+    use crate::testing::{ClientWorker, Workload};
 
     /// A client that has its first `answers` responses at once.
     #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -149,7 +149,6 @@ mod tests {
         let commands = ["a", "b", "c"].map(str::to_owned);
         let worker = ClientWorker::new(Quick { answers: results, sent: 0 }, Workload::commands(commands));
         let mut worker: Box<dyn crate::testing::AnyNode> = Box::new(worker);
-        worker.set_pace(Pace::Eager);
         worker.init(Address::client(1)).expect("it has bytes");
         worker
     }

@@ -116,6 +116,8 @@ pub trait AnyNode: Send + Sync {
     fn as_worker(&self) -> Option<&dyn AnyWorker>;
     /// Sets the pace of a client worker that has not started. Other nodes ignore it.
     fn set_pace(&mut self, _pace: Pace) {}
+    /// Called when the node is added to a system or a run. A client worker then takes the default pace, unless it has one.
+    fn join_system(&mut self) {}
     /// Returns [`Node::CHOOSES`].
     fn may_choose(&self) -> bool {
         false

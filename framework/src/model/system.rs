@@ -93,7 +93,7 @@ impl System {
     /// # Errors
     ///
     /// As [`add`](Self::add).
-    pub fn add_any(&mut self, address: Address, node: Box<dyn AnyNode>) -> Result<(), SystemError> {
+    pub fn add_any(&mut self, address: Address, mut node: Box<dyn AnyNode>) -> Result<(), SystemError> {
         if self.nodes.iter().any(|(taken, _)| *taken == address) {
             return Err(SystemError::SameAddress(address));
         }
@@ -111,6 +111,7 @@ impl System {
                 }
             }
         }
+        node.join_system();
         self.nodes.push((address, node));
         Ok(())
     }

@@ -3,9 +3,7 @@
 use std::ops::ControlFlow;
 
 use framework::testing::predicate::sequentially_consistent;
-use framework::testing::{
-    AnyNode, ClientWorker, Envelope, Outcome, Pace, PendingTimer, Source, View, Workload,
-};
+use framework::testing::{AnyNode, ClientWorker, Envelope, Outcome, PendingTimer, Source, View, Workload};
 use framework::{Address, Client, Context, Durable, Node};
 use serde::{Deserialize, Serialize};
 
@@ -64,7 +62,6 @@ fn clients(clients: &[(&[Command], &[Response])]) -> Clients {
         let client = Scripted { answers: answers.to_vec(), sent: 0 };
         let mut worker: Box<dyn AnyNode> =
             Box::new(ClientWorker::new(client, Workload::commands(commands.iter().cloned())));
-        worker.set_pace(Pace::Eager);
         worker.init(Address::client(i)).unwrap();
         worker
     });

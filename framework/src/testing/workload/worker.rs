@@ -29,7 +29,8 @@ use crate::value::Value;
 pub struct ClientWorker<C: Client> {
     client: C,
     workload: Workload<C::Command, C::Response>,
-    pace: Pace,
+    /// `None` until it joins a system. A program that calls the handlers itself fires no [`NextCommand`], so the worker is then eager.
+    pace: Option<Pace>,
     results: Vec<C::Response>,
     // Invariant: sent is results.len(), or one more while the client has an outstanding command.
     sent: usize,
@@ -54,7 +55,8 @@ impl Clone for Known {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Pace {
-    /// Always in the same step. Searches then miss violations of linearizability; it serves to replay older traces.
+    /// Always in the same step. Searches then miss violations of linearizability; it serves to replay older traces. It is also the
+    /// pace of a worker outside of a system.
     Eager,
     /// In its own event if the command is answered at once or chooses, or if the step sets a lease or a wait. Other commands cost no
     /// event, but the client never handles a message or a timer before them.
@@ -73,14 +75,7 @@ pub struct NextCommand;
 impl<C: Client> ClientWorker<C> {
     /// A worker that has not started.
     pub fn new(client: C, workload: Workload<C::Command, C::Response>) -> Self {
-        Self {
-            client,
-            workload,
-            pace: Pace::default(),
-            results: Vec::new(),
-            sent: 0,
-            right: Known::default(),
-        }
+        Self { client, workload, pace: None, results: Vec::new(), sent: 0, right: Known::default() }
     }
 
     /// The client.
@@ -108,7 +103,7 @@ impl<C: Client> ClientWorker<C> {
     /// Invokes the next command, if there is one, or leaves it to an event of its own.
     fn begin_next(&mut self, address: Address, effects: &mut Vec<AnyEffect>) -> Result<(), EncodeError> {
         let Some((command, _)) = self.workload.command(address, self.sent) else { return Ok(()) };
-        let invoked = match self.pace {
+        let invoked = match self.pace() {
             Pace::Eager => Some(self.invoke(address, command)?),
             Pace::Lazy => None,
             Pace::Adaptive | Pace::AdaptiveThenLazy if starts_clock(effects) => None,
@@ -239,7 +234,10 @@ impl<C: Client> AnyNode for ClientWorker<C> {
         Some(self)
     }
     fn set_pace(&mut self, pace: Pace) {
-        self.pace = pace;
+        self.pace = Some(pace);
+    }
+    fn join_system(&mut self) {
+        self.pace.get_or_insert_default();
     }
     fn may_choose(&self) -> bool {
         C::CHOOSES
@@ -372,7 +370,7 @@ impl<C: Client> AnyWorker for ClientWorker<C> {
         self.workload.command(address, i).map(|(command, _)| Box::new(command) as Box<dyn Any>)
     }
     fn pace(&self) -> Pace {
-        self.pace
+        self.pace.unwrap_or(Pace::Eager)
     }
     fn types(&self) -> [(TypeId, &'static str); 2] {
         [

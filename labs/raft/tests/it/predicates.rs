@@ -6,7 +6,7 @@ use std::ops::ControlFlow;
 
 use clientserver::{AmoCommand, KvCommand, KvResponse, KvStore};
 use framework::testing::{
-    AnyNode, ClientWorker, Envelope, Event, Outcome, Pace, Payload, PendingTimer, Predicate, Source, Step,
+    AnyNode, ClientWorker, Envelope, Event, Outcome, Payload, PendingTimer, Predicate, Source, Step,
     StepPredicate, System, View, Workload,
 };
 use framework::{Address, Application, Client, Context, Durable, Node};
@@ -201,7 +201,6 @@ impl World {
         let commands = (1..=9).map(|sequence| append(sequence, "x").command);
         let mut worker: Box<dyn AnyNode> =
             Box::new(ClientWorker::new(Answered(answers.to_vec(), 0), Workload::commands(commands)));
-        worker.set_pace(Pace::Eager);
         worker.init(client(1)).unwrap();
         self.nodes.push(Made { address: client(1), node: worker, durable: None, up: true });
         self
