@@ -52,7 +52,7 @@ pub(crate) fn start_open<D: Design, C: Client>(
         system.add_client(Address::client(number), client(design.client(&masters)), workload)?;
     }
     let start = search.lend_timers(disturbs::<D>).start(&system)?;
-    let outcome = none_decided().check(&start.view());
+    let outcome = none_decided().check(&storekit::decided(&start)?.view());
     check!(outcome.is_ok(), "no message has arrived yet, but {}", outcome.reason());
     if layout.servers == 1 {
         search.invariant(one_group_serves_a_shard::<D::Server>());

@@ -16,7 +16,8 @@ pub fn appends(values: &[&str]) -> KvWorkload {
 }
 
 /// The state in which no handler waits for a choice: each has taken its first option. A scenario needs nodes that have started,
-/// and the other options would multiply the states of all its stages; runs and guided searches draw them.
+/// and the other options would multiply the states of all its stages; runs and guided searches draw them. Clients that wait to
+/// invoke a command have done so, since a scenario expects their requests in the network.
 ///
 /// # Errors
 ///
@@ -24,11 +25,11 @@ pub fn appends(values: &[&str]) -> KvWorkload {
 pub fn decided(state: &State) -> Result<State, Failed> {
     let mut delivery = Delivery::default();
     delivery.network(false).timers(false);
-    let is_choice = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice());
+    let is_open = |event: &Event| matches!(event, Event::Fire { timer, .. } if timer.is_choice() || timer.is_invocation());
     let mut state = state.clone();
     for _ in 0..CHOICES_MAX {
-        let Some(choice) = state.events(&delivery).into_iter().find(is_choice) else { return Ok(state) };
-        state = state.step(&choice, &delivery)?;
+        let Some(event) = state.events(&delivery).into_iter().find(is_open) else { return Ok(state) };
+        state = state.step(&event, &delivery)?;
     }
     Err(Failed::because(format!("a handler still chooses after {CHOICES_MAX} choices of the first option")))
 }
