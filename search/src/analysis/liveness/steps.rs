@@ -173,9 +173,17 @@ impl<'s> Stepper<'s> {
             let is_fair = !self.engine.space.loses_messages(words, place.0, place.1);
             self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
         }
-        if self.engine.space.links == Links::Fifo {
-            let quiet = self.engine.space.quiet_events(words);
-            events.extend(quiet.into_iter().map(|place| (place, words[place.0])));
+        let links = self.engine.space.links;
+        if links == Links::Fifo || links.consume() && self.budget.is_some() {
+            for place @ (node, _) in self.engine.space.quiet_events(words) {
+                events.push((place, words[node]));
+                // A node that sends itself the message that it has received changes nothing, unless it crashes before that.
+                if self.may_interrupt(words, node) {
+                    self.take((words, &mut next), (place, words[node]), None, steps)?;
+                }
+            }
+        }
+        if links == Links::Fifo {
             events.into_iter().try_for_each(|step| self.take_later_copies(words, step, steps))?;
         }
         let lost = words.len() - 1;
@@ -350,13 +358,14 @@ impl<'s> Stepper<'s> {
         for (number, message) in sent.iter().enumerate().skip(*sent_before_write).rev() {
             let is_it = |loss: &&Loss| *loss.envelope == *message;
             let was_sent = sent[..number].contains(message) || before.iter().any(|loss| is_it(&loss));
-            if let Some(loss) = self.losses_at(&at, node).iter().rfind(is_it) {
-                if !was_sent || self.engine.space.links.consume() {
-                    at[self.network_word(node)] = loss.word;
-                }
-                self.moves.push(Move::Unsend(Rc::clone(&loss.envelope)));
-                steps.push(Step { to: &at, moves: &self.moves, fair: None });
+            // A message to an address without a node may never have been in flight.
+            if let Some(loss) = self.losses_at(&at, node).iter().rfind(is_it)
+                && (!was_sent || self.engine.space.links.consume())
+            {
+                at[self.network_word(node)] = loss.word;
             }
+            self.moves.push(Move::Unsend(Rc::new(message.clone())));
+            steps.push(Step { to: &at, moves: &self.moves, fair: None });
         }
         self.moves.truncate(depth);
         Ok(())
