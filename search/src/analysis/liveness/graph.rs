@@ -367,12 +367,13 @@ impl<'s> Graph<'s> {
         }
     }
 
-    /// Returns the one of least depth among some sorted states; of several, the first by content.
-    pub(super) fn least(&self, states: &[u32]) -> Option<u32> {
+    /// Returns the one of some sorted states that is nearest to a root. Ties go to the start of least depth, and then by content.
+    pub(super) fn least(&self, starts: &[State], states: &[u32]) -> Option<u32> {
         let first = states.first()?;
         let end = self.levels.iter().find(|begin| *begin > first).unwrap_or(&NONE);
         let level = states.iter().copied().take_while(|state| state < end);
-        level.min_by_key(|state| self.space().hash_of(self.ids(*state)))
+        let start = |state: u32| &starts[self.roots[self.path_to(state)[0] as usize].0];
+        level.min_by_key(|state| (start(*state).depth(), self.space().hash_of(self.ids(*state))))
     }
 
     /// Returns the states on a shortest path from a root to a state.

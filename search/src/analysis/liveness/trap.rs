@@ -49,7 +49,7 @@ pub enum FinishAnswer {
 /// States from which the goal cannot be reached any more.
 #[derive(Clone, Debug)]
 pub struct Trap {
-    /// The one with the least depth; of several, the first by content.
+    /// The one that the fewest steps after `init` lead to; of several, the first by depth and then by content.
     pub state: State,
     /// The way there. Its last event is the one that loses the goal. It has no events if the goal is out of reach from
     /// the start of the search.
@@ -119,7 +119,7 @@ impl Graph<'_> {
         };
         let traps: Vec<u32> = self.states().filter(is_trap).collect();
         let exhausted = self.verdict == Verdict::Exhausted;
-        if let Some(first) = self.least(&traps) {
+        if let Some(first) = self.least(starts, &traps) {
             let at_rest = traps.iter().filter(|state| self.space().is_idle(self.ids(**state))).count() as u64;
             let (trace, losses, state) = self.way_to(starts, first);
             let trap = Trap { state, trace, traps: traps.len() as u64, at_rest, goal_states, exhausted };

@@ -156,7 +156,10 @@ fn traps_are_counted_as_by_the_enumerator() {
                         (trap.exhausted, trap.traps, trap.goal_states),
                         (true, traps.len() as u64, goal_states)
                     );
-                    assert_eq!(Some(trap.state.depth()), traps.iter().map(|trap| answer.depths[trap]).min());
+                    // Crashes in `init` are events of the trace, but not steps of the graph.
+                    let least = traps.iter().map(|trap| answer.depths[trap]).min().unwrap();
+                    let in_init = case.start_depths.iter().map(|(depth, _)| *depth).max().unwrap();
+                    assert!((least..=least + in_init).contains(&trap.state.depth()));
                 }
             }
             FinishAnswer::NotDecided { reason, probe } => {
