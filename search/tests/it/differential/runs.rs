@@ -1,5 +1,9 @@
 //! Checks deadlock and every liveness property of a system, and compares them with the [judge of liveness](super::liveness).
 
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use framework::testing::Predicate;
 use search::{Conclusion, FinishAnswer, Liveness, Query, Report, Strategy, Verdict};
 
 use super::case::Case;
@@ -22,6 +26,13 @@ pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut
         let verdict = comparison.query().run(&case.starts[0]).unwrap().results.verdict;
         return assert!(matches!(verdict, Verdict::Refused { .. }), "every start is excluded: {verdict}");
     }
+    compare_states(Comparison {
+        case,
+        judge: &judge,
+        property: Property::CanFinish,
+        goal: u128::MAX,
+        losses,
+    });
     let mut summaries: Vec<u128> =
         (0..128).map(|bit| 1 << bit).filter(|bit| judge.all() & bit != 0).collect();
     let trigger = dice.pick(&summaries) | dice.pick(&summaries);
@@ -55,6 +66,33 @@ pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut
         others.iter().for_each(|other| other.add_property(&mut query));
         let report = query.run(&case.starts[0]).unwrap();
         assert_eq!(report.conclusion, Conclusion::Passed, "with {losses:?} losses: {report}");
+    }
+}
+
+/// Checks that the engine's graph has the enumerator's states, given the question whether any state is reachable.
+fn compare_states(comparison: Comparison<'_>) {
+    let Comparison { case, judge, losses, .. } = comparison;
+    let seen = Arc::new(Mutex::new(BTreeSet::new()));
+    let (noted, excluded, program) = (Arc::clone(&seen), case.excluded, case.setup.program);
+    let goal = Predicate::holds("noted", move |view| {
+        if !excluded.is_some_and(|claim| claim.holds(program, view)) {
+            noted.lock().unwrap().insert(view.sight());
+        }
+        true
+    });
+    let mut query = comparison.query();
+    query.liveness = vec![Liveness::CanFinish(goal)];
+    let report = query.run(&case.starts[0]).unwrap();
+    let expected: BTreeSet<_> =
+        judge.among(u128::MAX).map(|state| judge.graph.worlds[state].sight()).collect();
+    let seen = seen.lock().unwrap().clone();
+    // The check for vacuity also shows the start, whose choices may be open.
+    let unreachable = seen.difference(&expected).find(|sight| **sight != case.starts[0].view().sight());
+    assert_eq!(unreachable, None, "with {losses:?} losses, a state is unreachable");
+    assert_eq!(expected.difference(&seen).next(), None, "with {losses:?} losses, a state is missing");
+    let FinishAnswer::Always { goal_states } = report.can_finish[0].1.answer else { panic!("{report}") };
+    if case.is_countable() {
+        assert_eq!(goal_states, judge.among(u128::MAX).count() as u64, "with {losses:?} losses");
     }
 }
 
@@ -234,7 +272,14 @@ impl Comparison<'_> {
         let fits_word = |cycle: &Vec<usize>| {
             let steps = judge.steps_within(cycle, &|_| true);
             let rests = judge.graph.is_at_rest(cycle[0]);
-            if round == 0 { rests } else { !rests || steps.iter().any(|step| starves(step, &steps)) }
+            // A node whose lease is overdue stays paused if its timers are off. That stops a run, but is not a deadlock.
+            let is_paused =
+                !judge.graph.untimely[cycle[0]].is_empty() && steps.iter().all(|step| !step.changes);
+            if round == 0 {
+                rests || is_paused
+            } else {
+                !rests || steps.iter().any(|step| starves(step, &steps))
+            }
         };
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");
         // A replay keeps the lost messages, also those that a FIFO link drops before an equal one.

@@ -49,6 +49,8 @@ pub(super) struct Answer {
     pub(super) expanded: BTreeSet<usize>,
     /// The first level whose computation shows each finding.
     pub(super) findings: BTreeMap<Finding, u32>,
+    /// The least level and finding, where each state counts only with its first.
+    first: Option<(u32, Finding)>,
     /// Whether the limit on the depth kept a state from being expanded.
     pub(super) is_cut: bool,
 }
@@ -56,7 +58,15 @@ pub(super) struct Answer {
 impl Answer {
     /// Returns the finding that ends a breadth-first search, with its level.
     pub(super) fn first(&self) -> Option<(Finding, u32)> {
-        self.findings.iter().map(|(finding, level)| (*finding, *level)).min_by_key(|(_, level)| *level)
+        self.first.map(|(level, finding)| (finding, level))
+    }
+
+    /// Notes the findings of one state or one step.
+    fn note(&mut self, findings: &[Finding], level: u32) {
+        for finding in findings {
+            self.findings.entry(*finding).and_modify(|first| *first = level.min(*first)).or_insert(level);
+        }
+        self.first = self.first.into_iter().chain(findings.first().map(|first| (level, *first))).min();
     }
 
     /// Returns the numbers of states by depth, up to a level.
@@ -116,16 +126,15 @@ impl Question {
         question
     }
 
-    /// Returns the findings in a state, apart from a deadlock.
+    /// Returns the findings in a state, apart from a deadlock. A search reports the first of them, so monitors come first.
     pub(super) fn findings_in(&self, case: &Case, world: &World) -> Vec<Finding> {
         let holds = |claim: &Claim| claim.holds(case.setup.program, world);
         let those =
             |claims: &[Claim]| Vec::from_iter((0..claims.len()).filter(|number| holds(&claims[*number])));
-        let mut findings: Vec<Finding> = those(&self.never).into_iter().map(Finding::Violation).collect();
-        findings.extend(
-            self.never_late.filter(|it| world.history > 0 && holds(it)).map(|_| Finding::LateViolation),
-        );
+        let is_late = self.never_late.is_some_and(|it| world.history > 0 && holds(&it));
+        let mut findings = Vec::from_iter(is_late.then_some(Finding::LateViolation));
         findings.extend((self.is_monitored && world.has_stale_read).then_some(Finding::StaleRead));
+        findings.extend(those(&self.never).into_iter().map(Finding::Violation));
         if !world.is_starting() {
             findings.extend(those(&self.goals).into_iter().map(Finding::Goal));
         }
@@ -172,14 +181,7 @@ impl Question {
             if case.excludes(&worlds[state]) {
                 continue;
             }
-            let mut note = |finding, level: u32| {
-                answer
-                    .findings
-                    .entry(finding)
-                    .and_modify(|first| *first = level.min(*first))
-                    .or_insert(level);
-            };
-            self.findings_in(case, &worlds[state]).into_iter().for_each(|finding| note(finding, depth));
+            answer.note(&self.findings_in(case, &worlds[state]), depth);
             if self.prune_of(case, state).is_some() {
                 continue;
             }
@@ -189,19 +191,19 @@ impl Question {
             }
             answer.expanded.insert(state);
             if self.is_deadlock(case, state) {
-                note(Finding::Deadlock, depth + 1);
+                answer.note(&[Finding::Deadlock], depth + 1);
             }
             for (step, to) in case.graph.edges[state].iter().filter(|(step, _)| self.takes(case, state, step))
             {
                 if self.is_fragile && step.panics {
-                    note(Finding::Panic, depth + 1);
+                    answer.note(&[Finding::Panic], depth + 1);
                     continue;
                 }
                 for (number, claims) in self.never_steps.iter().enumerate() {
                     if leads(case.setup.program, *claims, &worlds[state], &worlds[*to])
                         && !case.excludes(&worlds[*to])
                     {
-                        note(Finding::StepViolation(number), depth + 1);
+                        answer.note(&[Finding::StepViolation(number)], depth + 1);
                     }
                 }
                 queue.insert((depth + 1, *to));

@@ -10,7 +10,7 @@ use search::{Budget, Query, Reduction, Report, Results, Settings, State, Stats, 
 
 use super::case::Case;
 use super::claims::{Observable, Sight};
-use super::enumerator::Event;
+use super::enumerator::{Event, Input};
 use super::generator::Feature::{self, *};
 use super::nodes::Flag;
 use super::safety::{Answer, Finding, Question, leads};
@@ -407,7 +407,13 @@ impl<'a> Comparison<'a> {
         if let Some(Reduction::On { tuples: counted, .. }) = report.details.reduction
             && self.case.is_countable()
         {
-            assert_eq!(counted, tuples.len() as u64);
+            // A crash in `recover` that sends nothing of use only spends budgets, so the search may leave it out.
+            let mut steps = self.case.graph.edges.iter().flatten().map(|(step, _)| step.event);
+            let least = match steps.any(|event| event.input == Input::Restart && event.is_crash()) {
+                true => ahash::AHashSet::from_iter(tuples.iter().map(|(nodes, ..)| nodes)).len(),
+                false => tuples.len(),
+            };
+            assert!((least..=tuples.len()).contains(&(counted as usize)), "{counted} tuples");
             if report.results.stats.states < self.answer.depths.len() as u64 {
                 tally.count("reduction saves states");
             }

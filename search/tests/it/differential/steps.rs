@@ -110,10 +110,10 @@ fn a_walk_takes_the_steps_of_the_enumerator() {
             tally.count("pruned");
         } else if depth < 25 {
             assert!(edges[end].iter().all(|(step, _)| !step.changes));
-            tally.count("at rest");
+            tally.count("deadlock");
         }
     });
-    tally.require(is_sample, &["crash in a handler", "restart", "pruned", "at rest"]);
+    tally.require(is_sample, &["crash in a handler", "restart", "pruned", "deadlock"]);
 }
 
 #[test]
