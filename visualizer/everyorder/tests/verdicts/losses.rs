@@ -130,3 +130,49 @@ fn a_crash_in_recover_that_changes_nothing_still_uses_a_restart() {
         assert_eq!([2, 3].map(restarting), ["stuck", "exhausted"]);
     }
 }
+
+/// Sends a message when it starts. If it gets that message itself, it sends it again.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Juggler {
+    to: Address,
+    saves: bool,
+}
+
+impl Node for Juggler {
+    type Message = ();
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, (): (), ctx: &mut Context<(), ()>) {
+        ctx.send(self.to, ());
+    }
+
+    fn recover(&mut self, _: Option<Durable>, ctx: &mut Context<(), ()>) {
+        ctx.send(self.to, ());
+        if self.saves {
+            ctx.persist(());
+        }
+    }
+}
+
+/// Returns a model whose only node has yet to start.
+fn juggling(juggler: Juggler) -> Model {
+    let mut system = System::new();
+    system.add_down(SENDER, Box::new(juggler)).unwrap();
+    Model::from(system).links(Links::AtMostOnce)
+}
+
+#[test]
+fn a_crash_can_precede_a_send_to_an_address_without_a_node() {
+    let up = Predicate::holds("up", |view| view.is_up(SENDER));
+    let model = juggling(Juggler { to: RECEIVERS[0], saves: false }).goal(up);
+    let check = Check::new(model).crashes(1).livelock();
+    assert_eq!([check.clone(), check.lose(0)].map(verdict), ["exhausted", "stuck"]);
+}
+
+#[test]
+fn a_crash_can_interrupt_a_handler_that_changes_nothing() {
+    let kept =
+        Predicate::holds("kept", |view| view.durable(SENDER).is_none() || !view.envelopes().is_empty());
+    let check = Check::new(juggling(Juggler { to: SENDER, saves: true }).eventually_always(kept)).crashes(1);
+    assert_eq!([check.clone(), check.lose(0)].map(verdict), ["exhausted", "stuck"]);
+}
