@@ -117,7 +117,7 @@ fn the_nearest_miss_is_that_of_the_enumerator() {
 #[test]
 fn traps_are_counted_as_by_the_enumerator() {
     let mut tally = Tally::default();
-    let is_sample = systems(100, 600, |seed| {
+    let is_sample = systems(250, 400, |seed| {
         let (mut case, question) = draw(seed);
         let dice = &mut Dice::new(seed);
         let goal = (0..128).filter(|_| dice.once_in(2)).map(|summary| 1 << summary).sum();
