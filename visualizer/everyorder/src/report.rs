@@ -106,10 +106,8 @@ impl Report {
     }
 
     fn advice(&self) -> Option<&'static str> {
-        (self.conclusion() == Conclusion::Undecided && self.answer.undecided.is_empty()).then_some(match self
-            .results
-            .verdict
-        {
+        let is_limited = self.conclusion() == Conclusion::Undecided && self.answer.undecided.is_empty();
+        is_limited.then_some(match self.results.verdict {
             Verdict::BudgetSpent(Budget::Memory) => {
                 "Bound the search with `max_states`, `max_depth` or `prune`."
             }
