@@ -175,7 +175,13 @@ impl<'a> Enumerator<'a> {
             history: 0,
             has_stale_read: false,
         }];
-        for node in program.nodes().filter(|node| Some(*node) != asleep) {
+        // An `init` that chooses ends with its last choice, and time may pass before that.
+        let is_liveness = self.semantics != Semantics::Safety;
+        let is_late = |node: u8| is_liveness && program.chooses_in_init(node);
+        let mut nodes: Vec<u8> = program.nodes().filter(|node| Some(*node) != asleep).collect();
+        nodes.sort_by_key(|node| is_late(*node));
+        for node in nodes {
+            worlds.iter_mut().filter(|_| is_late(node)).for_each(|world| self.elapse(world));
             worlds.into_iter().for_each(|world| self.begin(world, node, Input::Init, false));
             worlds = self.found.drain(..).map(|(_, world)| world).collect();
         }

@@ -193,6 +193,15 @@ impl Program {
         Some(handler.effects)
     }
 
+    /// Returns whether the `init` of a node has a choice between several options.
+    pub(super) fn chooses_in_init(self, node: u8) -> bool {
+        let mut only = |options| {
+            let (Options::Numbers(all) | Options::Nodes(all)) = options;
+            all.iter().all(|option| *option == all[0]).then(|| all[0])
+        };
+        self.handle(node, &mut Fields::default(), Call::Init, &mut only).is_none()
+    }
+
     /// Returns the next value of the history variable, which depends on all that a step shows.
     pub(super) fn remember(self, history: u8, step: impl Hash) -> u8 {
         let mut hasher = Xxh3Default::new();
