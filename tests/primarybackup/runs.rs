@@ -263,6 +263,8 @@ fn t02<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
     let clients = [(Address::client(1), simple_workload())];
     let mut run =
         test.start(&system(&D::default(), 1, clients)?, test.simulated().invariant(results_ok()))?;
+    // The client invokes its first command, and no message can arrive yet.
+    run.run_for(Duration::ZERO)?;
     run.inspect(check_undecided)?;
     run.wait_for_clients(LONG)?;
     Ok(())
