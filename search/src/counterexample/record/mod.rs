@@ -230,19 +230,24 @@ impl<'a> Recorder<'a> {
         let truth = self.truth(Some((before, event)), after);
         self.timeline = self.timeline.take().filter(|_| after.drift().is_some()).map(|mut timeline| {
             timeline.step(event, before.local(i), Some(after.local(i)));
-            timeline.ends_in_time = self.is_excused_by_a_pause(after, &truth);
+            timeline.ends_in_time = self.is_excused_by_a_pause(before, event, after, &truth);
             timeline
         });
         self.file.steps.push(Step { after: state, sent, log, truth, ..Step::of(happening) });
     }
 
-    /// Returns whether a state violates an invariant that only applies [while leases hold](Predicate::while_leases_hold).
-    fn is_excused_by_a_pause(&self, state: &State, truth: &[Truth]) -> bool {
-        let mut violated =
-            self.asked.invariants.iter().zip(truth).filter(|(_, truth)| truth.holds == Some(false));
-        violated.any(|(it, _)| {
-            self.ask(it.name(), || Some(it.check(&View::new(&Paused(state))))).holds == Some(true)
-        })
+    /// Returns whether a step, or the state after it, violates an invariant that only applies
+    /// [while leases hold](Predicate::while_leases_hold).
+    fn is_excused_by_a_pause(&self, before: &State, event: &Event, after: &State, truth: &[Truth]) -> bool {
+        let (before, paused) = (before.view(), Paused(after));
+        let step = framework::testing::Step { before: &before, event, after: &View::new(&paused) };
+        let is_excused = |truth: &Truth, name: &str, check: &dyn Fn() -> Outcome| {
+            truth.holds == Some(false) && self.ask(name, || Some(check())).holds == Some(true)
+        };
+        let mut of_states = self.asked.invariants.iter().zip(truth);
+        let mut of_steps = self.asked.step_invariants.iter().zip(&truth[self.asked.invariants.len()..]);
+        of_states.any(|(it, truth)| is_excused(truth, it.name(), &|| it.check(step.after)))
+            || of_steps.any(|(it, truth)| is_excused(truth, it.name(), &|| it.check(&step)))
     }
 
     /// Records an event whose handler failed.

@@ -64,6 +64,18 @@ fn a_counterexample_says_how_much_drift_it_needs() {
 }
 
 #[test]
+fn a_step_invariant_needs_the_same_drift() {
+    let of_states = one_holder().while_leases_hold();
+    let of_steps =
+        framework::testing::StepPredicate::new("one holder", move |step| of_states.check(step.after));
+    let settings = Settings::default().step_invariant(of_steps);
+    let results = search::bfs(&leases(1, (900, 1_100), Some(Drift::percent(30)), None), &settings);
+    let clocks = check_times(&results, &settings).unwrap();
+    assert_eq!(clocks.needs.as_deref(), Some("10%"));
+    assert!(clocks.spans.iter().all(|span| span.overdue.is_none()));
+}
+
+#[test]
 fn the_times_of_a_later_stage_include_the_earlier_ones() {
     let holds =
         Predicate::for_each::<super::protocols::Voter>("nobody holds", |_, it| (!it.holds).into()).not();
