@@ -281,6 +281,50 @@ impl Network {
         copies.first.into_iter().chain(copies.second).map(Duration::from_nanos)
     }
 
+    /// Describes the settings that differ from earlier ones, as they are now; `None` if no node would notice a difference.
+    pub(crate) fn change_since(&self, before: &Self, nodes: &[Address]) -> Option<String> {
+        let mut parts = Vec::new();
+        if self.blocked(nodes) != before.blocked(nodes) {
+            parts.push(self.describe_links(nodes));
+        }
+        let stopped = |network: &Self| names(nodes.iter().filter(|node| !network.may_fire(**node)));
+        match stopped(self) {
+            now if now == stopped(before) => {}
+            now if now.is_empty() => parts.push("all timers fire again".to_owned()),
+            now => parts.push(format!("no timer fires at {now}")),
+        }
+        let chances = |it: &Self| (it.deliver.clone(), it.duplicate.clone(), it.hold_back.clone());
+        match chances(self) {
+            now if now == chances(before) => {}
+            now if now == chances(&Self::default()) => parts.push("the network is reliable again".to_owned()),
+            _ => parts.push("the rates of lost, duplicated or delayed messages change".to_owned()),
+        }
+        parts.extend((self.latency != before.latency).then(|| "the latency changes".to_owned()));
+        (!parts.is_empty()).then(|| parts.join("; "))
+    }
+
+    /// The links between different nodes that are off.
+    fn blocked(&self, nodes: &[Address]) -> Vec<(Address, Address)> {
+        let links = nodes.iter().flat_map(|from| nodes.iter().map(|to| (*from, *to)));
+        links.filter(|(from, to)| from != to && !self.may_deliver(*from, *to)).collect()
+    }
+
+    fn describe_links(&self, nodes: &[Address]) -> String {
+        let blocked = self.blocked(nodes);
+        let (alone, others): (Vec<Address>, Vec<Address>) = nodes.iter().partition(|node| {
+            blocked.iter().filter(|(from, to)| from == *node || to == *node).count() == 2 * (nodes.len() - 1)
+        });
+        let mut senders: BTreeMap<String, Vec<Address>> = BTreeMap::new();
+        for links in self.blocked(&others).chunk_by(|a, b| a.0 == b.0) {
+            senders.entry(names(links.iter().map(|(_, to)| to))).or_default().push(links[0].0);
+        }
+        let verb = if alone.len() == 1 { "is" } else { "are" };
+        let alone = (!alone.is_empty()).then(|| format!("{} {verb} cut off", names(&alone)));
+        let links = senders.iter().map(|(to, from)| format!("{} cannot reach {to}", names(from)));
+        let parts: Vec<String> = alone.into_iter().chain(links).collect();
+        if parts.is_empty() { "all links work again".to_owned() } else { parts.join("; ") }
+    }
+
     /// The fate of message `number` from one node to another: how many nanoseconds each copy of it takes.
     pub(crate) fn fate(&self, chance: Chance, link: Link, number: u64) -> Copies {
         let Link { from, to, id, kind } = link;
@@ -308,6 +352,10 @@ impl Network {
         let twice = !kind.consume() && draw(Purpose::Duplication, 0).happens(self.duplicate.get(from, to));
         Copies { first: Some(latency(0)), second: twice.then(|| latency(1)) }
     }
+}
+
+fn names<'a>(nodes: impl IntoIterator<Item = &'a Address>) -> String {
+    nodes.into_iter().map(Address::to_string).collect::<Vec<_>>().join(", ")
 }
 
 /// A sender, a receiver, and a number that identifies the two in choices.
@@ -356,5 +404,24 @@ mod tests {
         network.deliver_rate(Scope::Sender(A), 1.0).duplicate_rate(Scope::Link(A, B), 1.0).reliable();
         network.duplicate_rate(Scope::Link(A, B), 1.0);
         assert_eq!(network.fate(Chance::new(1), link, 0), Copies { first: Some(5), second: Some(5) });
+    }
+
+    #[test]
+    fn a_change_is_described_by_what_holds_after_it() {
+        let (mut network, c) = (Network::default(), Address::server(3));
+        let mut after = |change: &dyn Fn(&mut Network) -> &mut Network| {
+            let before = network.clone();
+            change(&mut network).change_since(&before, &[A, B, c]).unwrap_or_default()
+        };
+        assert_eq!(after(&|it| it.node(c, false)), "server3 is cut off");
+        assert_eq!(after(&|it| it.link(A, B, false)), "server3 is cut off; server1 cannot reach server2");
+        assert_eq!(after(&|it| it.heal().receiver(c, false)), "server1, server2 cannot reach server3");
+        assert_eq!(
+            after(&|it| it.heal().node_timers(B, false)),
+            "all links work again; no timer fires at server2"
+        );
+        assert_eq!(after(&Network::unreliable), "the rates of lost, duplicated or delayed messages change");
+        assert_eq!(after(&Network::reliable), "the network is reliable again");
+        assert_eq!(after(&Network::heal), "");
     }
 }

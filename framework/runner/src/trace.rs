@@ -57,6 +57,18 @@ impl Trace {
         self.events.iter()
     }
 
+    /// Returns whether the event at an index of [`events`](Self::events) is the first start of a node that was added during the run.
+    /// The model has it as a restart.
+    pub fn is_first_start(&self, index: usize) -> bool {
+        let Some(Event::Restart { node }) = self.events().nth(index).map(|timed| &timed.event) else {
+            return false;
+        };
+        !self
+            .events()
+            .take(index)
+            .any(|timed| matches!(timed.event, Event::Crash { node: down, .. } if down == *node))
+    }
+
     /// The number of events that were kept.
     pub fn len(&self) -> usize {
         self.events.len()
@@ -78,11 +90,15 @@ impl fmt::Debug for Trace {
 impl fmt::Display for Trace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut notes = self.notes.iter().peekable();
-        for (before, TimedEvent { at, event }) in (0..).zip(self.events()) {
+        for (index, (before, TimedEvent { at, event })) in (0..).zip(self.events()).enumerate() {
             while let Some(note) = notes.next_if(|note| note.after_events <= before) {
                 writeln!(f, "{:>14}  -- {}", time(note.at), note.text)?;
             }
-            writeln!(f, "{:>14}  {event}", time(*at))?;
+            if matches!(event, Event::Restart { .. }) && self.is_first_start(index) {
+                writeln!(f, "{:>14}  {} starts", time(*at), event.node())?;
+            } else {
+                writeln!(f, "{:>14}  {event}", time(*at))?;
+            }
         }
         if self.left_out > 0 {
             writeln!(f, "… and {} more events, which were not kept", self.left_out)?;

@@ -58,6 +58,10 @@ fn nodes_come_crash_restart_and_go() {
             texts.contains(&"server1 is cut off".to_owned())
                 && texts.contains(&"server9 is removed".to_owned())
         );
+        run.network(|network| network.node_timers(SERVER, false));
+        assert_eq!(run.trace().notes.last().unwrap().text, "no timer fires at server1");
+        let text = run.trace().to_string();
+        assert!(text.contains("server9 starts") && text.contains("server1 restarts"), "{text}");
     }
 }
 
