@@ -4,10 +4,11 @@ use super::{Layout, folded, one_line};
 use crate::file::{PredicateKind, Span};
 use crate::model::Model;
 
-/// The largest number of leases and waits that are listed.
+/// The largest number of pending leases and of waits that fired that are listed, and that of pending waits.
 const SPANS_MAX: usize = 6;
+const WAITS_MAX: usize = 4;
 
-/// The drift that the events need, the leases that are pending at the end, and the latest waits that fired.
+/// The drift that the events need, the leases and waits that are pending at the end, and the latest waits that fired.
 pub(super) fn lines(model: &Model, layout: &Layout) -> Vec<String> {
     let Some((clocks, needed)) = model.clocks().zip(model.drift_needed()) else { return Vec::new() };
     let (file, last) = (model.file(), model.len());
@@ -19,8 +20,12 @@ pub(super) fn lines(model: &Model, layout: &Layout) -> Vec<String> {
     let matters =
         |span: &&Span| span.ended.map_or(span.is_lease, |it| has_lasted(span, it) && has_fired(span, it));
     let spans: Vec<&Span> = clocks.spans.iter().filter(matters).collect();
-    let shown = spans[spans.len().saturating_sub(SPANS_MAX)..].iter();
-    let mut lines = Vec::from_iter(shown.map(|span| model.span_text(span, last)));
+    let waits = clocks.spans.iter().filter(|span| span.ended.is_none() && !span.is_lease);
+    let mut shown: Vec<&Span> =
+        waits.rev().take(WAITS_MAX).chain(spans.iter().rev().take(SPANS_MAX).copied()).collect();
+    shown.reverse();
+    shown.sort_by_key(|span| span.set);
+    let mut lines = Vec::from_iter(shown.iter().map(|span| model.span_text(span, last)));
 
     let is_about = |span: &&Span| {
         let blame = &file.verdict.blame;
@@ -60,5 +65,15 @@ mod tests {
                 "  server1 is paused, and cannot act on its fields; an invariant of what it believes needs `while_leases_hold()`",
             ]
         );
+    }
+
+    #[test]
+    fn a_wait_that_has_not_ended_is_listed() {
+        let mut file = sample::timed();
+        let mut clocks = file.clocks().unwrap();
+        clocks.spans[1].ended = None;
+        file.set_clocks(Some(&clocks));
+        let lines = lines(&Model::new(file), &Layout { width: 200, ..Layout::default() });
+        assert!(lines[2].ends_with("set by event 1, still runs after 1s"), "{lines:?}");
     }
 }
