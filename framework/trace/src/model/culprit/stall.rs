@@ -19,7 +19,8 @@ const EPOCHS: [&str; 5] = ["term", "view", "ballot", "epoch", "round"];
 /// The strength of the evidence against a message, the strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
-    /// It keeps arriving without an answer, although its kind has been answered, or has never had any effect.
+    /// It keeps arriving without an answer, although its kind has been answered, or has never had any effect. A client's counts
+    /// only at a leader.
     Unanswered,
     /// It never arrived, and no later one of its kind did.
     Lost,
@@ -48,7 +49,10 @@ impl Model {
         found.extend(self.ignored(&cycle));
         found.retain(|(_, stall)| {
             let message = self.message(stall.message);
-            is_active(&message.from) && is_active(&message.to) && !self.is_stale(stall.message)
+            is_active(&message.from)
+                && is_active(&message.to)
+                && !self.is_stale(stall.message)
+                && !self.is_of_won_election(stall)
         });
         let behind =
             file.verdict.blame.iter().map(|blame| &blame.node).find(|node| !self.is_client_address(node));
@@ -137,7 +141,11 @@ impl Model {
             };
             let is_idle = |step| is_silent(step) && is_unchanged(step);
             let (evidence, (step, id)) = if of_kind().any(|(_, id)| is_clients(id)) {
-                (Evidence::OfClient, since(&is_idle)?)
+                let (step, id) = since(&is_idle)?;
+                // A leader rightly ignores the copies of a request that it has taken.
+                let is_new = self.deliveries().all(|(step, other)| other != id || is_idle(step));
+                let is_duty = is_new && cycle.clone().all(|step| self.leads(link[1], step));
+                (if is_duty { Evidence::Unanswered } else { Evidence::OfClient }, (step, id))
             } else if let Some(first) = since(&is_silent).filter(|_| {
                 is_request
                     && (of_kind().any(|(step, _)| !is_silent(step))
@@ -155,14 +163,38 @@ impl Model {
         judged.collect()
     }
 
+    /// Whether a node has a role that is called `Leader` after a step, in a field of its own or of a node that it wraps.
+    fn leads(&self, address: &str, step: usize) -> bool {
+        let Some(node) = self.file().node(address) else { return false };
+        let own = self.fields(self.state(node, step).fields);
+        own.iter().chain(own.iter().flat_map(|(_, inner)| self.fields(*inner))).any(|(_, value)| {
+            matches!(self.pool().entry(*value), Some(Entry::Record(name, _)) if name == "Leader")
+        })
+    }
+
+    /// Whether a message between servers was lost before one of them became leader, and so was not needed.
+    fn is_of_won_election(&self, stall: &Stall) -> bool {
+        let (message, sent) =
+            (self.message(stall.message), stall.sent.map_or(0, |sent| self.step_called(sent)));
+        let has_won = |node: &&String| !self.leads(node, sent) && self.leads(node, self.len());
+        let ends = [&message.from, &message.to];
+        stall.ignored.is_none()
+            && !ends.iter().any(|node| self.is_client_address(node))
+            && ends.iter().any(has_won)
+    }
+
+    fn fields(&self, value: ValueId) -> &[(String, ValueId)] {
+        match self.pool().entry(value) {
+            Some(Entry::Record(_, fields)) => fields,
+            _ => &[],
+        }
+    }
+
     /// Whether a message is of an earlier term, or view, than its sender is in at the end.
     fn is_stale(&self, id: MessageId) -> bool {
         let message = self.message(id);
         let Some(sender) = self.file().node(&message.from) else { return false };
-        let fields = |value: ValueId| match self.pool().entry(value) {
-            Some(Entry::Record(_, fields)) => &fields[..],
-            _ => &[],
-        };
+        let fields = |value: ValueId| self.fields(value);
         let outer = fields(message.value);
         let own = fields(self.state(sender, self.len()).fields);
         outer.iter().chain(outer.iter().flat_map(|(_, inner)| fields(*inner))).any(|(name, value)| {
@@ -182,7 +214,7 @@ mod tests {
 
     /// A livelock of the nodes `a` and `b`, which are in term 2. A step is the message that it receives, or a timer of `a`, and those
     /// that it sends. The last two steps repeat.
-    fn stalls(steps: &[(Option<MessageId>, &[MessageId])]) -> Vec<(MessageId, Option<usize>)> {
+    fn livelock(steps: &[(Option<MessageId>, &[MessageId])]) -> TraceFile {
         let mut file = TraceFile::default();
         let mut record = |name: &str, term| {
             file.pool.add(&Value::Record {
@@ -210,20 +242,56 @@ mod tests {
             file.steps.push(Step { sent: sent.to_vec(), after: Some(state.clone()), ..Step::of(event) });
         }
         (file.verdict.kind, file.verdict.round) = ("livelock".to_owned(), 2);
+        file
+    }
+
+    fn stalls(file: TraceFile) -> Vec<(MessageId, Option<usize>)> {
         Model::new(file).stalls().iter().map(|stall| (stall.message, stall.ignored)).collect()
+    }
+
+    /// Makes `a` the leader from the step with this index on.
+    fn elect(file: &mut TraceFile, from: usize) {
+        let record = |name: &str, fields| Value::Record { name: name.to_owned(), fields };
+        let role = ("role".to_owned(), record("Leader", Vec::new()));
+        let fields = file.pool.add(&record("Node", vec![role]));
+        for at in from..file.steps.len() {
+            if file.node_of(&file.steps[at].event) == "a" {
+                file.steps[at].after.as_mut().unwrap().fields = fields;
+            }
+        }
     }
 
     #[test]
     fn an_unanswered_request_comes_first_and_a_stale_message_never() {
         let steps: [(_, &[_]); 5] =
             [(None, &[0, 2]), (Some(0), &[1]), (Some(0), &[]), (None, &[0]), (Some(0), &[])];
-        assert_eq!(stalls(&steps), [(0, Some(3)), (1, None)]);
+        assert_eq!(stalls(livelock(&steps)), [(0, Some(3)), (1, None)]);
     }
 
     #[test]
     fn a_lost_message_hides_those_that_rightly_have_no_effect() {
         let steps: [(_, &[_]); 5] =
             [(None, &[0, 3]), (Some(0), &[1]), (None, &[0]), (Some(0), &[1]), (Some(1), &[])];
-        assert_eq!(stalls(&steps), [(3, None)]);
+        assert_eq!(stalls(livelock(&steps)), [(3, None)]);
+    }
+
+    #[test]
+    fn a_message_of_an_election_that_was_won_is_not_missed() {
+        let steps: [(_, &[_]); 5] =
+            [(None, &[3]), (None, &[]), (None, &[0]), (Some(0), &[1]), (Some(1), &[0])];
+        let mut file = livelock(&steps);
+        assert_eq!(stalls(file.clone()), [(3, None)]);
+        elect(&mut file, 1);
+        assert!(!stalls(file).contains(&(3, None)));
+    }
+
+    #[test]
+    fn only_a_leader_has_to_answer_a_client() {
+        let mut file = livelock(&[(Some(0), &[1]), (None, &[3]), (Some(0), &[1]), (Some(1), &[])]);
+        let client = file.pool.add(&Value::Record { name: "ClientWorker".to_owned(), fields: Vec::new() });
+        file.start.nodes[1].fields = client;
+        assert_eq!(stalls(file.clone()), [(3, None)]);
+        elect(&mut file, 0);
+        assert_eq!(stalls(file), [(1, Some(4)), (3, None)]);
     }
 }
