@@ -1,7 +1,7 @@
 //! `cargo lab doctor`: finds faults of nodes that do not depend on what they compute: nondeterministic handlers, fields that the
 //! search cannot see, growth, repeated messages that are treated as new ones, and the parts that multiply the states.
 
-use search::{Coverage, Profile, ProfileRow, Repeat, Verdict};
+use search::{Coverage, Profile, ProfileItem, ProfileRow, Repeat, Verdict};
 use serde::Serialize;
 use trace::numbers::{counted, grouped};
 use trace::text::one_line;
@@ -284,7 +284,24 @@ fn seen_later(later: &Later, before: &[Finding]) -> Vec<Finding> {
 
 /// The parts that multiply the states most.
 fn multipliers(profile: &Profile) -> Vec<Finding> {
-    profile.rows.iter().filter_map(|row| multiplier(row, profile.states)).take(ROWS_MAX).collect()
+    let finding = |row: &ProfileRow| {
+        let mut finding = multiplier(row, profile.states)?;
+        // A struct, such as a wrapped server, has the states of all its fields; removing it is no remedy.
+        let parts: Vec<_> = profile.rows.iter().filter(|part| contains(&row.item, &part.item)).collect();
+        if parts.iter().any(|part| part.advice(profile.states).is_some()) {
+            return None;
+        } else if !parts.is_empty() {
+            "its fields do this together, and no single one doubles the states"
+                .clone_into(&mut finding.advice);
+        }
+        Some(finding)
+    };
+    profile.rows.iter().filter_map(finding).take(ROWS_MAX).collect()
+}
+
+/// Whether one field is inside another.
+fn contains(outer: &ProfileItem, inner: &ProfileItem) -> bool {
+    matches!(outer, ProfileItem::Field { .. }) && inner.to_string().starts_with(&format!("{outer}."))
 }
 
 /// Handlers without any effect, and messages that were never delivered.
@@ -580,6 +597,24 @@ mod tests {
             assert!(text.contains(expected), "`{expected}` is not in\n{text}");
         }
         assert!(!text.contains("ok: no field is skipped") && !text.contains("unusually large"), "{text}");
+    }
+
+    #[test]
+    fn a_wrapped_node_is_never_to_be_removed() {
+        let mut system = System::new();
+        system.add(Address::server(1), Role::Follower).unwrap();
+        let mut profile = search::profile(&State::initial(&system).unwrap(), &Settings::default());
+        let row = |(path, without): (&str, u64)| ProfileRow {
+            item: ProfileItem::Field { node_type: "Wrapper".to_owned(), path: path.to_owned() },
+            distinct: 5,
+            without,
+            bounds: Vec::new(),
+        };
+        let rows = [("raft", 5), ("raft.term", 20), ("pair", 30), ("pair.left", 90)];
+        (profile.states, profile.rows) = (100, rows.map(row).into());
+        let findings = multipliers(&profile);
+        let advice: Vec<_> = findings.iter().map(|it| (&*it.subject, it.advice.contains("remove"))).collect();
+        assert_eq!(advice, [("Wrapper.raft.term", true), ("Wrapper.pair", false)]);
     }
 
     #[test]
