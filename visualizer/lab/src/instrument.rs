@@ -3,6 +3,7 @@
 //! `RUSTFLAGS` would compile the engine again. So the labs get a profile setting of their own, under which cargo keeps their builds
 //! apart, and a wrapper of `rustc`, which cargo does not fingerprint, instruments the crates that have that setting.
 
+use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -118,7 +119,36 @@ pub(crate) fn read(
         let file = normal(path.strip_prefix(&canonical).or_else(|_| path.strip_prefix(root)).ok()?);
         file.starts_with("labs/").then_some(Region { pair, count, lines, file })
     };
-    Ok(String::from_utf8_lossy(&output.stdout).lines().filter_map(region).collect())
+    let mut regions: Vec<Region> =
+        String::from_utf8_lossy(&output.stdout).lines().filter_map(region).collect();
+    add_matches(&mut regions, root);
+    Ok(regions)
+}
+
+/// Adds a region for each `match` that has no count although an arm ran: with guards, rustc may count it in a block that never runs.
+fn add_matches(regions: &mut Vec<Region>, root: &Path) {
+    let mut files: BTreeMap<(&str, usize), Vec<&Region>> = BTreeMap::new();
+    regions.iter().for_each(|region| files.entry((&region.file, region.pair)).or_default().push(region));
+    let mut added = Vec::new();
+    for ((file, pair), regions) in files {
+        let source = trace::code::source(root, file).unwrap_or_default();
+        let source: Vec<&str> = source.lines().collect();
+        let indent = |line: &str| line.len() - line.trim_start().len();
+        let of_match = |first: usize| {
+            let head = source.get(first.checked_sub(1)?)?.split("//").next()?.trim_end();
+            if !head.ends_with('{') || !head.split_whitespace().any(|word| word == "match") {
+                return None;
+            }
+            let arms =
+                source[first..].iter().take_while(|line| line.is_empty() || indent(line) > indent(head));
+            let arms = first + 1..=first + arms.count();
+            let ran = regions.iter().filter(|region| region.count > 0 && arms.contains(region.lines.start()));
+            let count = ran.min_by_key(|region| region.lines.start())?.count;
+            Some(Region { pair, count, lines: first..=first, file: file.to_owned() })
+        };
+        added.extend(regions.iter().filter(|it| it.count == 0).filter_map(|it| of_match(*it.lines.start())));
+    }
+    regions.extend(added);
 }
 
 /// Resolves `..`, by which lab 4 includes the files of lab 3.
@@ -149,5 +179,22 @@ impl Scratch {
 impl Drop for Scratch {
     fn drop(&mut self) {
         let _left_over = fs::remove_dir_all(&self.0);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_match_has_run_if_one_of_its_arms_has() {
+        let dir = tempfile::tempdir().unwrap();
+        let text = "match a {\n    A if b => c(),\n    _ => d(),\n}\nmatch e {\n    _ => f(),\n}\ng();\n";
+        fs::write(dir.path().join("a.rs"), text).unwrap();
+        let region = |(line, count)| Region { pair: 0, count, lines: line..=line, file: "a.rs".to_owned() };
+        let mut regions = Vec::from([(1, 0), (2, 0), (3, 7), (5, 0), (6, 0), (8, 9)].map(region));
+        add_matches(&mut regions, dir.path());
+        let added: Vec<_> = regions[6..].iter().map(|region| (region.lines.clone(), region.count)).collect();
+        assert_eq!(added, [(1..=1, 7)]);
     }
 }
