@@ -29,12 +29,14 @@ pub(super) fn count(ground: &Ground, job: &Job, counting: &Counting) -> Result<(
         let [before, after] = counting.snapshots(number);
         copy(&before)?;
         let next = step(&walk.states[number - 1], event);
+        copy(&after)?;
         if counting.restart_after == Some(number) {
-            let node = event.node();
+            let (node, [before, after]) = (event.node(), counting.snapshots(Counting::RESTART));
+            copy(&before)?;
             let down = next.and_then(|next| step(&next, &Event::Crash { node, during: None }));
             down.and_then(|down| step(&down, &Event::Restart { node }));
+            copy(&after)?;
         }
-        copy(&after)?;
     }
     Ok(())
 }

@@ -71,22 +71,10 @@ fn measure(root: &Path, suite: &str, tests: &[&String], counts: &mut Counts) -> 
     let lab: PathBuf = package.strip_prefix(root).unwrap_or(&package).iter().take(2).collect();
     let mut regions = instrument::read(root, "sum", &program, &profiles)?;
     let files: BTreeSet<String> = regions.iter().map(|region| region.file.clone()).collect();
-    let own = students_files(root, files.into_iter().filter(|file| Path::new(file).starts_with(&lab)));
+    let own = code::students_files(root, files.into_iter().filter(|file| Path::new(file).starts_with(&lab)));
     regions.retain(|region| own.contains(&region.file));
     add(counts, regions);
     Ok(passed)
-}
-
-/// The files that a student writes: in a handout those that are not the course's, else those with a solution.
-fn students_files(root: &Path, files: impl Iterator<Item = String>) -> BTreeSet<String> {
-    let handout = fs::read(root.join("HANDOUT.json")).ok();
-    let handout: Option<serde_json::Value> = handout.and_then(|json| serde_json::from_slice(&json).ok());
-    let has_solution = |file: &str| code::source(root, file).is_some_and(|text| text.contains("SOLUTION"));
-    let is_own = |file: &String| match &handout {
-        Some(handout) => handout["course_files"].get(file).is_none(),
-        None => has_solution(file),
-    };
-    files.filter(is_own).collect()
 }
 
 /// Adds the regions of one run. A line has the greatest count of the regions on it.

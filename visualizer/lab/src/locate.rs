@@ -138,8 +138,8 @@ fn executed(
         suspects[0] <= trace.history.len() || trace.sites().get(suspects[0] - 1).is_some_and(persists);
     counting.restart_after = (reason.contains("restart") && is_saved).then_some(suspects[0]);
     let effects = replay(&program, root, trace, &counting)?;
-    let counted = counting.events.iter().copied().filter(|number| counting.snapshots(*number)[1].exists());
-    let counted: Vec<usize> = counted.collect();
+    let counted = counting.events.iter().copied().chain([Counting::RESTART]);
+    let counted: Vec<usize> = counted.filter(|number| counting.snapshots(*number)[1].exists()).collect();
     if !counted.contains(&suspects[0]) {
         let problem = format!("event {} cannot happen with today's code; run the test again", suspects[0]);
         return Err((ExitCode::Usage, problem));

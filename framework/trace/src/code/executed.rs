@@ -5,15 +5,19 @@ use std::path::Path;
 
 use super::rank::{Evidence, Line};
 use super::scan::{self, Function};
-use super::{digest, source};
+use super::{digest, is_of_lab, source, students_files};
 use crate::file::{Site, SiteKind, Sites, TraceFile};
 use crate::model::Model;
 use crate::model::culprit::Culprit;
+use crate::question::Counting;
 
 /// The executed lines of each file, whose path is relative to the workspace.
 pub type Executed = BTreeMap<String, BTreeSet<usize>>;
 
 /// Stores the lines that some events executed, by the events' numbers. `root` is the workspace.
+///
+/// The lines under [`Counting::RESTART`] are those that a restart after the first suspect event would run. They are ranked with that
+/// event's, but are not stored as executed.
 pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>, root: &Path) {
     let model = Model::new(trace.clone());
     let paths: BTreeSet<&String> = executed.values().flat_map(Executed::keys).collect();
@@ -25,21 +29,31 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         texts.iter().map(|(path, text)| (*path, text.lines().collect())).collect();
     let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     let (suspects, mut all) = (model.suspect_events(), trace.sites());
-    for (number, ran) in executed {
+    let (lab, restart) = (&model.file().origin.lab, executed.get(&Counting::RESTART));
+    let of_suspects = suspects.iter().filter_map(|number| executed.get(number)).flat_map(Executed::keys);
+    let students = students_files(root, texts.keys().map(|path| (*path).to_owned()));
+    // Otherwise the design is not in the student's files, or is not marked as a solution.
+    let is_students = of_suspects.into_iter().any(|file| students.contains(file) && is_of_lab(file, lab));
+    let priority = |file: &str| (!is_students || students.contains(file)).then(|| is_of_lab(file, lab));
+    let events = || executed.iter().filter(|(number, _)| **number != Counting::RESTART);
+    for (number, ran) in events() {
         let Some(old) = all.get_mut(number.wrapping_sub(1)) else { continue };
-        let has_run = |file: &str, line: usize| ran.get(file).is_some_and(|lines| lines.contains(&line));
+        let has_run = |file: &str, line: usize| has(ran, file, line);
+        let restart = restart.filter(|_| suspects.first() == Some(number));
+        let would_run = |file: &str, line: usize| restart.is_some_and(|lines| has(lines, file, line));
         let mut sites: Vec<Site> = Vec::new();
         let mut lines = Vec::new();
         for function in &functions {
             let code: BTreeSet<usize> = function.body.iter().map(|token| token.line).collect();
             let own: Vec<usize> = code.iter().copied().filter(|line| has_run(function.file, *line)).collect();
-            let Some(first) = own.first() else { continue };
-            sites.push(site(function, SiteKind::Ran, *first, ranges(&own), &texts));
-            lines.extend(own.into_iter().map(|number| {
-                let has_it =
-                    |ran: &&Executed| ran.get(function.file).is_some_and(|lines| lines.contains(&number));
-                let share = count(executed.values().filter(has_it).count() - 1) / count(executed.len());
-                Line { function, number, source: &sources[function.file], share }
+            sites
+                .extend(own.first().map(|first| site(function, SiteKind::Ran, *first, ranges(&own), &texts)));
+            let code = code.into_iter().filter(|line| own.contains(line) || would_run(function.file, *line));
+            lines.extend(code.map(|line| {
+                let others =
+                    events().filter(|(other, ran)| *other != number && has(ran, function.file, line));
+                let share = count(others.count()) / count(events().count());
+                Line { function, number: line, source: &sources[function.file], share }
             }));
         }
         let mut kept: Sites = old.clone();
@@ -56,9 +70,13 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         let handler = old.iter().find(|site| site.kind == SiteKind::Callee);
         let keywords = keywords(&model, *number, &kept);
         let evidence = Evidence { lines, effects: &kept, handler, keywords: &keywords };
-        let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
+        let ranked = if suspects.contains(number) { evidence.rank(&priority) } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
-            let deed = describe(line, evidence.effect(line), &has_run);
+            let deed = if has_run(line.function.file, line.number) {
+                describe(line, evidence.effect(line), &has_run)
+            } else {
+                "would run this line in a restart after it".to_owned()
+            };
             site(line.function, SiteKind::Suspect, line.number, deed, &texts)
         };
         let ranked: Vec<Site> = ranked.into_iter().map(suspect).collect();
@@ -66,6 +84,10 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         *old = ranked.into_iter().chain(exact).chain(sites).collect();
     }
     trace.set_sites(&all);
+}
+
+fn has(executed: &Executed, file: &str, line: usize) -> bool {
+    executed.get(file).is_some_and(|lines| lines.contains(&line))
 }
 
 fn site(
@@ -167,5 +189,59 @@ mod tests {
         );
         let ran: Vec<_> = model.sites(2).iter().flat_map(Site::executed).collect();
         assert_eq!(ran, [2..=6, 8..=10]);
+    }
+
+    /// The lines that are listed if event 2 is wrong. A file has its text, and the event under which all its lines ran.
+    fn listed(files: &[(&str, &str, usize)]) -> (Vec<String>, Model) {
+        let (dir, mut executed) = (tempfile::tempdir().unwrap(), BTreeMap::<usize, Executed>::new());
+        for (path, text, event) in files {
+            std::fs::create_dir_all(dir.path().join(path).parent().unwrap()).unwrap();
+            std::fs::write(dir.path().join(path), text).unwrap();
+            executed.entry(*event).or_default().insert((*path).to_owned(), (1..20).collect());
+        }
+        let mut trace = crate::sample::violated();
+        trace.origin.lab = "store".to_owned();
+        let wrong = WrongStep { keywords: "last log".to_owned(), ..WrongStep::new(2, "rule", "reason") };
+        trace.set_wrong_step(Some(&wrong));
+        add_executed(&mut trace, &executed, dir.path());
+        let model = Model::new(trace);
+        (suspects(&model).iter().map(|(_, site)| format!("{site}: {}", site.action())).collect(), model)
+    }
+
+    #[test]
+    fn the_lines_of_a_restart_are_not_the_events_own() {
+        let files = [
+            ("a.rs", "fn save(&mut self) {\n    self.saves += 1;\n}", 2),
+            ("b.rs", "fn recover(&mut self) {\n    self.log = last;\n}", Counting::RESTART),
+        ];
+        let (listed, model) = listed(&files);
+        assert_eq!(
+            listed,
+            ["b.rs:2: recover would run this line in a restart after it", "a.rs:2: save runs this line"]
+        );
+        let ran = model.sites(2).iter().filter(|site| site.kind == SiteKind::Ran);
+        assert_eq!(ran.map(|site| &site.file).collect::<Vec<_>>(), ["a.rs"]);
+    }
+
+    #[test]
+    fn a_brace_between_two_good_lines_is_not_listed() {
+        let text = "fn f(&mut self) {\n    if a { if b {\n        last(log);\n    }\n    } else {\n    }\n    last(log);\n}";
+        let mut lines = listed(&[("a.rs", text, 2)]).0;
+        lines.sort();
+        assert_eq!(lines, ["a.rs:3: f runs this line", "a.rs:7: f runs this line"]);
+    }
+
+    #[test]
+    fn the_students_files_of_the_lab_come_first() {
+        let telling = "fn f(&mut self) {\n    let ok = last == log;\n}";
+        let files = [
+            ("labs/raft/src/a.rs", &*format!("{telling} // SOLUTION"), 2),
+            ("labs/store/src/given.rs", telling, 2),
+            ("labs/store/src/own.rs", "fn g(&mut self) {\n    other();\n} // SOLUTION", 2),
+        ];
+        assert_eq!(
+            listed(&files).0,
+            ["labs/store/src/own.rs:2: g runs this line", "labs/raft/src/a.rs:2: f runs this line"]
+        );
     }
 }

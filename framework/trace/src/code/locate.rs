@@ -8,6 +8,7 @@ use super::scan::{self, Function, Token};
 use super::{digest, normal, source};
 use crate::file::{Happening, Site, SiteKind, Sites, TraceFile};
 use crate::model::diff;
+use crate::values::{Entry, ValueId, Values};
 
 /// The largest number of source files that are read.
 const FILES_MAX: usize = 300;
@@ -63,8 +64,8 @@ pub fn locate(trace: &mut TraceFile, mut effects: Vec<Vec<Site>>, root: &Path) {
         && trace.verdict.reason.contains("restart")
         && !matches!(step.event, Happening::Restart { .. })
     {
-        let restart =
-            Handling { handlers: &["recover"], kind: "a later restart", ..Handling::of(trace, &step.event) };
+        let kind = "a restart, if one follows";
+        let restart = Handling { handlers: &["recover"], kind, ..Handling::of(trace, &step.event) };
         *last = last.iter().chain(index.sites(&restart).iter()).cloned().collect();
     }
     trace.set_sites(&all);
@@ -118,6 +119,8 @@ struct Handling<'a> {
     /// The name of the handler, and of the one that its default calls.
     handlers: &'static [&'static str],
     kind: &'a str,
+    /// The names of the fields of that variant, if the event's value has it.
+    fields: Option<Vec<&'a str>>,
     effects: Vec<Site>,
     changed: BTreeSet<Vec<String>>,
 }
@@ -133,8 +136,20 @@ impl<'a> Handling<'a> {
         };
         let name = trace.node(trace.node_of(event)).map_or("", |node| &trace.nodes[node].type_name);
         let node_type = name.split('<').next().unwrap_or_default();
-        Self { node_type, handlers, kind, effects: Vec::new(), changed: BTreeSet::new() }
+        let message = event.message().map(|id| trace.messages[id as usize].value);
+        let value = message.or(event.timer().map(|timer| timer.value));
+        let fields = value.and_then(|value| fields_of(&trace.pool, value, kind));
+        Self { node_type, handlers, kind, fields, effects: Vec::new(), changed: BTreeSet::new() }
     }
+}
+
+/// The names of the fields of the outermost record with a name, in a value and its wrappers.
+fn fields_of<'a>(pool: &'a Values, value: ValueId, kind: &str) -> Option<Vec<&'a str>> {
+    let Entry::Record(name, fields) = pool.entry(value)? else { return None };
+    if name == kind {
+        return Some(fields.iter().map(|(name, _)| name.as_str()).collect());
+    }
+    fields.iter().find_map(|(_, inner)| fields_of(pool, *inner, kind))
 }
 
 /// A part of a function that an event may have executed.
@@ -180,11 +195,17 @@ impl<'a> Index<'a> {
                 // A handler that is called by hand is that of an embedded node, from another lab.
                 let near = !matches!(name, "on_message" | "on_timer" | "recover");
                 let has_choice = callees().any(|callee| is_near(callee) == near);
+                // The type of its field says which one, unless that is an alias.
+                let is_embedded = |callee: &Function<'_>| {
+                    !near && self.files[caller.file].contains(&format!(": {},", callee.owner))
+                };
+                let is_named = callees().any(is_embedded);
                 for callee in callees() {
                     let fits = match receiver {
                         "self" | "Self" => callee.owner == caller.owner,
                         "" => callee.owner.is_empty(),
                         "ctx" => false,
+                        _ if is_named => is_embedded(callee),
                         _ => !has_choice || is_near(callee) == near,
                     };
                     if fits && !reached.iter().any(|(known, _)| std::ptr::eq(*known, callee)) {
@@ -227,7 +248,9 @@ impl<'a> Index<'a> {
         let all = self.reach(vec![(handler, &handler.body)]);
         let arm = all.iter().find_map(|&(function, body)| {
             // Of several arms, the one that explains most effects; in doubt, the one without a guard.
-            let best = scan::arms(body, handling.kind).into_iter().min_by_key(|arm| {
+            let mut arms = scan::arms(body, handling.kind);
+            arms.retain(|arm| handling.fields.as_ref().is_none_or(|fields| arm.fits(fields)));
+            let best = arms.into_iter().min_by_key(|arm| {
                 let reached = self.reach(vec![(function, arm.body)]);
                 let is_explained = |site: &Site| {
                     reached
@@ -277,4 +300,34 @@ impl<'a> Index<'a> {
 
 fn encloses(function: &Function<'_>, site: &Site) -> bool {
     function.lines.contains(&site.line) && function.file == site.file
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STORE: &str =
+        "impl Node for Simple { fn on_message(&mut self) { match m { M::Request(c) => {} } } }
+impl Store { fn execute(&mut self) { match c { KvCommand::Append { key, value } => {} } } }";
+    const RAFT: &str = "struct Leased { raft: Raft, }
+impl Node for Leased { fn on_message(&mut self) { self.raft.on_message(); } }
+impl Node for Raft { fn on_message(&mut self) { self.store.execute(); self.step(); } }
+impl Raft { fn step(&mut self) { match m {
+    Body::Append { entries, .. } => {}
+    Body::Request(c) => {}
+} } }";
+
+    fn arm(node_type: &str, kind: &str, field: &str) -> String {
+        let files = [("labs/kv/src/a.rs", STORE), ("labs/raft/src/a.rs", RAFT)];
+        let files = files.map(|(path, text)| (path.to_owned(), text.to_owned())).into();
+        let (fields, effects, changed) = (Some(vec![field]), Vec::new(), BTreeSet::new());
+        let handling = Handling { node_type, handlers: &["on_message"], kind, fields, effects, changed };
+        Index::new(&files, &BTreeSet::new(), "raft").sites(&handling)[0].to_string()
+    }
+
+    #[test]
+    fn a_namesake_in_an_earlier_lab_is_not_the_arm_of_a_message() {
+        assert_eq!(arm("Raft", "Append", "entries"), "labs/raft/src/a.rs:5");
+        assert_eq!(arm("Leased", "Request", "0"), "labs/raft/src/a.rs:6");
+    }
 }

@@ -11,6 +11,7 @@ mod rank;
 mod scan;
 mod suspects;
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
@@ -38,6 +39,23 @@ pub fn source(root: &Path, file: &str) -> Option<String> {
 /// Returns the digest of a [`source`].
 pub fn digest(text: &str) -> String {
     format!("{:016x}", xxhash_rust::xxh3::xxh3_64(text.as_bytes()))
+}
+
+/// Returns those of some files that a student writes: in a handout those that are not the course's, else those with a solution.
+pub fn students_files(root: &Path, files: impl Iterator<Item = String>) -> BTreeSet<String> {
+    let handout = fs::read(root.join("HANDOUT.json")).ok();
+    let handout: Option<serde_json::Value> = handout.and_then(|json| serde_json::from_slice(&json).ok());
+    let has_solution = |file: &str| source(root, file).is_some_and(|text| text.contains("SOLUTION"));
+    let is_own = |file: &String| match &handout {
+        Some(handout) => handout["course_files"].get(file).is_none(),
+        None => has_solution(file),
+    };
+    files.filter(is_own).collect()
+}
+
+/// Whether a file is in the folder of a lab. The earlier labs that it builds on have been tested by their own suites.
+fn is_of_lab(file: &str, lab: &str) -> bool {
+    file.split('/').take(2).eq(["labs", lab])
 }
 
 /// Resolves the `..` in a relative path; `None` if the path is absolute or leaves its root.

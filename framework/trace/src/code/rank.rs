@@ -67,6 +67,11 @@ impl Line<'_> {
         self.text_at(self.number)
     }
 
+    /// Whether it only closes or opens a block.
+    fn is_brace(&self) -> bool {
+        !self.text().replace("else", "").contains(char::is_alphanumeric)
+    }
+
     fn is_beside(&self, other: &Self) -> bool {
         std::ptr::eq(self.function, other.function)
     }
@@ -222,15 +227,20 @@ impl<'a> Evidence<'a> {
     }
 
     /// The best lines, no two of them near each other. A line gains from its neighbors, which the reader sees with it.
-    pub(super) fn rank(&self) -> Vec<&Line<'a>> {
+    /// `priority` is `None` for a file that is not listed, and `true` for one that comes before all others.
+    pub(super) fn rank(&self, priority: &dyn Fn(&str) -> Option<bool>) -> Vec<&Line<'a>> {
         let mut open: Vec<(&Line<'a>, f64)> = self.lines.iter().zip(self.scores()).collect();
         let near = |a: &Line<'_>, b: &Line<'_>| a.is_beside(b) && a.number.abs_diff(b.number) <= NEAR;
         let mut ranked = Vec::new();
         while ranked.len() < RANKED_MAX {
             let around =
                 |own| open.iter().filter(|(other, _)| near(own, other)).map(|(_, score)| score).sum::<f64>();
-            let totals = open.iter().map(|(line, score)| (*line, score + around(line)));
-            let Some((best, _)) = totals.max_by(|a, b| a.1.total_cmp(&b.1)) else { break };
+            let totals = open.iter().filter(|(line, _)| !line.is_brace()).filter_map(|(line, score)| {
+                Some((*line, priority(line.function.file)?, score + around(line)))
+            });
+            let Some((best, ..)) = totals.max_by(|a, b| a.1.cmp(&b.1).then(a.2.total_cmp(&b.2))) else {
+                break;
+            };
             open.retain(|(other, _)| !near(best, other));
             ranked.push(best);
         }

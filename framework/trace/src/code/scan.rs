@@ -31,7 +31,17 @@ pub(super) struct Function<'a> {
 pub(super) struct Arm<'t, 'a> {
     pub(super) line: usize,
     pub(super) is_guarded: bool,
+    /// The tokens between the braces that follow the variant, if it has some.
+    pub(super) fields: &'t [Token<'a>],
     pub(super) body: &'t [Token<'a>],
+}
+
+impl Arm<'_, '_> {
+    /// Whether the pattern may be that of a variant with these fields, and not of a namesake in another enum.
+    pub(super) fn fits(&self, fields: &[&str]) -> bool {
+        self.fields.iter().all(|token| token.text == ".")
+            || self.fields.iter().any(|token| fields.contains(&token.text))
+    }
 }
 
 pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
@@ -176,7 +186,8 @@ pub(super) fn arms<'t, 'a>(body: &'t [Token<'a>], variant: &str) -> Vec<Arm<'t, 
             _ => return None,
         };
         let is_guarded = body[at..arrow].iter().any(|token| token.text == "if");
-        Some(Arm { line: body[at].line, is_guarded, body: &body[arrow..end] })
+        let fields = if word(body, at + 1) == "{" { &body[at + 2..next(body, at + 2, &[])] } else { &[] };
+        Some(Arm { line: body[at].line, is_guarded, fields, body: &body[arrow..end] })
     };
     // A pattern in `matches!` only tests the variant.
     let is_tested = |at: usize| {

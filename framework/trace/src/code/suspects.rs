@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::is_of_lab;
 use crate::file::{Happening, Site, SiteKind};
 use crate::model::Model;
 
@@ -90,6 +91,10 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     wanted.extend(
         events.iter().flat_map(|number| ranked(*number).into_iter().map(|site| (*number, Some(site)))),
     );
+    let lab = &model.file().origin.lab;
+    wanted.sort_by_key(|(_, site)| {
+        site.is_none_or(|it| it.kind != SiteKind::Panic && !is_of_lab(&it.file, lab))
+    });
 
     let mut chosen: Vec<(usize, &Site)> = Vec::new();
     for (number, site) in wanted {
@@ -117,7 +122,7 @@ fn executed(model: &Model) -> Vec<(usize, &Site)> {
             (if order == 0 { 2 * rank } else { 4 * rank + 2 * order + 3 }, number, site)
         }));
     }
-    all.sort_by_key(|(place, ..)| *place);
+    all.sort_by_key(|(place, _, site)| (!is_of_lab(&site.file, &model.file().origin.lab), *place));
     let mut known = BTreeSet::new();
     all.retain(|(.., site)| known.insert((&site.file, site.line)));
     all.into_iter().take(SUSPECTS_MAX).map(|(_, number, site)| (number, site)).collect()
