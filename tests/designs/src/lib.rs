@@ -27,7 +27,7 @@
 //! }
 //! ```
 //!
-//! By default one correct design and one worthless solution run, chosen by [`sample`], and all tables are compared.
+//! By default one correct design and one worthless solution run, chosen by [`sample`], and all tables and explanations are compared.
 //! `-- --include-ignored` runs everything, `DESIGNS_SEED=7` with another seed.
 
 mod table;
@@ -59,6 +59,8 @@ enum Expected {
     Points(u32),
     /// The page called like the case has the table of the tests.
     Table,
+    /// This test fails, and its block has these words.
+    Explained(&'static str, &'static str),
 }
 
 impl Case {
@@ -72,6 +74,20 @@ impl Case {
         Self { name, part, expected: Expected::Points(deserves) }
     }
 
+    /// A design with a mistake, for which a test fails with these words of an explaining rule.
+    pub const fn explained(
+        name: &'static str,
+        part: fn() -> Part,
+        test: &'static str,
+        words: &'static str,
+    ) -> Self {
+        Self { name, part, expected: Expected::Explained(test, words) }
+    }
+
+    fn is_sampled(self) -> bool {
+        matches!(self.expected, Expected::AllPoints | Expected::Points(_))
+    }
+
     /// The page of a suite, in the folder of the lab, with a table of its tests.
     pub const fn table(page: &'static str, part: fn() -> Part) -> Self {
         Self { name: page, part, expected: Expected::Table }
@@ -79,11 +95,14 @@ impl Case {
 
     /// Runs the suite in a process of its own and judges the result, or compares the table.
     fn check(self, number: usize) -> Result<(), Failed> {
+        if let Expected::Explained(test, words) = self.expected {
+            return explains(&run(number, false, Some(test))?, words);
+        }
         let part = (self.part)();
         if self.expected == Expected::Table {
             return table::compare(self.name, &part);
         }
-        let (records, all) = (run(number, self.expected == Expected::AllPoints)?, part.points());
+        let (records, all) = (run(number, self.expected == Expected::AllPoints, None)?, part.points());
         let earned: u32 = records.iter().map(|test| test.earned).sum();
         if records.is_empty() {
             return Err("the suite has no tests".into());
@@ -120,24 +139,38 @@ pub fn main(cases: &[Case]) -> ExitCode {
         .iter()
         .copied()
         .enumerate()
-        .filter(|(_, case)| case.expected != Expected::Table)
+        .filter(|(_, case)| case.is_sampled())
         .partition(|(_, case)| case.expected == Expected::AllPoints);
     let sample = sample();
     let chosen =
         [right, others].map(|cases| cases.get(sample % cases.len().max(1)).map(|(number, _)| *number));
     let trials = cases.iter().copied().enumerate().map(|(number, case)| {
-        let runs = case.expected == Expected::Table || chosen.contains(&Some(number));
+        let runs = !case.is_sampled() || chosen.contains(&Some(number));
         Trial::test(case.name, move || case.check(number)).with_ignored_flag(!runs)
     });
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
 
-/// Runs the suite of a case in a process of its own. On a correct design, no explaining rule may fire.
-fn run(number: usize, is_correct: bool) -> Result<Vec<TestRecord>, Failed> {
+/// Checks that the block of a failed test has some words, wherever its lines are broken.
+///
+/// # Errors
+///
+/// When no block has them.
+pub fn explains(records: &[TestRecord], words: &str) -> Result<(), Failed> {
+    let lines: Vec<&str> = records.iter().flat_map(|record| &record.block).map(String::as_str).collect();
+    let text: Vec<&str> = lines.iter().flat_map(|line| line.split_whitespace()).collect();
+    if text.join(" ").contains(words) {
+        return Ok(());
+    }
+    Err(format!("no failure says `{words}`\n{}", lines.join("\n")).into())
+}
+
+/// Runs the suite of a case, or one test of it, in a process of its own. On a correct design, no explaining rule may fire.
+fn run(number: usize, is_correct: bool, test: Option<&str>) -> Result<Vec<TestRecord>, Failed> {
     let out = env::temp_dir().join(format!("designs-{}-{number}", std::process::id()));
     let mut command = Command::new(env::current_exe()?);
     command.env(CASE, number.to_string()).env("TESTKIT_OUT", &out).env("TESTKIT_FAILURES", "off");
-    command.envs(is_correct.then_some(("TESTKIT_AUDIT", "1")));
+    command.args(test).envs(is_correct.then_some(("TESTKIT_AUDIT", "1")));
     // Failures as on a terminal.
     command.env("COLUMNS", "100");
     if let Ok(seed) = env::var("DESIGNS_SEED") {
