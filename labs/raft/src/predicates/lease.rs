@@ -2,13 +2,13 @@
 
 use clientserver::KvCommand;
 use framework::testing::predicate::{Breach, Execution, Rule, with_first_options};
-use framework::testing::{Effect, Guidance, Outcome, Predicate, StepPredicate};
+use framework::testing::{Effect, Guidance, Outcome, Predicate, Step, StepPredicate};
 use framework::{Address, Client, Context, Node};
 
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
-use crate::predicates::{Group, describe_shape};
+use crate::predicates::{Group, describe_shape, overlap};
 
 /// A client that no server has heard from.
 const READER: Address = Address::named("reader");
@@ -110,8 +110,17 @@ pub fn lease_rules<D: Design + Default>(group: &Group<D::Server>) -> Vec<Rule> {
         );
         Some(Breach::at(number, reason))
     });
-    rules
-        .extend([is_timed.about("lease expiry expired timer"), knows_commits.about("commit committed read")]);
+    let is_current = lease_reads_are_current::<D>();
+    let excludes = Rule::new("no later leader commits during a lease", move |path, number| {
+        let step =
+            Step { before: path.after(number - 1), event: path.event(number), after: path.after(number) };
+        (!is_current.check(&step).is_ok()).then(|| overlap::explain(path, number, reads_alone::<D>))?
+    });
+    rules.extend([
+        is_timed.about("lease expiry expired timer"),
+        knows_commits.about("commit committed read"),
+        excludes.about("lease wait promise expiry drift"),
+    ]);
     rules
 }
 

@@ -11,6 +11,7 @@ mod goals;
 mod lease;
 mod log;
 mod membership;
+mod overlap;
 mod persistence;
 mod progress;
 mod quorum;

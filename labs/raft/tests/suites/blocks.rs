@@ -24,6 +24,18 @@ const MISTAKES: [(&str, &str, &str); 15] = [
     ("naive+TellsEarly", "part8", "t45_search_administrators_are_told"),
 ];
 
+/// More of them, of which only the sentence of a rule is compared.
+const EXPLAINED: [(&str, &str, &str, &str); 3] = [
+    ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
+    (
+        "naive+WaitsBriefly",
+        "part9",
+        "t06_search_guided_clocks",
+        "set a wait of 225ms that ended before an earlier lease",
+    ),
+    ("naive+WaitsInVain", "part9", "t06_search_guided_clocks", "held; its own wait, set in event"),
+];
+
 /// A trial for each mistake.
 pub(crate) fn trials() -> Vec<(&'static str, Trial)> {
     let trial = |(design, part, test): (&'static str, &'static str, &'static str)| {
@@ -36,7 +48,11 @@ pub(crate) fn trials() -> Vec<(&'static str, Trial)> {
             }),
         )
     };
-    MISTAKES.into_iter().map(trial).collect()
+    let explained = EXPLAINED.map(|(design, part, test, words)| {
+        let check = move || designs::explains(&run(design, part, Only::Test(test))?, words);
+        ("blocks", Trial::test(format!("blocks::{design}::{part}::explained"), check))
+    });
+    MISTAKES.into_iter().map(trial).chain(explained).collect()
 }
 
 fn compare(name: &str, design: &str, part: &str, test: &str) -> Result<(), Failed> {

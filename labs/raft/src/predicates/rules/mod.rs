@@ -11,6 +11,7 @@ mod logs;
 mod membership;
 mod probe;
 mod progress;
+mod requests;
 mod restarts;
 mod snapshots;
 mod terms;
@@ -125,8 +126,19 @@ impl<'a> Servers<'_, 'a> {
 
     /// Whether the server of an event will [never](probe::never) do something by itself.
     fn never(&self, number: usize, done: &dyn Fn(&dyn Server, &[Address]) -> bool) -> bool {
+        self.never_hearing(number, &[], done)
+    }
+
+    /// The same while some messages arrive again and again.
+    fn never_hearing(
+        &self,
+        number: usize,
+        echoes: &[&Envelope],
+        done: &dyn Fn(&dyn Server, &[Address]) -> bool,
+    ) -> bool {
         let (view, own) = (self.path.after(number), self.path.event(number).node());
-        (self.look)(view, own).is_some_and(|server| probe::never((own, server), view.timers(own), done))
+        (self.look)(view, own)
+            .is_some_and(|server| probe::never((own, server), view.timers(own), echoes, done))
             && !view.any_envelope(|sent| (sent.from, sent.to) == (own, own))
     }
 
@@ -265,6 +277,7 @@ impl<N: Node + Inspect> Group<N> {
             rule("voters time out", progress::voters_time_out).about("timer election"),
             rule("leaders reach all members", progress::leaders_reach_members)
                 .about("followers heartbeat timer send members"),
+            rule("leaders take commands", requests::leaders_take_commands).about("transfer request command"),
             rule("changes are finished", progress::changes_are_finished)
                 .about("joint commit voters follower"),
         ]

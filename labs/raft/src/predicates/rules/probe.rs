@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Envelope, Payload, PendingTimer};
+use framework::testing::{Effect, Envelope, Payload, PendingTimer, Value};
 use framework::{Address, Context, Node};
 
 use crate::inspect::Inspect;
@@ -18,6 +18,8 @@ type Effects = (Vec<Address>, Vec<PendingTimer>);
 pub(super) trait Server: Inspect {
     fn copy(&self) -> Box<dyn Server>;
 
+    fn fields(&self) -> Value;
+
     /// Handles a message, or a timer if there is no sender. `None` if the payload is neither.
     fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects>;
 }
@@ -25,6 +27,10 @@ pub(super) trait Server: Inspect {
 impl<N: Node + Inspect> Server for N {
     fn copy(&self) -> Box<dyn Server> {
         Box::new(self.clone())
+    }
+
+    fn fields(&self) -> Value {
+        Value::of(self)
     }
 
     fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects> {
@@ -58,11 +64,12 @@ pub(super) fn term_after(server: &dyn Server, envelope: &Envelope) -> Option<u64
     Some(copy.current_term())
 }
 
-/// Whether `done` holds neither now nor after any number of a server's timeouts, if no message arrives. It also gets the servers to
-/// which these have sent something. False if the timers cannot be simulated.
+/// Whether `done` holds neither now nor after any number of a server's timeouts, if no new message arrives. It also gets the servers to
+/// which these have sent something. False if the timers cannot be simulated. Copies of `echoes` arrive after each timeout.
 pub(super) fn never(
     (own, server): (Address, &dyn Server),
     timers: &[PendingTimer],
+    echoes: &[&Envelope],
     done: &dyn Fn(&dyn Server, &[Address]) -> bool,
 ) -> bool {
     if done(server, &[]) || timers.iter().any(PendingTimer::is_choice) {
@@ -74,8 +81,13 @@ pub(super) fn never(
     for _ in 0..TIMEOUTS_MAX {
         let Some(next) = (0..queue.len()).min_by_key(|at| queue[*at].0) else { break };
         let (now, timer) = queue.remove(next);
-        let Some((sent, set)) = copy.handle(own, None, &timer) else { return false };
-        receivers.extend(sent);
+        let mut set = Vec::new();
+        let echoes = echoes.iter().map(|echo| (Some(echo.from), &echo.message));
+        for (from, input) in [(None, &timer)].into_iter().chain(echoes) {
+            let Some((sent, timers)) = copy.handle(own, from, input) else { return false };
+            receivers.extend(sent);
+            set.extend(timers);
+        }
         // A server may also defer work by a message to itself.
         if receivers.contains(&own) || done(&*copy, &receivers) {
             return false;

@@ -62,6 +62,11 @@ pub(super) fn acknowledges(reply: &Value, index: u64) -> bool {
     numbers.any(|(name, part)| number(part) == Some(index + u64::from(name.contains("next"))))
 }
 
+/// Whether a value contains a struct with this name.
+pub(super) fn has_record(value: &Value, wanted: &str) -> bool {
+    parts(value).into_iter().any(|(_, part)| matches!(part, Value::Record { name, .. } if name == wanted))
+}
+
 /// Whether a server keeps `Options` in which this one is on.
 pub(super) fn has_option(server: &Value, option: &str) -> bool {
     parts(server).into_iter().any(|(_, part)| {

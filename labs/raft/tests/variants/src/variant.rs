@@ -316,4 +316,10 @@ pub enum Flaw {
     PretendsToChange,
     /// Worthless from part 5 on: ignores all options and administrators.
     IgnoresOptions,
+    /// Part 7: a leader waits forever for a transfer.
+    NeverAborts,
+    /// Part 9: a new leader waits just as long as a lease lasts.
+    WaitsBriefly,
+    /// Part 9: a new leader commits while it waits.
+    WaitsInVain,
 }

@@ -14,8 +14,9 @@ impl VariantServer {
         }
         self.begin_round();
         self.beat(out);
+        let aborts = !self.has(Flaw::NeverAborts);
         let Phase::Leader(lead) = &mut self.phase else { return };
-        if let Some(transfer) = &mut lead.transfer {
+        if let Some(transfer) = lead.transfer.as_mut().filter(|_| aborts) {
             transfer.ticks += 1;
             if transfer.ticks >= PATIENCE {
                 lead.transfer = None;

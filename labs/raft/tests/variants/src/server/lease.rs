@@ -13,7 +13,7 @@ use raft::{Configuration, Design, EntryView, Inspect, Options, Role, SnapshotVie
 use serde::{Deserialize, Serialize};
 
 use super::super::message::{Message, Timer};
-use super::super::{Variant, VariantClient};
+use super::super::{Flaw, Variant, VariantClient};
 use super::{Phase, VariantServer};
 
 /// More than two ticks.
@@ -63,7 +63,11 @@ impl WaitingServer {
             (self.server.embargo, self.rounds, self.asked, self.held) = (true, 0, None, None);
             ctx.cancel_timer(Timer::Embargo);
             if led.is_some() {
-                ctx.set_wait(Timer::Embargo, EMBARGO);
+                self.server.embargo = !self.server.has(Flaw::WaitsInVain);
+                ctx.set_wait(
+                    Timer::Embargo,
+                    if self.server.has(Flaw::WaitsBriefly) { LEASE } else { EMBARGO },
+                );
             }
         }
     }

@@ -1,0 +1,94 @@
+//! The duty of a leader to take the commands of clients. It may refuse for a while, so the rule first runs its timers on a copy.
+
+use clientserver::KvCommand;
+use framework::Address;
+use framework::testing::predicate::Breach;
+use framework::testing::{Envelope, Event};
+
+use super::probe::Server;
+use super::{Change, Servers, values};
+use crate::inspect::{EntryKind, Role};
+
+/// Whether a message that a client sent in an event has a write that is not in the leader's log, and follows all that are.
+fn is_new_write(
+    servers: &Servers<'_, '_>,
+    change: &Change<'_>,
+    (request, sent): (&Envelope, usize),
+) -> Option<bool> {
+    let count = servers.path.after(sent).worker(request.from)?.sent_count();
+    let command: KvCommand = servers.path.after(sent).worker(request.from)?.command(count.checked_sub(1)?)?;
+    let has_it = |index| {
+        matches!(change.after.entry(index).map(|entry| entry.kind), Some(EntryKind::Command(other))
+            if other.client == request.from && (other.sequence >= count as u64 || other.command == command))
+    };
+    Some(
+        !matches!(command, KvCommand::Get { .. })
+            && !(1..=change.after.last_index()).any(has_it)
+            && values::has_record(&request.message.value(), "AmoCommand"),
+    )
+}
+
+/// Only a leader that has no other work is judged: a design may hold commands back while entries are open or members change.
+pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let (path, change) = (servers.path, servers.change(number)?);
+    let Change { server, after, .. } = change;
+    let is_idle = after.commit_index() == after.last_index() && after.configuration().is_none();
+    // A snapshot may hide the command, and one server alone may do without a log.
+    let has_log = after.first_index() == 1 && (after.last_index() > 0 || servers.addresses.len() > 1);
+    if after.role() != Role::Leader || !is_idle || !has_log {
+        return None;
+    }
+    let leads = |at: &usize| {
+        let before = servers.at(at - 1, server);
+        before.is_some_and(|own| (own.role(), own.current_term()) == (Role::Leader, after.current_term()))
+    };
+    let reign: Vec<usize> = path.events_at(server, number).rev().take_while(leads).collect();
+    let of_client =
+        |at: usize| path.received(at).filter(|(message, _)| path.after(at).worker(message.from).is_some());
+    let (arrived, request) = reign.iter().find_map(|at| {
+        let (request, sent) = of_client(*at)?;
+        is_new_write(servers, &change, (request, sent)).map(|is_new| is_new.then_some((*at, request)))
+    })??;
+    let is_noted =
+        |at: &usize| of_client(*at).is_some_and(|(other, _)| other == request) && path.changed(*at);
+    let takes_it = |later: &dyn Server| {
+        let mut copy = later.copy();
+        let effects = copy.handle(server, Some(request.from), &request.message);
+        later.last_index() > after.last_index()
+            || effects.is_none_or(|(receivers, timers)| receivers.contains(&server) || !timers.is_empty())
+            || copy.fields() != later.fields()
+    };
+    // Alone, it may step down for want of a quorum. So it also gets the last message of each server again and again.
+    let last_of =
+        |other: &Address| reign.iter().find_map(|at| servers.sender(*at).filter(|it| it.address == *other));
+    let echoes: Vec<&Envelope> = servers.addresses.iter().filter_map(last_of).map(|it| it.envelope).collect();
+    if reign.iter().any(is_noted)
+        || !servers.never(number, &|later, _| later.role() == Role::Leader && takes_it(later))
+        || !servers
+            .never_hearing(number, &echoes, &|later, _| later.role() != Role::Leader || takes_it(later))
+    {
+        return None;
+    }
+    let client = request.from;
+    let is_order = |at: &&usize| {
+        of_client(**at).is_some_and(|message| is_new_write(servers, &change, message).is_none())
+            && path.changed(**at)
+    };
+    let Some(ordered) = reign.iter().find(is_order) else {
+        let reason = format!(
+            "{server} leads, but ignores a new command of {client}, and will whatever timers fire (§5.3)"
+        );
+        return Some(Breach::at(arrived, reason));
+    };
+    // An administrator may stop a leader for a while. Then the mistake is that its longest timeout does not end this.
+    let longest = path.after(*ordered).timers(server).iter().map(|pending| pending.length.at_most()).max()?;
+    let is_timeout = |at: &&usize| {
+        *at > ordered
+            && matches!(path.event(**at), Event::Fire { timer, .. } if timer.length.at_most() == longest)
+    };
+    let reason = format!(
+        "{server} takes no command since the request of event {ordered}, such as that of {client} in event {arrived}, and neither \
+         this timeout nor a later one changes that (dissertation §3.10)"
+    );
+    Some(Breach::at(*reign.iter().rfind(is_timeout)?, reason))
+}
