@@ -8,7 +8,7 @@ use std::time::Duration;
 use framework::Address;
 use framework::testing::{Predicate, System};
 use paxos::synod::{
-    Decides as _, Design, Handout, acceptor, decided, has_accepted, has_decided, invariants, proposer,
+    Decides as _, Design, Handout, acceptor, decided, has_accepted, has_decided, invariants, proposer, rules,
     someone_decided, system,
 };
 use runner::{Network, Run};
@@ -136,7 +136,7 @@ fn run<D: Design + Default>(
     network: fn(&mut Network) -> &mut Network,
 ) -> Result<Run, Failed> {
     let settings = test.simulated().network(network).invariants(invariants::<D>(&VALUES));
-    test.start(&build::<D>(usize::from(proposers), acceptors)?, settings)
+    test.rules(rules::<D>()).start(&build::<D>(usize::from(proposers), acceptors)?, settings)
 }
 
 fn one_proposer<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
@@ -186,7 +186,7 @@ fn start<D: Design + Default>(
     for invariant in invariants::<D>(&VALUES) {
         search.invariant(invariant);
     }
-    storekit::decided(&search.start(&build::<D>(proposers, acceptors)?)?)
+    storekit::decided(&search.rules(rules::<D>()).start(&build::<D>(proposers, acceptors)?)?)
 }
 
 /// The number of events in which every goal of these tests can be reached from the one before. A proposer that only counts would
@@ -286,7 +286,7 @@ fn late_proposals<D: Design + Default>(search: &mut SearchTest) -> Result<Reache
 
 /// `acceptor5` accepts a value without having promised anything, and then gets an older proposal.
 fn unasked_acceptor<D: Design + Default>(search: &mut SearchTest) -> Result<(), Failed> {
-    let start = storekit::decided(&search.start(&build::<D>(2, 5)?)?)?;
+    let start = storekit::decided(&search.rules(rules::<D>()).start(&build::<D>(2, 5)?)?)?;
     let last = acceptor(5);
     let one = has_accepted::<D>(A[0], VALUES[0]);
     let name = "acceptor1 of five accepts the value of proposer1";

@@ -98,8 +98,11 @@ impl Lab for Paxos {
         }
     }
 
-    fn rules(&self, _: &LabOptions, system: &System) -> Vec<Rule> {
-        Group::<PaxosServer>::of(system).rules()
+    fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {
+        match options.own::<u16>("proposers") {
+            Ok(1..) => synod::rules::<synod::Handout>(),
+            _ => Group::<PaxosServer>::of(system).rules(),
+        }
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

@@ -9,6 +9,7 @@ mod goals;
 mod log;
 mod members;
 mod progress;
+mod proposals;
 mod rules;
 mod steps;
 

@@ -24,6 +24,8 @@ impl<N: Node + Inspect> Group<N> {
             Rule::of_steps(p::slots_are_never_emptied::<N>()).about("slot remove clear"),
             rule("a leader has promises", Self::leader_has_promises)
                 .about("promise promises majority ballot"),
+            rule("a leader proposes what is chosen", Self::proposes_what_is_chosen)
+                .about("promise accepted ballot found highest"),
             rule("a chosen command stays", Self::keeps_chosen).about("ballot promise accepted highest"),
             rule("a majority chooses", Self::majority_chooses).about("majority accepted chosen ballot"),
             rule("slots are executed in order", Self::executes_in_order).about("execute executed chosen"),
@@ -33,13 +35,13 @@ impl<N: Node + Inspect> Group<N> {
     }
 
     /// The server of an event, before and after it.
-    fn change<'a>(path: &Execution<'a>, number: usize) -> Option<(Address, &'a N, &'a N)> {
+    pub(super) fn change<'a>(path: &Execution<'a>, number: usize) -> Option<(Address, &'a N, &'a N)> {
         let server = path.event(number).node();
         Some((server, path.after(number - 1).node(server)?, path.after(number).node(server)?))
     }
 
     /// Whether the servers that `counts` accepts are a majority of a group that never changes; `None` if it may change.
-    fn is_majority(&self, node: &N, counts: impl Fn(Address) -> bool) -> Option<bool> {
+    pub(super) fn is_majority(&self, node: &N, counts: impl Fn(Address) -> bool) -> Option<bool> {
         let count = self.servers.iter().filter(|(server, _)| counts(*server)).count();
         node.members(node.last_executed() + 1).is_none().then_some(2 * count > self.servers.len())
     }

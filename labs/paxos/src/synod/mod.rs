@@ -4,6 +4,7 @@ mod acceptor;
 mod message;
 mod predicates;
 mod proposer;
+mod rules;
 
 use framework::testing::{System, SystemError};
 use framework::{Address, Node};
@@ -14,6 +15,7 @@ pub use predicates::{
     agreement, decided, decided_by_majority, has_accepted, has_decided, invariants, someone_decided, validity,
 };
 pub use proposer::Proposer;
+pub use rules::rules;
 
 /// The context of this part's handlers: they send messages and set timers through it.
 pub type Context = framework::Context<Message, Timer>;

@@ -9,6 +9,7 @@
 //! ```
 
 mod client;
+mod faulty;
 #[path = "../../../../tests/members.rs"]
 #[expect(dead_code, reason = "the suite has a `main` of its own")]
 mod members_suite;
@@ -26,9 +27,10 @@ use std::process::ExitCode;
 
 use designs::Case;
 
+use faulty::Mistake;
 use nulls::{Idle, Lone, Secretive};
 use one_value::{AsksOne, Hasty, Refusing, Silent, Telling};
-use server::{Eager, Forwarding, Insistent, Prompt, Stepwise};
+use server::{Eager, Forwarding, Headstrong, Insistent, Prompt, Reticent, Stepwise};
 
 fn main() -> ExitCode {
     designs::main(&[
@@ -49,6 +51,55 @@ fn main() -> ExitCode {
         // A group of one needs no replication.
         Case::worthless("lone::paxos", paxos_suite::part::<Lone>, 10),
         Case::worthless("secretive::paxos", paxos_suite::part::<Secretive>, 0),
+        Case::explained(
+            "same-numbers::synod",
+            || faulty::part(Mistake::SameNumbers),
+            "t05",
+            "under number 1, which already stands for",
+        ),
+        Case::explained(
+            "forgets-promises::synod",
+            || faulty::part(Mistake::ForgetsPromises),
+            "t05",
+            "after its promise for number",
+        ),
+        Case::explained(
+            "keeps-first-value::synod",
+            || faulty::part(Mistake::KeepsFirstValue),
+            "t07",
+            "but now holds",
+        ),
+        Case::explained(
+            "reports-nothing::synod",
+            || faulty::part(Mistake::ReportsNothing),
+            "t06",
+            "without a word of proposal",
+        ),
+        Case::explained(
+            "counts-promises-twice::synod",
+            || faulty::part(Mistake::CountsPromisesTwice),
+            "t06",
+            "before a majority had promised",
+        ),
+        Case::explained(
+            "ignores-reports::synod",
+            || faulty::part(Mistake::IgnoresReports),
+            "t06",
+            "is chosen under number",
+        ),
+        Case::explained(
+            "counts-acceptances-twice::synod",
+            || faulty::part(Mistake::CountsAcceptancesTwice),
+            "t05",
+            "but no majority has accepted one proposal",
+        ),
+        Case::explained("reticent::paxos", paxos_suite::part::<Reticent>, "t22", "answered phase 1 of"),
+        Case::explained(
+            "headstrong::paxos",
+            paxos_suite::part::<Headstrong>,
+            "t22",
+            "ended phase 1 and then proposed",
+        ),
         Case::table("docs/synod.md", synod_suite::part::<paxos::synod::Handout>),
         Case::worthless("idle::members", members_suite::part::<Idle>, 0),
         Case::worthless("lone::members", members_suite::part::<Lone>, 0),

@@ -34,6 +34,10 @@ pub(crate) struct Choices {
     keeps_ballot: bool,
     /// Every server starts phase 1 in `init`.
     starts_at_once: bool,
+    /// Wrong: a promise has only the commands that are known to be chosen.
+    hides_accepted: bool,
+    /// Wrong: a new leader looks only at its own log.
+    ignores_promises: bool,
 }
 
 type Command = AmoCommand<KvCommand>;
@@ -340,12 +344,14 @@ impl Server {
             }
             Message::Prepare(ballot, _) => {
                 if self.admits(ballot, from, out) {
-                    out.push((from, Message::Promise(ballot, self.saved.log.clone())));
+                    let mut log = self.saved.log.clone();
+                    log.retain(|_, entry| entry.chosen || !self.choices.hides_accepted);
+                    out.push((from, Message::Promise(ballot, log)));
                 }
             }
             Message::Promise(ballot, log) => {
                 if let (true, Mode::Asks(promises)) = (ballot == self.saved.ballot, &mut self.mode) {
-                    promises.insert(from, log);
+                    promises.insert(from, if self.choices.ignores_promises { Entries::new() } else { log });
                     self.lead_if_promised(out);
                 }
             }
@@ -536,6 +542,14 @@ macro_rules! design {
 design! {
     /// A leader sends chosen commands at once, and old leaders are refused.
     Prompt { tells_at_once, refuses }
+}
+design! {
+    /// Wrong: promises leave commands out.
+    Reticent { hides_accepted }
+}
+design! {
+    /// Wrong: the commands in promises do not count.
+    Headstrong { ignores_promises }
 }
 design! {
     /// One command after the other.
