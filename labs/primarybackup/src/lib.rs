@@ -12,6 +12,7 @@ pub mod predicates;
 mod rules;
 mod server;
 mod timer;
+mod transfers;
 mod view;
 mod view_server;
 

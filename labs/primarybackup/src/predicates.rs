@@ -98,7 +98,7 @@ pub fn finished_appends_are_kept<V: Node + InspectViewServer, S: Node + InspectS
 }
 
 /// The longest result of an append to each key, with its client; without keys that a client puts.
-fn longest_results(view: &View<'_>) -> BTreeMap<String, (String, Address)> {
+pub(crate) fn longest_results(view: &View<'_>) -> BTreeMap<String, (String, Address)> {
     let mut results: BTreeMap<String, (String, Address)> = BTreeMap::new();
     let mut put: BTreeSet<String> = BTreeSet::new();
     for worker in view.workers() {

@@ -42,6 +42,18 @@ fn main() -> ExitCode {
         // One server needs no backup, so it does everything that the tests of a single one require.
         Case::worthless("alone::primarybackup", store::part::<Alone>, 25),
         Case::worthless("local::primarybackup", store::part::<Local>, 0),
+        Case::explained(
+            "drops-state::primarybackup",
+            store::part::<DropsState>,
+            "t19",
+            "as the backup of view",
+        ),
+        Case::explained(
+            "loses-state::primarybackup",
+            store::part::<LosesState>,
+            "t26",
+            "in this step, and lost it in the crash",
+        ),
     ])
 }
 
@@ -93,6 +105,14 @@ design!(
 design!(
     /// One command at a time. Clients ask both servers; a server that is not primary, or is busy, refuses.
     Refuses: Fair, Refuses, Both
+);
+design!(
+    /// A new backup stays without the state.
+    DropsState: Fair, DropsState, Primary
+);
+design!(
+    /// A new backup loses the state if it crashes.
+    LosesState: Fair, LosesState, Primary
 );
 design!(
     /// No node does anything.

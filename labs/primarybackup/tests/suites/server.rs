@@ -16,6 +16,10 @@ pub(crate) enum Style {
     Numbers,
     /// As `Numbers`, but one at a time, executed only when the backup has it; refuses everything else.
     Refuses,
+    /// As `Numbers`, but a new backup confirms the state without taking it.
+    DropsState,
+    /// As `Numbers`, but a new backup does not save the state.
+    LosesState,
     /// Sends the backup nothing.
     Alone,
     /// Does nothing.
@@ -143,7 +147,9 @@ impl Server {
                 if view == self.view.number && !self.leads(own) =>
             {
                 if self.position.is_none_or(|known| position > known) {
-                    self.application = application;
+                    if self.style != Style::DropsState {
+                        self.application = application;
+                    }
                     self.position = Some(position);
                 }
                 out.push((from, Message::Have { view, position: self.position.unwrap_or_default() }));
@@ -179,9 +185,12 @@ impl Node for Server {
             return;
         }
         let mut out = Vec::new();
+        let is_lost = self.style == Style::LosesState && matches!(message, Message::State { .. });
         self.handle(ctx.address(), from, message, &mut out);
         // Everything is saved before anything is sent.
-        ctx.persist(self.clone());
+        if !is_lost {
+            ctx.persist(self.clone());
+        }
         for (to, message) in out {
             ctx.send(to, message);
         }
