@@ -2,7 +2,7 @@
 
 use clientserver::{AmoCommand, AmoResponse, Said, responses_linearizable};
 use framework::Address;
-use framework::testing::predicate::clients_done;
+use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System, Workload,
 };
@@ -99,6 +99,13 @@ impl Lab for ShardedStore {
         match options.own("careless") {
             Ok(false) => crate::predicates::guidance::<StoreServer>(options.servers.unwrap_or(1)),
             _ => Guidance::default(),
+        }
+    }
+
+    fn rules(&self, options: &LabOptions, _: &System) -> Vec<Rule> {
+        match options.own("careless") {
+            Ok(false) => crate::rules::<StoreServer>(),
+            _ => Vec::new(),
         }
     }
 

@@ -7,6 +7,7 @@
 //! ```
 
 mod client;
+mod faulty;
 #[path = "../../../../tests/shardedstore.rs"]
 #[expect(dead_code, reason = "the suite has a `main` of its own")]
 mod movement;
@@ -24,6 +25,7 @@ use framework::Address;
 use shardedstore::{Design, Handout, MasterServer, Operator};
 
 use crate::client::{Asker, Finds};
+use crate::faulty::Mistake;
 use crate::paxos::Paxos;
 use crate::server::{Server, Speaks};
 use crate::worthless::{Keeps, Own, Ownership};
@@ -44,6 +46,30 @@ fn main() -> ExitCode {
         Case::worthless("silent::transactions", transactions::part::<Silent>, 0),
         Case::worthless("local::shardedstore", movement::part::<Local>, 0),
         Case::worthless("local::transactions", transactions::part::<Local>, 0),
+        Case::explained(
+            "counts-again::shardedstore",
+            || faulty::part(Mistake::CountsAgain),
+            "t13",
+            "went back from configuration 1 to 0",
+        ),
+        Case::explained(
+            "keeps-shards::shardedstore",
+            || faulty::part(Mistake::KeepsShards),
+            "t11",
+            "server11 goes on serving shard",
+        ),
+        Case::explained(
+            "drops-data::shardedstore",
+            || faulty::part(Mistake::DropsData),
+            "t12",
+            "server21 began to serve shard",
+        ),
+        Case::explained(
+            "takes-any-reply::shardedstore",
+            || faulty::part(Mistake::TakesAnyReply),
+            "t10",
+            "a reply that was sent before that command",
+        ),
     ])
 }
 
