@@ -79,9 +79,18 @@ impl<'a, N: Node + Inspect> Overlap<'_, 'a, N> {
         self.path.after(number).node(server)
     }
 
-    /// Blames an earlier step if the path shows which one failed to keep lease and commit apart, and otherwise the commit.
+    /// Blames an earlier step if the path shows which one failed to keep lease and commit apart, and otherwise the last.
     fn blame(&self, number: usize) -> Breach {
         let Self { holder, lease, leader, term, commit, .. } = *self;
+        let late = || {
+            let what = format!(
+                "{holder} came to read alone after {leader} had committed in term {term}, in event {commit}"
+            );
+            Breach::at(number, what)
+        };
+        if lease > commit {
+            return late();
+        }
         let held = format!("while the lease that {holder} set in event {lease} held");
         let own = self.latest_wait(leader, commit).filter(|(set, _)| {
             self.at(*set, leader)
@@ -93,6 +102,9 @@ impl<'a, N: Node + Inspect> Overlap<'_, 'a, N> {
         });
         if let Some((at, what)) = cause {
             return Breach::at(at, format!("{what}, and {leader} committed in event {commit} {held}"));
+        }
+        if number > commit {
+            return late();
         }
         let wait = match self.latest_wait(leader, commit) {
             None => "it had set no wait".to_owned(),
