@@ -30,15 +30,30 @@ fn is_filled(server: &impl Inspect, slot: u64) -> bool {
     matches!(server.status(slot), SlotStatus::Accepted | SlotStatus::Chosen)
 }
 
-fn contains(value: &Value, part: &Value) -> bool {
-    value == part
+/// Whether a value or a part of it passes a test.
+fn any_part(value: &Value, test: &dyn Fn(&Value) -> bool) -> bool {
+    test(value)
         || match value {
-            Value::Some(inner) => contains(inner, part),
-            Value::List(items) | Value::Tuple(items) => items.iter().any(|item| contains(item, part)),
-            Value::Map(pairs) => pairs.iter().any(|(key, item)| contains(key, part) || contains(item, part)),
-            Value::Record { fields, .. } => fields.iter().any(|(_, item)| contains(item, part)),
+            Value::Some(inner) => any_part(inner, test),
+            Value::List(items) | Value::Tuple(items) => items.iter().any(|item| any_part(item, test)),
+            Value::Map(pairs) => pairs.iter().any(|(key, item)| any_part(key, test) || any_part(item, test)),
+            Value::Record { fields, .. } => fields.iter().any(|(_, item)| any_part(item, test)),
             _ => false,
         }
+}
+
+/// Whether a message may have the content of a server's slot. A no-op has no form of its own, so it is missed only in a map of slots.
+fn reports(message: &Value, server: &impl Inspect, slot: u64) -> bool {
+    if let Some(command) = server.command(slot).map(Value::of) {
+        return any_part(message, &|part| *part == command);
+    }
+    let has_key = |is: &dyn Fn(i128) -> bool| {
+        any_part(
+            message,
+            &|part| matches!(part, Value::Map(pairs) if pairs.iter().any(|(key, _)| matches!(key, Value::Int(key) if is(*key)))),
+        )
+    };
+    !has_key(&|_| true) || has_key(&|key| key == i128::from(slot))
 }
 
 impl<N: Node + Inspect> Group<N> {
@@ -124,10 +139,7 @@ impl<N: Node + Inspect> Group<N> {
             let answers = path.events_at(leader, elected).filter_map(|at| path.received(at));
             let mut parts =
                 answers.filter(|(_, sent)| sent == promised).map(|(message, _)| message.message.value());
-            *server == leader
-                || knowing
-                    .command(slot)
-                    .is_none_or(|it| parts.any(|message| contains(&message, &Value::of(it))))
+            *server == leader || parts.any(|message| reports(&message, knowing, slot))
         };
         if !holders.iter().any(is_reported) {
             let reason = format!(

@@ -119,7 +119,7 @@ fn promise_is_kept(step: &Step<'_, '_>) -> Option<Breach> {
 }
 
 fn acceptor_has_its_proposal(step: &Step<'_, '_>) -> Option<Breach> {
-    step.acknowledged()?;
+    step.path.after(step.number).is_up(step.node).then_some(())?;
     let Proposal { number, value } = step.own().max_by_key(|proposal| proposal.number)?;
     let has = step.value.unwrap_or("nothing");
     (step.value != Some(value)).then(|| {
@@ -148,9 +148,13 @@ fn promise_is_true(step: &Step<'_, '_>) -> Option<Breach> {
 }
 
 fn proposal_has_promises(step: &Step<'_, '_>) -> Option<Breach> {
-    // Nothing precedes the lowest number, and a chosen value may be proposed under any.
-    let proposal =
-        step.new.iter().find_map(proposal_of).filter(|it| it.number > 1 && step.value.is_none())?;
+    // The lowest number may do without phase 1, and a chosen value may be proposed under any.
+    let skips = !step.all.iter().any(|(_, sent)| matches!(sent, Message::Prepare { number: ..=1 }));
+    let proposal = step
+        .new
+        .iter()
+        .find_map(proposal_of)
+        .filter(|it| (it.number > 1 || !skips) && step.value.is_none())?;
     let received =
         step.path.events_at(step.node, step.number).filter_map(|at| Some(step.path.received(at)?.0));
     let promises = received.filter(|envelope| {
@@ -164,7 +168,8 @@ fn proposal_has_promises(step: &Step<'_, '_>) -> Option<Breach> {
 }
 
 fn chosen_value_stays(step: &Step<'_, '_>) -> Option<Breach> {
-    step.new.first()?;
+    // A broken promise may get an old value chosen, through no fault of a later proposer.
+    step.new.first().filter(|_| promise_is_kept(step).is_none())?;
     let (chosen, (proposer, later)) = step.chosen().find_map(|chosen| {
         Some((
             chosen,

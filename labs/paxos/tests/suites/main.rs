@@ -60,8 +60,8 @@ fn main() -> ExitCode {
         Case::explained(
             "forgets-promises::synod",
             || faulty::part(Mistake::ForgetsPromises),
-            "t05",
-            "after its promise for number",
+            "t08",
+            "acceptor2 accepted proposal 1 after its promise for number 2",
         ),
         Case::explained(
             "keeps-first-value::synod",
