@@ -6,7 +6,7 @@ use framework::{Application, Node};
 
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::predicates::views_follow_each_other;
-use crate::transfers::{backup_has_state, state_stays};
+use crate::transfers::{backup_has_state, backup_keeps_values, state_stays};
 
 /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
 pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule> {
@@ -21,6 +21,8 @@ pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule
             .about("reply backup forward"),
         Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>)
             .about("send: state transfer application started backup"),
+        Rule::new("a backup keeps its values", backup_keeps_values::<S>)
+            .about("application: state transfer started"),
         Rule::new("finished appends stay", state_stays::<V, S>)
             .about("application: state transfer save persist recover"),
     ]

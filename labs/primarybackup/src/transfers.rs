@@ -86,6 +86,39 @@ pub(crate) fn backup_has_state<V: Node + InspectViewServer, S: Node + InspectSer
     })
 }
 
+/// A value that a backup got in a view only grows, unless a client puts another, or a crash sets its primary back.
+pub(crate) fn backup_keeps_values<S: Node + InspectServer>(
+    path: &Execution<'_>,
+    number: usize,
+) -> Option<Breach> {
+    let server = path.received(number)?.0.to;
+    let view =
+        Some(path.after(number).node::<S>(server)?.view()).filter(|view| view.backup == Some(server))?;
+    let stored = |at: usize| framework::testing::encode(path.after(at).node::<S>(server)?.store()).ok();
+    if stored(number - 1) == stored(number) {
+        return None;
+    }
+    let in_view = |at: &usize| path.after(*at).node::<S>(server).is_some_and(|own| own.view() == view);
+    let entered = path.events_at(server, number).rev().take_while(in_view).last()?;
+    if (1..number)
+        .any(|at| matches!(path.event(at), Event::Crash { node, .. } if Some(*node) == view.primary))
+    {
+        return None;
+    }
+    let workers = path.after(number).workers();
+    let commands: Vec<KvCommand> =
+        workers.flat_map(|it| (0..it.sent_count()).filter_map(move |at| it.command(at))).collect();
+    commands.iter().find_map(|command| {
+        let (KvCommand::Put { key, .. } | KvCommand::Append { key, .. }) = command else { return None };
+        let [first, old, new] = [entered - 1, number - 1, number].map(|at| value::<S>(path, at, server, key));
+        let (first, old, new) = (first?, old?, new?);
+        let is_put = |other: &KvCommand| matches!(other, KvCommand::Put { key: of, value } if of == key && new.starts_with(value));
+        (old != first && !new.starts_with(&old) && !commands.iter().any(is_put)).then(|| {
+            Breach::at(number, format!("{server}, the backup of view {}, went back from `{old}` to `{new}` for `{key}`", view.number))
+        })
+    })
+}
+
 /// If a server of the current view lacks a finished append that it has had, blames the step that lost it or did not save it.
 pub(crate) fn state_stays<V: Node + InspectViewServer, S: Node + InspectServer>(
     path: &Execution<'_>,

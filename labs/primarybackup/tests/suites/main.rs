@@ -54,6 +54,12 @@ fn main() -> ExitCode {
             "t26",
             "in this step, and lost it in the crash",
         ),
+        Case::explained(
+            "takes-old-state::primarybackup",
+            store::part::<TakesOldState>,
+            "t19",
+            "went back from",
+        ),
     ])
 }
 
@@ -113,6 +119,10 @@ design!(
 design!(
     /// A new backup loses the state if it crashes.
     LosesState: Fair, LosesState, Primary
+);
+design!(
+    /// A state that arrives again sets a backup back.
+    TakesOldState: Fair, TakesOldState, Primary
 );
 design!(
     /// No node does anything.

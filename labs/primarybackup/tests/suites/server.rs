@@ -16,14 +16,16 @@ pub(crate) enum Style {
     Numbers,
     /// As `Numbers`, but one at a time, executed only when the backup has it; refuses everything else.
     Refuses,
-    /// As `Numbers`, but a new backup confirms the state without taking it.
-    DropsState,
-    /// As `Numbers`, but a new backup does not save the state.
-    LosesState,
     /// Sends the backup nothing.
     Alone,
     /// Does nothing.
     Silent,
+    /// As `Numbers`, but a new backup confirms the state without taking it.
+    DropsState,
+    /// As `Numbers`, but a new backup does not save the state.
+    LosesState,
+    /// As `Numbers`, but a backup takes every state that arrives.
+    TakesOldState,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -146,7 +148,7 @@ impl Server {
             Message::State { view, position, application }
                 if view == self.view.number && !self.leads(own) =>
             {
-                if self.position.is_none_or(|known| position > known) {
+                if self.position.is_none_or(|known| position > known) || self.style == Style::TakesOldState {
                     if self.style != Style::DropsState {
                         self.application = application;
                     }
