@@ -4,7 +4,7 @@
 
 use clientserver::{KvCommand, KvResponse};
 use framework::testing::predicate::{Breach, Execution, Rule};
-use framework::testing::{Event, View};
+use framework::testing::{Envelope, Event, View};
 use framework::{Address, Node};
 use shardgroup::{StoreCommand, StoreResponse};
 use shardmaster::{SHARDS, shard_of};
@@ -20,6 +20,7 @@ pub fn rules<S: Node + Inspect>() -> Vec<Rule> {
             .about("shards: configuration number"),
         Rule::new("a shard has its finished appends", shard_has_its_appends::<S>)
             .about("shards: install number"),
+        Rule::new("appends stay", appends_stay::<S>).about("shards: install number"),
         Rule::new("a reply answers its request", reply_is_fresh).about("sequence reply response"),
     ]
 }
@@ -97,9 +98,10 @@ fn operations(view: &View<'_>) -> Option<Vec<(KvCommand, Option<KvResponse>)>> {
     Some(all)
 }
 
-/// A server has the appends that were finished before its group began its configuration, if they are all the writes to their key.
+/// A shard that arrives has the appends that were finished before the group began its configuration, if they are all the writes to their key.
 fn shard_has_its_appends<S: Node + Inspect>(path: &Execution<'_>, number: usize) -> Option<Breach> {
     let (server, before, after) = change::<S>(path, number)?;
+    (1..=SHARDS).find(|shard| after.serves(*shard) && !before.serves(*shard))?;
     let group = group_of(path, server);
     let begins = |at: &usize| {
         let server = path.event(*at).node();
@@ -112,28 +114,42 @@ fn shard_has_its_appends<S: Node + Inspect>(path: &Execution<'_>, number: usize)
     let then = if is_current(path, number, server) { number } else { (1..=number).find(begins)? };
     let all = operations(path.after(number))?;
     operations(path.after(then))?.into_iter().find_map(|operation| {
-        let (KvCommand::Append { key, .. }, Some(KvResponse::AppendResult { value })) = operation else {
-            return None;
-        };
+        let (KvCommand::Append { key, .. }, Some(KvResponse::AppendResult { value })) = operation else { return None };
         let (shard, own) = (shard_of(&key, SHARDS), after.value(&key).unwrap_or_default());
-        let is_put = || {
-            all.iter()
-                .any(|(command, _)| matches!(command, KvCommand::Put { key: other, .. } if *other == key))
-        };
-        if !after.serves(shard) || own.starts_with(&value) || is_put() {
+        if !after.serves(shard) || before.serves(shard) || own.starts_with(&value) || is_put(&all, &key) {
             return None;
         }
-        let lack = format!("has `{own}` for `{key}`, although a client got `{value}` for an append");
-        if !before.serves(shard) {
-            let sender = path.received(number).filter(|(message, _)| !group.contains(&message.from));
-            let sender = sender.filter(|(message, sent)| path.after(*sent).node::<S>(message.from).is_some());
-            let breach = Breach::at(number, format!("{server} began to serve shard {shard}, but {lack}"));
-            return Some(breach.or_sender(sender.map_or(0, |(_, sent)| sent)));
-        }
-        // Otherwise the result may be what is wrong.
-        let had = before.value(&key).is_some_and(|old| old.starts_with(&value));
-        had.then(|| Breach::at(number, format!("{server} lost a value of shard {shard}: it {lack}")))
+        let is_other_group = |(message, sent): &(&Envelope, usize)| {
+            !group.contains(&message.from) && path.after(*sent).node::<S>(message.from).is_some()
+        };
+        let sender = path.received(number).filter(is_other_group).map_or(0, |(_, sent)| sent);
+        let reason = format!(
+            "{server} began to serve shard {shard} with `{own}` for `{key}`, although a client got `{value}` for an append"
+        );
+        Some(Breach::at(number, reason).or_sender(sender))
     })
+}
+
+fn appends_stay<S: Node + Inspect>(path: &Execution<'_>, number: usize) -> Option<Breach> {
+    let (server, before, after) = change::<S>(path, number)?;
+    let all = operations(path.after(number))?;
+    all.iter().find_map(|(command, _)| {
+        let KvCommand::Append { key, .. } = command else { return None };
+        let (shard, old, new) =
+            (shard_of(key, SHARDS), before.value(key)?, after.value(key).unwrap_or_default());
+        (before.serves(shard) && after.serves(shard) && !new.starts_with(&old) && !is_put(&all, key)).then(
+            || {
+                Breach::at(
+                    number,
+                    format!("{server} went back from `{old}` to `{new}` for `{key}`, in shard {shard}"),
+                )
+            },
+        )
+    })
+}
+
+fn is_put(operations: &[(KvCommand, Option<KvResponse>)], key: &str) -> bool {
+    operations.iter().any(|(command, _)| matches!(command, KvCommand::Put { key: other, .. } if other == key))
 }
 
 fn reply_is_fresh(path: &Execution<'_>, number: usize) -> Option<Breach> {

@@ -19,6 +19,8 @@ pub(crate) enum Mistake {
     CountsAgain,
     KeepsShards,
     DropsData,
+    /// A server shows only the last character of a value.
+    CutsValues,
     TakesAnyReply,
 }
 
@@ -101,7 +103,8 @@ impl Inspect for Server {
         self.server.serves(shard) || self.kept.contains(&shard)
     }
     fn value(&self, key: &str) -> Option<String> {
-        self.server.value(key)
+        let value = self.server.value(key)?;
+        Some(if has(Mistake::CutsValues) { value.chars().last().into_iter().collect() } else { value })
     }
 }
 

@@ -70,6 +70,12 @@ fn main() -> ExitCode {
             "t10",
             "a reply that was sent before that command",
         ),
+        Case::explained(
+            "cuts-values::shardedstore",
+            || faulty::part(Mistake::CutsValues),
+            "t12",
+            "went back from `",
+        ),
     ])
 }
 
