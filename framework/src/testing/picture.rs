@@ -1,0 +1,137 @@
+//! A picture of a system: a small table with a row for each node, which failures and the viewer show.
+
+use std::fmt::{self, Display};
+use std::sync::Arc;
+
+use crate::Data;
+use crate::model::AnyNode;
+
+type Draw = dyn Fn(&dyn AnyNode) -> Option<Row> + Send + Sync;
+
+/// Says how to show the nodes of a system side by side. It is only used while a trace is recorded, and decides no verdict.
+///
+/// ```
+/// use framework::testing::picture::{Cell, Picture, Row};
+///
+/// # #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+/// struct Replica {
+///     epoch: u64,
+///     log: Vec<u64>,
+/// }
+///
+/// let picture = Picture::of(|replica: &Replica| {
+///     let cells = (1..).zip(&replica.log).map(|(index, epoch)| Cell::at(index, epoch).hue(*epoch));
+///     Row::new().text("epoch", replica.epoch).cells("log", cells)
+/// });
+/// ```
+#[derive(Clone)]
+pub struct Picture {
+    draw: Arc<Draw>,
+    legend: &'static str,
+}
+
+impl Picture {
+    /// Shows the nodes of one type.
+    pub fn of<N: Data>(row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
+        Self { draw: Arc::new(move |node| node.as_any().downcast_ref().map(&row)), legend: "" }
+    }
+
+    /// Also shows the nodes of another type. Columns with the same name are shared.
+    #[must_use]
+    pub fn and<N: Data>(self, row: impl Fn(&N) -> Row + Send + Sync + 'static) -> Self {
+        let (first, second) = (self.draw, Self::of(row).draw);
+        Self { draw: Arc::new(move |node| first(node).or_else(|| second(node))), ..self }
+    }
+
+    /// Says in a few words what the cells mean.
+    #[must_use]
+    pub fn with_legend(self, legend: &'static str) -> Self {
+        Self { legend, ..self }
+    }
+
+    /// The words of [`with_legend`](Self::with_legend).
+    pub fn legend(&self) -> &'static str {
+        self.legend
+    }
+
+    /// The row of a node; `None` if the picture does not show its type.
+    pub fn row(&self, node: &dyn AnyNode) -> Option<Row> {
+        (self.draw)(node)
+    }
+}
+
+impl fmt::Debug for Picture {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Picture").finish_non_exhaustive()
+    }
+}
+
+/// The columns that a picture shows of one node. A column that is empty in every row is left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Row {
+    columns: Vec<(&'static str, String, Vec<Cell>)>,
+}
+
+impl Row {
+    /// The number of cells that a column keeps: its last ones.
+    pub const CELLS_MAX: usize = 16;
+
+    /// A row without columns.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Adds a column with a short text.
+    #[must_use]
+    pub fn text(mut self, column: &'static str, text: impl Display) -> Self {
+        self.columns.push((column, text.to_string(), Vec::new()));
+        self
+    }
+
+    /// Adds a column of numbered cells in ascending order, such as a log. Cells with the same number are drawn one below the other.
+    #[must_use]
+    pub fn cells(mut self, column: &'static str, cells: impl IntoIterator<Item = Cell>) -> Self {
+        let mut cells = Vec::from_iter(cells);
+        cells.drain(..cells.len().saturating_sub(Self::CELLS_MAX));
+        self.columns.push((column, String::new(), cells));
+        self
+    }
+
+    /// The name, the text and the cells of each column.
+    pub fn columns(&self) -> impl Iterator<Item = (&'static str, &str, &[Cell])> {
+        self.columns.iter().map(|(name, text, cells)| (*name, text.as_str(), cells.as_slice()))
+    }
+}
+
+/// A cell of a [`Row`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Cell {
+    /// Its place in the column, such as the index of an entry.
+    pub number: u64,
+    /// A few characters.
+    pub text: String,
+    /// Cells with equal hues have the same colour. The text must say the same, for readers without colours.
+    pub hue: Option<u64>,
+    /// Whether a tick follows it.
+    pub is_ticked: bool,
+}
+
+impl Cell {
+    /// A cell without colour and tick.
+    pub fn at(number: u64, text: impl Display) -> Self {
+        Self { number, text: text.to_string(), hue: None, is_ticked: false }
+    }
+
+    /// Gives it a colour.
+    #[must_use]
+    pub fn hue(self, hue: u64) -> Self {
+        Self { hue: Some(hue), ..self }
+    }
+
+    /// Adds a tick if the condition holds.
+    #[must_use]
+    pub fn ticked(self, is_ticked: bool) -> Self {
+        Self { is_ticked, ..self }
+    }
+}
