@@ -5,9 +5,10 @@
 use std::path::Path;
 
 use framework::Drift;
+use framework::testing::picture::{Cell, Row};
 
 use crate::TraceFile;
-use crate::file::{Clocks, Span};
+use crate::file::{Clocks, Column, Earlier, Pictures, Span, Start, WrongStep};
 
 /// The sample with this name.
 ///
@@ -41,6 +42,34 @@ pub fn timed() -> TraceFile {
     let wait = Span { set: 1, ended: Some(5), ..span(1, "Promise", 1_005_000_000) };
     let (mut file, times) = (violated(), vec![0, 0, 0, 0, 0, 1_000_000_000]);
     file.set_clocks(Some(&Clocks::new(Drift::percent(1), Drift::ppm(5_000), times, vec![lease, wait])));
+    file
+}
+
+/// The trace of [`violated`] with all that explains a failure: a picture, and a wrong step in an earlier stage whose effects are recorded.
+pub fn explained() -> TraceFile {
+    let mut file = violated();
+    let model = crate::Model::new(file.clone());
+    // The log of a node has an entry for each of its steps.
+    let row = |node: usize, step: usize| {
+        let own = Vec::from_iter(model.steps_of(node).iter().filter(|own| **own <= step));
+        let cells = (1..).zip(&own).map(|(index, step)| Cell::at(index, step).hue(index).ticked(index == 1));
+        Column::all_of(&Row::new().text("steps", own.len()).cells("log", cells))
+    };
+    let pictures = |first: usize, last: usize| Pictures {
+        legend: "[2] step 2".to_owned(),
+        start: (0..model.nodes()).map(|node| row(node, first)).collect(),
+        steps: (first + 1..=last).filter_map(|step| Some(row(model.acting(step)?, step))).collect(),
+    };
+    let steps: Vec<_> = file.steps.drain(..3).collect();
+    let sent = file.start.network.iter().chain(steps.iter().flat_map(|step| &step.sent));
+    let nodes = (0..model.nodes()).map(|node| model.state(node, 3).clone()).collect();
+    let start =
+        Start { nodes, network: sent.copied().collect(), truth: steps[2].truth.clone(), ..Start::default() };
+    let initial = std::mem::replace(&mut file.start, start);
+    file.history = steps.iter().map(|step| step.event.clone()).collect();
+    file.set_earlier(Some(&Earlier::new(initial, steps, Some(&pictures(0, 3)))));
+    file.set_pictures(Some(&pictures(3, model.len())));
+    file.set_wrong_step(Some(&WrongStep::new(3, "one writer", "server1 took the text of a second client")));
     file
 }
 

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::TraceFile;
 
 const CLOCKS: &str = "clocks";
-/// The largest size of `clocks` in bytes. With `code`, it stays below the limit that readers have for all unknown fields.
-const CLOCKS_MAX: usize = 320 << 10;
+/// The largest size of `clocks` in bytes. With the other optional fields, it stays below the limit that readers have for all unknown fields.
+const CLOCKS_MAX: usize = 192 << 10;
 
 /// A timing of a trace. Events are numbered from 1, those of the history first; 0 is the instant of all `init`s.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,14 +92,7 @@ impl TraceFile {
 
     /// Replaces the [times](Self::clocks).
     pub fn set_clocks(&mut self, clocks: Option<&Clocks>) {
-        // Indented, as the JSON export writes it.
-        match clocks
-            .map(|clocks| serde_json::json!(clocks))
-            .filter(|json| format!("{json:#}").len() <= CLOCKS_MAX)
-        {
-            Some(json) => self.unknown.insert(CLOCKS.to_owned(), json),
-            None => self.unknown.remove(CLOCKS),
-        };
+        self.set_optional(CLOCKS, clocks, CLOCKS_MAX);
     }
 }
 

@@ -16,7 +16,7 @@ const LINKS: &str = "links";
 const WRONG: &str = "wrong";
 const CODE: &str = "code";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
-const CODE_MAX: usize = 640 << 10;
+const CODE_MAX: usize = 352 << 10;
 /// The largest number of locations of one event.
 const SITES_MAX: usize = 100;
 
@@ -213,6 +213,14 @@ impl TraceFile {
         self.unknown.insert(WRONG.to_owned(), serde_json::json!(wrong));
     }
 
+    /// Removes the first wrong step and the ranking of lines, which give the answer to an exercise away.
+    pub fn forget_diagnosis(&mut self) {
+        self.unknown.remove(WRONG);
+        let unranked =
+            |sites: &Sites| sites.iter().filter(|site| site.kind != SiteKind::Suspect).cloned().collect();
+        self.set_sites(&self.sites().iter().map(unranked).collect::<Vec<_>>());
+    }
+
     /// The source locations of each event of the history, then of each step.
     pub fn sites(&self) -> Vec<Sites> {
         let code = self.unknown.get(CODE).and_then(|code| Code::deserialize(code).ok()).unwrap_or_default();
@@ -231,12 +239,14 @@ impl TraceFile {
                 code.sites.len() - 1
             }));
         }
-        let json = serde_json::json!(code);
-        // Indented, as the JSON export writes it.
-        if events.iter().all(|sites| sites.is_empty()) || format!("{json:#}").len() > CODE_MAX {
-            self.unknown.remove(CODE);
-        } else {
-            self.unknown.insert(CODE.to_owned(), json);
-        }
+        self.set_optional(CODE, events.iter().any(|sites| !sites.is_empty()).then_some(code), CODE_MAX);
+    }
+
+    /// Replaces an optional field. It is removed if it has more than `max` bytes.
+    pub(super) fn set_optional(&mut self, name: &str, value: Option<impl Serialize>, max: usize) {
+        match value.map(|value| serde_json::json!(value)).filter(|json| json.to_string().len() <= max) {
+            Some(json) => self.unknown.insert(name.to_owned(), json),
+            None => self.unknown.remove(name),
+        };
     }
 }

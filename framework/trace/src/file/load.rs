@@ -9,12 +9,14 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::{FORMAT, Happening, MessageId, NodeState, Timer, TraceFile, Truth, VERSION};
+use super::{
+    FORMAT, Happening, Mark, MessageId, NodeState, Note, Start, Step, Timer, TraceFile, Truth, VERSION,
+};
 use crate::values::{ValueId, ValuesError};
 
 /// The size of the largest file that is read, in bytes.
 const SIZE_MAX: u64 = 32 << 20;
-/// The largest size of the unknown fields of a file, in bytes.
+/// The largest size of the unknown fields of a file, in bytes without white space. The limits of the optional fields add up to less.
 const UNKNOWN_MAX: usize = 1 << 20;
 /// The known fields of a file.
 const KNOWN: [&str; 17] = [
@@ -102,7 +104,7 @@ struct Header {
 
 /// A problem inside a file.
 #[derive(Debug, thiserror::Error)]
-enum Inconsistent {
+pub(super) enum Inconsistent {
     #[error(transparent)]
     Values(#[from] ValuesError),
     #[error("it refers to value {0}, but has {1} values")]
@@ -214,26 +216,33 @@ impl TraceFile {
         if let Some((count, what, max)) = counts.into_iter().find(|(count, _, max)| count > max) {
             return Err(Inconsistent::TooMany(count, what, max));
         }
-        if self.start.nodes.len() != self.nodes.len() {
-            return Err(Inconsistent::Nodes(self.nodes.len(), self.start.nodes.len()));
-        }
-        for message in &self.messages {
-            self.check_value(message.value)?;
-        }
-        self.start.nodes.iter().try_for_each(|state| self.check_state(state))?;
-        let at_start = self.start.network.iter().chain(&self.start.lost);
-        at_start.copied().try_for_each(|id| self.check_message(id))?;
+        self.messages.iter().try_for_each(|message| self.check_value(message.value))?;
         self.history.iter().try_for_each(|event| self.check_event(event))?;
-        for step in &self.steps {
+        self.check_path(&self.start, &self.steps, &self.notes, &self.marks)
+    }
+
+    /// Checks the references of some steps, of their start, and of what people added to them.
+    pub(super) fn check_path(
+        &self,
+        start: &Start,
+        steps: &[Step],
+        notes: &[Note],
+        marks: &[Mark],
+    ) -> Result<(), Inconsistent> {
+        if start.nodes.len() != self.nodes.len() {
+            return Err(Inconsistent::Nodes(self.nodes.len(), start.nodes.len()));
+        }
+        start.nodes.iter().try_for_each(|state| self.check_state(state))?;
+        start.network.iter().chain(&start.lost).try_for_each(|id| self.check_message(*id))?;
+        for step in steps {
             self.check_event(&step.event)?;
             step.after.iter().try_for_each(|state| self.check_state(state))?;
             step.sent.iter().chain(&step.lost).try_for_each(|id| self.check_message(*id))?;
             self.check_truth(&step.truth)?;
         }
-        self.check_truth(&self.start.truth)?;
-        let steps = self.notes.iter().map(|note| note.step).chain(self.marks.iter().map(|mark| mark.step));
-        match steps.max() {
-            Some(step) if step > self.steps.len() => Err(Inconsistent::Step(step, self.steps.len())),
+        self.check_truth(&start.truth)?;
+        match notes.iter().map(|note| note.step).chain(marks.iter().map(|mark| mark.step)).max() {
+            Some(step) if step > steps.len() => Err(Inconsistent::Step(step, steps.len())),
             _ => Ok(()),
         }
     }
@@ -296,7 +305,8 @@ fn unknown(json: &[u8]) -> Result<BTreeMap<String, serde_json::Value>, String> {
     let mut fields: BTreeMap<String, &RawValue> =
         serde_json::from_slice(json).map_err(|error| error.to_string())?;
     fields.retain(|name, _| !KNOWN.contains(&name.as_str()));
-    let bytes: usize = fields.iter().map(|(name, value)| name.len() + value.get().len()).sum();
+    let size = |value: &RawValue| value.get().bytes().filter(|byte| !byte.is_ascii_whitespace()).count();
+    let bytes: usize = fields.iter().map(|(name, value)| name.len() + size(value)).sum();
     if bytes > UNKNOWN_MAX {
         return Err(format!(
             "it has {bytes} bytes of fields that this program does not know; at most {UNKNOWN_MAX} are read"
@@ -392,7 +402,8 @@ mod tests {
         let mut has: Vec<&str> =
             schema["properties"].as_object().unwrap().keys().map(String::as_str).collect();
         has.sort_unstable();
-        let mut known = [&KNOWN[..], &["clocks", "code", "links", "test", "wrong"]].concat();
+        let mut known =
+            [&KNOWN[..], &["clocks", "picture", "earlier", "code", "links", "test", "wrong"]].concat();
         known.sort_unstable();
         assert_eq!(known, has);
     }

@@ -8,11 +8,15 @@
 //! | 1 | nodes, messages, timers, durable state, the finding |
 //! | 2 | predicates and their truth in every state, crashes and restarts, what handlers logged, notes and bookmarks |
 //!
+//! The optional fields `test`, `links`, `wrong`, `code`, `clocks`, `picture` and `earlier` need no new version.
+//!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
 mod clocks;
+mod earlier;
 mod extensions;
 mod load;
+mod picture;
 #[cfg(test)]
 mod schema;
 
@@ -25,9 +29,11 @@ use serde::{Deserialize, Serialize};
 use crate::values::{ValueId, Values};
 
 pub use clocks::{Clocks, Span};
+pub use earlier::Earlier;
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep};
 pub use load::TraceFileError;
 pub(crate) use load::embedded;
+pub use picture::{Cell, Column, Pictures, Row};
 
 /// The value of [`TraceFile::format`].
 const FORMAT: &str = "dstrace";

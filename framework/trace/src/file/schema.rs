@@ -12,6 +12,8 @@ fn the_schema_is_current() {
     let code = generator.subschema_for::<super::extensions::Code>();
     let wrong = generator.subschema_for::<Option<super::WrongStep>>();
     let clocks = generator.subschema_for::<super::Clocks>();
+    let picture = generator.subschema_for::<super::picture::StoredPictures>();
+    let earlier = generator.subschema_for::<super::Earlier>();
     let mut schema = generator.into_root_schema_for::<TraceFile>();
     let properties = schema.get_mut("properties").unwrap();
     properties["test"] = test.into();
@@ -20,6 +22,8 @@ fn the_schema_is_current() {
     properties["wrong"] = wrong.into();
     properties["code"] = code.into();
     properties["clocks"] = clocks.into();
+    properties["picture"] = picture.into();
+    properties["earlier"] = earlier.into();
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {
         fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/file/schema.json"), &schema).unwrap();

@@ -48,9 +48,14 @@ pub struct Span {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Line {
     spans: Vec<Span>,
+    /// The hue of each span.
+    hues: Vec<Option<usize>>,
 }
 
 impl Line {
+    /// The number of colours for the cells of a picture.
+    pub const HUES: usize = 5;
+
     /// An empty line.
     pub fn new() -> Self {
         Self::default()
@@ -75,20 +80,32 @@ impl Line {
 
     /// Adds a part.
     pub fn push(&mut self, role: Role, text: impl AsRef<str>) {
-        let text = harmless(text.as_ref());
+        self.add(role, None, text.as_ref());
+    }
+
+    /// Adds a cell of a picture. Equal hues get the same colour.
+    pub(crate) fn push_hued(&mut self, role: Role, hue: Option<u64>, text: impl AsRef<str>) {
+        self.add(role, hue.and_then(|hue| usize::try_from(hue % Self::HUES as u64).ok()), text.as_ref());
+    }
+
+    fn add(&mut self, role: Role, hue: Option<usize>, text: &str) {
+        let text = harmless(text);
         if text.is_empty() {
             return;
         }
         match self.spans.last_mut() {
-            Some(last) if last.role == role => last.text.push_str(&text),
-            _ => self.spans.push(Span { text, role }),
+            Some(last) if last.role == role && self.hues.last() == Some(&hue) => last.text.push_str(&text),
+            _ => {
+                self.spans.push(Span { text, role });
+                self.hues.push(hue);
+            }
         }
     }
 
     /// Adds all parts of another line.
     pub fn append(&mut self, other: Self) {
-        for span in other.spans {
-            self.push(span.role, span.text);
+        for (span, hue) in other.spans.into_iter().zip(other.hues) {
+            self.add(span.role, hue, &span.text);
         }
     }
 
@@ -108,6 +125,11 @@ impl Line {
     /// The parts.
     pub fn spans(&self) -> &[Span] {
         &self.spans
+    }
+
+    /// The parts, each with its hue below [`HUES`](Self::HUES) if it is a cell of a picture.
+    pub fn hued(&self) -> impl Iterator<Item = (&Span, Option<usize>)> {
+        self.spans.iter().zip(self.hues.iter().copied())
     }
 
     /// Whether the line is empty.
@@ -135,7 +157,7 @@ impl Line {
         let room = width.saturating_sub(more.width());
         let (mut cut, mut used) = (Self::new(), 0);
         let mut role = Role::Plain;
-        'cut: for span in &self.spans {
+        'cut: for (span, hue) in self.hued() {
             role = span.role;
             for c in span.text.chars() {
                 let wide = c.width().unwrap_or_default();
@@ -143,7 +165,7 @@ impl Line {
                     break 'cut;
                 }
                 used += wide;
-                cut.push(role, c.encode_utf8(&mut [0; 4]));
+                cut.add(role, hue, c.encode_utf8(&mut [0; 4]));
             }
         }
         if more.width() <= width {
@@ -161,6 +183,7 @@ impl Line {
                 break;
             }
             self.spans.pop();
+            self.hues.pop();
         }
         self
     }
@@ -174,6 +197,26 @@ impl Line {
     /// The text without roles.
     pub fn text(&self) -> String {
         self.spans.iter().map(|span| span.text.as_str()).collect()
+    }
+
+    /// The text with the escape sequences for a terminal's own colours.
+    pub fn coloured(&self) -> String {
+        const CELLS: [&str; Line::HUES] = ["30;47", "30;46", "30;42", "30;43", "30;45"];
+        let part = |(span, hue): (&Span, Option<usize>)| {
+            let style = match (hue, span.role) {
+                (Some(hue), _) => CELLS[hue],
+                (None, Role::Dim) => "2",
+                (None, Role::Strong) => "1",
+                (None, Role::Node) => "1;34",
+                (None, Role::Added | Role::Good) => "32",
+                (None, Role::Removed) => "31",
+                (None, Role::Changed) => "1;33",
+                (None, Role::Bad) => "1;31",
+                (None, _) => return span.text.clone(),
+            };
+            format!("\x1b[{style}m{}\x1b[0m", span.text)
+        };
+        self.hued().map(part).collect()
     }
 }
 

@@ -13,6 +13,7 @@
 //! | why a predicate is false | [`why::Why`] |
 //! | where to look for the bug | [`Model::culprit`] |
 //! | the times of steps, and their leases and waits | [`Model::time`], [`Model::spans`] |
+//! | the nodes side by side | [`Model::picture`] |
 //! | a drawing | [`spacetime`] |
 //!
 //! Steps are numbered from 1 within a trace; step 0 is its start. People see [`Model::number`]s, which also count the events of
@@ -30,9 +31,11 @@ mod flights;
 pub mod label;
 pub mod line;
 pub mod pending;
+pub mod picture;
 pub mod predicates;
 pub mod spacetime;
 pub mod tree;
+mod whole;
 pub mod why;
 
 use std::collections::BTreeSet;
@@ -43,7 +46,8 @@ use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
 use crate::file::{
-    Clocks, Happening, Mark, Message, MessageId, NodeState, Note, Site, Sites, Step, TraceFile, View,
+    Clocks, Happening, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites, Step, TraceFile,
+    View,
 };
 use crate::values::Values;
 
@@ -74,6 +78,10 @@ pub struct Model {
     /// For each step the steps that set the timers which are pending after it.
     timers_set: OnceLock<Vec<Vec<usize>>>,
     clocks: OnceLock<Option<Clocks>>,
+    pictures: OnceLock<Option<Pictures>>,
+    changing: OnceLock<picture::Changing>,
+    /// The model of the last stage, if this one is [whole](Self::whole).
+    staged: Option<Box<Self>>,
 }
 
 impl Model {
@@ -117,7 +125,7 @@ impl Model {
         let predicates = predicates::rows(&file);
         let first_violation =
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
-        let (sites, timers_set, clocks) = Default::default();
+        let (sites, timers_set, clocks, pictures, changing) = Default::default();
         Self {
             flights: Flights::of(&file),
             file,
@@ -134,6 +142,9 @@ impl Model {
             sites,
             timers_set,
             clocks,
+            pictures,
+            changing,
+            staged: None,
         }
     }
 

@@ -92,7 +92,7 @@ fn is_choosing(model: &Model, node: usize, step: usize) -> Option<String> {
 fn blocked(model: &Model, id: MessageId, node: usize, step: usize) -> Option<String> {
     let message = model.message(id);
     let is_off = |(from, to): &(String, String)| *from == message.from && *to == message.to;
-    if model.file().network.links_off.iter().any(is_off) {
+    if step >= model.stage_start() && model.file().network.links_off.iter().any(is_off) {
         return Some(format!("the search let no message from {} to {} through", message.from, message.to));
     }
     is_down(model, node, step).or_else(|| is_choosing(model, node, step))
@@ -105,7 +105,8 @@ fn is_down(model: &Model, node: usize, step: usize) -> Option<String> {
 /// The pending timers of a node after a step, in the order in which they were set.
 pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> {
     let all = model.timers_with_steps(node, step);
-    let off = model.file().network.timers_off.iter().any(|address| address == model.address(node));
+    let off = model.file().network.timers_off.iter().any(|address| address == model.address(node))
+        && step >= model.stage_start();
     let blockers = blockers(all.iter().map(|(timer, _)| {
         timer.timed().map_or((timer.min_ns.into(), timer.max_ns.into()), |length| length.order())
     }));

@@ -191,6 +191,7 @@ impl<'a> Diagram<'a> {
     fn label(&self, step: usize, max: usize) -> String {
         let text = match self.model.step(step) {
             None => "start".to_owned(),
+            Some(_) if self.layout.ascii => self.model.label(step, max).replace('…', ">"),
             Some(_) => self.model.label(step, max),
         };
         match self.model.acting(step) {

@@ -1,0 +1,115 @@
+//! The picture of the system at a step: a table with a row for each node. The rows are those that the lab or the model supplied, or else
+//! the fields that change in the trace.
+
+mod fields;
+mod table;
+#[cfg(test)]
+mod tests;
+
+use super::Model;
+use super::line::Line;
+use crate::file::{Pictures, Row};
+use table::Entry;
+
+pub(super) use fields::Changing;
+
+/// The room for a picture.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Room {
+    /// The number of columns.
+    pub width: usize,
+    /// The largest number of nodes. The one that acts is always among them.
+    pub nodes: usize,
+}
+
+impl Model {
+    /// The nodes after a step. What the step changed has a star.
+    pub fn picture(&self, step: usize, room: Room) -> Vec<Line> {
+        let entry = |node: usize| Entry {
+            before: (self.acting(step) == Some(node)).then(|| self.row(node, step - 1)).flatten(),
+            ..self.entry(node, step, step)
+        };
+        let caption = match self.number(step) {
+            0 => "at the start".to_owned(),
+            number => format!("after event {number}"),
+        };
+        self.tables(&caption, step, room, &|node| vec![entry(node)])
+    }
+
+    /// The nodes before a step, and below the one that acts, its row afterwards if that differs.
+    pub fn picture_before(&self, step: usize, room: Room) -> Vec<Line> {
+        let Some(before) = step.checked_sub(1) else { return self.picture(step, room) };
+        let entries = |node: usize| {
+            let old = self.entry(node, before, step);
+            let new = self.row(node, step);
+            let after = (new != old.row).then(|| Entry {
+                label: "  afterwards".to_owned(),
+                acts: false,
+                before: old.row.clone(),
+                row: new,
+            });
+            [old].into_iter().chain(after).collect()
+        };
+        self.tables(&format!("before event {}", self.number(step)), step, room, &entries)
+    }
+
+    fn entry(&self, node: usize, after: usize, step: usize) -> Entry {
+        let (label, acts) = (self.address(node).to_owned(), self.acting(step) == Some(node));
+        Entry { label, acts, row: self.row(node, after), before: None }
+    }
+
+    /// One table for supplied rows, or one for each type of node.
+    fn tables(
+        &self,
+        caption: &str,
+        step: usize,
+        room: Room,
+        entries: &dyn Fn(usize) -> Vec<Entry>,
+    ) -> Vec<Line> {
+        let is_shown = |node: &usize| match self.pictures() {
+            Some(pictures) => !pictures.start[*node].is_empty(),
+            None => !self.changing().paths(self.type_name(*node)).is_empty(),
+        };
+        let mut nodes: Vec<usize> = self.lanes().iter().copied().filter(is_shown).collect();
+        let hidden = nodes.len().saturating_sub(room.nodes.max(1));
+        let mut others =
+            room.nodes.max(1) - usize::from(nodes.iter().any(|node| self.acting(step) == Some(*node)));
+        nodes.retain(|node| {
+            self.acting(step) == Some(*node) || others.checked_sub(1).map(|left| others = left).is_some()
+        });
+        let mut groups: Vec<(&str, Vec<Entry>)> = Vec::new();
+        for node in nodes {
+            let kind = if self.pictures().is_some() { "" } else { self.type_name(node) };
+            match groups.iter_mut().find(|(known, _)| *known == kind) {
+                Some((_, group)) => group.extend(entries(node)),
+                None => groups.push((kind, entries(node))),
+            }
+        }
+        let groups: Vec<Vec<Entry>> = groups.into_iter().map(|(_, group)| group).collect();
+        let legend = self.pictures().map_or("", |pictures| &pictures.legend);
+        table::lines(caption, &groups, (legend, hidden), room.width)
+    }
+
+    /// The supplied rows, unless they show no node.
+    fn pictures(&self) -> Option<&Pictures> {
+        let pictures = self.pictures.get_or_init(|| self.file.pictures()).as_ref();
+        pictures.filter(|pictures| pictures.start.iter().any(|row| !row.is_empty()))
+    }
+
+    /// The row of a node after a step; `None` if the node is down.
+    fn row(&self, node: usize, step: usize) -> Option<Row> {
+        if !self.state(node, step).up {
+            return None;
+        }
+        let Some(pictures) = self.pictures() else { return Some(self.changing().row(self, node, step)) };
+        let known = &self.states_of[node];
+        Some(match known[..known.partition_point(|own| *own <= step)].last() {
+            Some(own) => pictures.steps[own - 1].clone(),
+            None => pictures.start[node].clone(),
+        })
+    }
+
+    fn changing(&self) -> &Changing {
+        self.changing.get_or_init(|| Changing::of(self))
+    }
+}

@@ -1,0 +1,80 @@
+//! Tests of the picture.
+
+use framework::testing::picture::{Cell, Row};
+
+use super::*;
+use crate::file::Column;
+use crate::{TraceFile, sample};
+
+const ROOM: Room = Room { width: 80, nodes: 9 };
+
+fn text(lines: &[Line]) -> String {
+    lines.iter().map(Line::text).collect::<Vec<_>>().join("\n")
+}
+
+/// The trace of a violation in which every node has this row from the start.
+fn with_rows(row: impl Fn(u64) -> Row) -> TraceFile {
+    let mut file = sample::violated();
+    let start: Vec<_> = (1..=3).map(|node| Column::all_of(&row(node))).collect();
+    let steps = file.events().map(|event| start[file.node(file.node_of(event)).unwrap()].clone()).collect();
+    file.set_pictures(Some(&Pictures { legend: String::new(), start, steps }));
+    file
+}
+
+#[test]
+fn a_change_is_marked_without_colours() {
+    let model = Model::whole(sample::explained());
+    insta::assert_snapshot!(
+        [text(&model.picture(3, ROOM)), text(&model.picture_before(3, ROOM))].join("\n\n")
+    );
+}
+
+#[test]
+fn cells_line_up_by_number_and_the_last_ones_are_kept() {
+    let log = |node: u64| (node..=10 * node).map(|index| Cell::at(index, index / 8).hue(index / 8));
+    let model = Model::new(with_rows(|node| Row::new().text("empty", "").cells("log", log(node))));
+    let lines = model.picture(0, Room { width: 72, ..ROOM });
+    insta::assert_snapshot!(text(&lines));
+    let hues = lines.iter().flat_map(Line::hued).filter_map(|(span, hue)| Some((span.text.as_str(), hue?)));
+    assert_eq!(std::collections::BTreeSet::from_iter(hues), [("[2]", 2), ("[3]", 3)].into());
+}
+
+#[test]
+fn without_a_picture_the_fields_that_change_are_shown() {
+    let model = Model::new(sample::demo());
+    insta::assert_snapshot!(text(&model.picture(model.len(), Room { width: 100, ..ROOM })));
+}
+
+#[test]
+fn a_node_that_is_down_has_no_values() {
+    let model = Model::new(sample::crashed());
+    let crash = (1..=model.len()).find(|step| !model.state(0, *step).up).unwrap();
+    let shown = text(&model.picture(crash, ROOM));
+    assert!(shown.lines().any(|line| line.split_whitespace().eq([">", "server1", "down"])), "{shown}");
+}
+
+#[test]
+fn it_fits_any_room_and_has_the_node_that_acts() {
+    for file in [sample::explained(), sample::demo(), sample::double_vote()] {
+        let model = Model::whole(file);
+        for (width, nodes, step) in (0..90).map(|width| (width, width % 3, width % (model.len() + 1))) {
+            let lines = model.picture_before(step, Room { width, nodes });
+            assert!(lines.iter().all(|line| line.width() <= width), "{}", text(&lines));
+            let acts = |lines: &[Line]| lines.iter().any(|line| line.text().starts_with("> "));
+            assert!(width < 20 || acts(&lines) == acts(&model.picture(step, ROOM)), "{}", text(&lines));
+        }
+    }
+}
+
+#[test]
+fn a_malformed_picture_counts_as_missing_and_a_short_one_is_filled() {
+    let (plain, mut file) = (Model::new(sample::violated()), sample::violated());
+    file.unknown.insert("picture".to_owned(), serde_json::json!({ "rows": 7 }));
+    assert_eq!(Model::new(file.clone()).picture(2, ROOM), plain.picture(2, ROOM));
+    let rows = serde_json::json!([[{ "name": "a\u{1b}", "text": "b\n" }]]);
+    file.unknown.insert(
+        "picture".to_owned(),
+        serde_json::json!({ "legend": "", "rows": rows, "start": [0, 9], "steps": [] }),
+    );
+    assert_eq!(text(&Model::new(file).picture(0, ROOM)), "at the start  a\\u{1b}\n  server1     b\\n");
+}
