@@ -1,23 +1,26 @@
-//! Applies a lab's explaining rules to a counterexample, and stores its first wrong step in the file.
+//! Applies a lab's explaining rules to a counterexample, or to the states around a missed goal, and finds the first wrong step.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::RangeInclusive;
 
 use framework::testing::predicate::{Execution, Rule};
 use framework::testing::{Envelope, Event, guard};
 use search::record::{new_messages, system_of};
-use search::{Delivery, State, Trace};
+use search::{Delivery, Settings, State, Trace};
 use supervisor::{Activity, Supervision};
 use trace::TraceFile;
 use trace::file::WrongStep;
 
 /// The largest number of events that are judged: rules look back, so their time is quadratic.
-const EVENTS_MAX: usize = 1_500;
+const EVENTS_MAX: usize = 4_000;
+/// The largest number of steps that are judged around a missed goal.
+const EXPLORED_MAX: usize = 3_000;
 /// The description of the rules for a supervisor.
 const RULES: &str = "the explaining rules";
 
 /// Records in `file` the first event of `trace` that breaks a rule, if any. The events of earlier stages count, too.
 pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
-    if rules.is_empty() || supervision.fate_of(Activity::Predicate, RULES).is_some() {
+    if !can_judge(rules, supervision) {
         return;
     }
     // A handler that failed is not run again: it might not return.
@@ -37,39 +40,127 @@ pub fn first_wrong_step(
     rules: &[Rule],
     supervision: &'static Supervision,
 ) -> Option<WrongStep> {
-    let mut sent_at: BTreeMap<Envelope, usize> =
-        initial.network().into_iter().map(|sent| (sent, 0)).collect();
-    let mut states = vec![initial];
-    for (number, event) in (1..=EVENTS_MAX).zip(events) {
-        let (before, from) = (&states[number - 1], event.node());
-        let Ok(after) = before.step(event, &Delivery::default()) else { break };
-        for (to, message) in new_messages(before, &after, from) {
-            sent_at.entry(Envelope { from, to, message }).or_insert(number);
-        }
-        states.push(after);
+    let path = can_judge(rules, supervision).then(|| Path::along(initial, events))?;
+    path.judge(1..=path.events.len(), &mut rules.iter().collect(), supervision)
+}
+
+/// Returns a way to a wrong step near `nearest`, the way to the state that came nearest to a missed goal. `None` if that way has a wrong
+/// step itself, or none is found.
+///
+/// A refusal or an ignored message changes little, so the nearest state is usually the one before it. This therefore judges every step
+/// from the states of that way, breadth first and within the bounds of the search, also the steps that lead to no new state.
+pub fn way_to_wrong_step(nearest: &Trace, settings: &Settings, rules: &[Rule]) -> Option<Trace> {
+    let Settings { supervision, delivery, prunes, .. } = settings;
+    let initial = State::supervised(&system_of(&nearest.start), supervision).ok();
+    let initial = initial.filter(|_| can_judge(rules, supervision))?;
+    let mut path = Path::along(initial, &nearest.start.history());
+    let (first, mut rules) = (path.events.len(), rules.iter().collect());
+    // The test may have dropped messages since the last stage, and a search must not deliver those.
+    let mut open = VecDeque::from([(nearest.start.clone(), path.clone())]);
+    for event in &nearest.events {
+        let state = open.back()?.0.step(event, delivery).ok()?;
+        path.push(event)?;
+        open.push_back((state, path.clone()));
     }
-    let mut path = Execution::new(states[0].view());
-    for (event, after) in events.iter().zip(&states[1..]) {
-        let handled = match event {
-            Event::Crash { during: Some(interrupted), .. } => &*interrupted.event,
-            event => event,
-        };
-        let sent = if let Event::Deliver(envelope) = handled { sent_at.get(envelope).copied() } else { None };
-        path.push(event, sent, after.view());
+    if first != nearest.start.history().len()
+        || path.judge(1..=path.events.len(), &mut rules, supervision).is_some()
+    {
+        return None;
     }
-    let _noted = supervision.note_text(Activity::Predicate, RULES);
-    let mut working: Vec<&Rule> = rules.iter().collect();
-    for number in 1..=path.last() {
-        let mut breaches = Vec::new();
-        working.retain(|rule| {
-            let judged = guard::catch(|| rule.check(&path, number));
-            judged.map(|breach| breaches.extend(breach.map(|breach| (*rule, breach)))).is_ok()
-        });
-        if let Some((rule, breach)) = breaches.into_iter().min_by_key(|(_, breach)| breach.event) {
-            let mut wrong = WrongStep::new(breach.event, rule.name(), &breach.reason);
-            (wrong.sender, wrong.keywords) = (breach.sender, rule.keywords().to_owned());
-            return Some(wrong);
+    let mut known: BTreeSet<Vec<u8>> = open.iter().filter_map(|(state, _)| state.encode().ok()).collect();
+    let is_pruned = |state: &State| {
+        let holds = guard::catch(|| prunes.iter().any(|prune| prune.check(&state.view()).is_ok()));
+        holds.unwrap_or(true)
+    };
+    let mut left = EXPLORED_MAX;
+    while let Some((state, path)) = open.pop_front() {
+        for event in if is_pruned(&state) { Vec::new() } else { state.events(delivery) } {
+            left = left.checked_sub(1)?;
+            let mut longer = path.clone();
+            let Some(next) = state.step(&event, delivery).ok().filter(|_| longer.push(&event).is_some())
+            else {
+                continue;
+            };
+            let last = longer.events.len();
+            if longer.judge(last..=last, &mut rules, supervision).is_some() {
+                let events = longer.events.split_off(first);
+                return Some(Trace { start: nearest.start.clone(), found_len: events.len(), events });
+            }
+            if next.encode().is_ok_and(|bytes| known.insert(bytes)) {
+                open.push_back((next, longer));
+            }
         }
     }
     None
+}
+
+/// Whether there are rules, and they are not known to end the process.
+fn can_judge(rules: &[Rule], supervision: &Supervision) -> bool {
+    !rules.is_empty() && supervision.fate_of(Activity::Predicate, RULES).is_none()
+}
+
+/// Events from an initial state, with the state before and after each.
+#[derive(Clone)]
+struct Path {
+    states: Vec<State>,
+    events: Vec<Event>,
+    /// The event that first sent each message.
+    sent_at: BTreeMap<Envelope, usize>,
+}
+
+impl Path {
+    /// Follows events as far as they are possible.
+    fn along(initial: State, events: &[Event]) -> Self {
+        let sent_at = initial.network().into_iter().map(|sent| (sent, 0)).collect();
+        let mut path = Self { states: vec![initial], events: Vec::new(), sent_at };
+        events.iter().take(EVENTS_MAX).try_for_each(|event| path.push(event));
+        path
+    }
+
+    fn push(&mut self, event: &Event) -> Option<()> {
+        let (before, from) = (self.states.last()?, event.node());
+        let after = before.step(event, &Delivery::default()).ok()?;
+        for (to, message) in new_messages(before, &after, from) {
+            self.sent_at.entry(Envelope { from, to, message }).or_insert(self.states.len());
+        }
+        self.states.push(after);
+        self.events.push(event.clone());
+        Some(())
+    }
+
+    /// The first breach that some events show. Rules that panic are removed.
+    fn judge(
+        &self,
+        numbers: RangeInclusive<usize>,
+        rules: &mut Vec<&Rule>,
+        supervision: &'static Supervision,
+    ) -> Option<WrongStep> {
+        let mut path = Execution::new(self.states[0].view());
+        for (event, after) in self.events.iter().zip(&self.states[1..]) {
+            let handled = match event {
+                Event::Crash { during: Some(interrupted), .. } => &*interrupted.event,
+                event => event,
+            };
+            let sent = if let Event::Deliver(envelope) = handled {
+                self.sent_at.get(envelope).copied()
+            } else {
+                None
+            };
+            path.push(event, sent, after.view());
+        }
+        for number in numbers {
+            let _noted = supervision.note_text(Activity::Predicate, RULES);
+            let mut breaches = Vec::new();
+            rules.retain(|rule| {
+                let judged = guard::catch(|| rule.check(&path, number));
+                judged.map(|breach| breaches.extend(breach.map(|breach| (*rule, breach)))).is_ok()
+            });
+            if let Some((rule, breach)) = breaches.into_iter().min_by_key(|(_, breach)| breach.event) {
+                let mut wrong = WrongStep::new(breach.event, rule.name(), &breach.reason);
+                (wrong.sender, wrong.keywords) = (breach.sender, rule.keywords().to_owned());
+                return Some(wrong);
+            }
+        }
+        None
+    }
 }

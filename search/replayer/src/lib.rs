@@ -20,6 +20,6 @@ mod resolve;
 mod seek;
 
 pub use debug::{debug, debug_job};
-pub use explain::{explain, first_wrong_step};
+pub use explain::{explain, first_wrong_step, way_to_wrong_step};
 pub use ground::{Ground, delivery_of};
 pub use perform::perform;

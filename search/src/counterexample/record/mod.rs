@@ -1,7 +1,9 @@
 //! Turns a finding of a search into a trace file: replays the trace and records the effects of every step.
 
+mod earlier;
 mod handler_log;
 mod observed;
+mod picture;
 mod times;
 
 use std::collections::BTreeMap;
@@ -15,7 +17,7 @@ use framework::testing::{
 use supervisor::{Activity, Supervision};
 use trace::file::{
     BlamedField, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo, NodeState,
-    Origin, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
+    Origin, Pictures, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
 };
 
 pub use self::handler_log::{is_recording, unrecorded};
@@ -56,6 +58,8 @@ pub fn record_with_goals(
     recorder.file.verdict = finding(&results.verdict);
     recorder.start(&trace.start);
     recorder.steps(trace, &results.verdict, &settings.delivery);
+    let earlier = recorder.earlier(&trace.start);
+    recorder.file.set_earlier(earlier.as_ref());
     Some(recorder.finish())
 }
 
@@ -117,6 +121,8 @@ pub struct Recorder<'a> {
     sites: Vec<Vec<Site>>,
     /// `None` if the trace gets no times.
     timeline: Option<Timeline>,
+    /// `None` if the system has no picture.
+    pictures: Option<Pictures>,
 }
 
 impl<'a> Recorder<'a> {
@@ -130,12 +136,14 @@ impl<'a> Recorder<'a> {
             followers: Vec::new(),
             sites: Vec::new(),
             timeline: None,
+            pictures: None,
         }
     }
 
     /// Returns the file.
     pub fn finish(mut self) -> TraceFile {
         self.file.set_clocks(self.timeline.as_ref().and_then(Timeline::solve).as_ref());
+        self.file.set_pictures(self.pictures.as_ref());
         if self.owns_process() {
             trace::code::locate(&mut self.file, self.sites, &observed::workspace());
         }
@@ -168,6 +176,7 @@ impl<'a> Recorder<'a> {
         self.followers = self.asked.monitors.iter().map(|monitor| Follower::at(monitor, start)).collect();
         self.file.start.truth = self.truth(None, start);
         self.timeline = guard::catch(|| Timeline::to(start)).ok().flatten();
+        self.pictures = self.pictures_at(start);
     }
 
     /// Adds the bytes of the recorded start, so that the lab's code can continue from a state that the lab does not build.
@@ -211,16 +220,10 @@ impl<'a> Recorder<'a> {
     pub fn step(&mut self, before: &State, event: &Event, after: &State) {
         let node = event.node();
         let Some(i) = before.addresses().iter().position(|address| *address == node) else { return };
-        let observed::Observed { sent, log, sites } =
-            observed::observe(before.local(i), event, self.owns_process());
+        let (step, sites) = self.effects(before, event, after, i);
         self.sites.push(sites);
-        let sent = sent.unwrap_or_else(|| new_messages(before, after, node));
-        let sent = sent
-            .into_iter()
-            .map(|(to, message)| self.message(Envelope { from: node, to, message }))
-            .collect();
-        let happening = self.happening(event);
-        let state = Some(self.node_state(after.local(i)));
+        let row = self.row(after, i);
+        self.pictures.iter_mut().for_each(|pictures| pictures.steps.push(row.clone()));
         for follower in &mut self.followers {
             let seen = follower.as_mut().map(|follower| follower.see_states(before, event, after));
             if let Ok(Err(problem)) = seen {
@@ -233,7 +236,21 @@ impl<'a> Recorder<'a> {
             timeline.ends_in_time = self.is_excused_by_a_pause(before, event, after, &truth);
             timeline
         });
-        self.file.steps.push(Step { after: state, sent, log, truth, ..Step::of(happening) });
+        self.file.steps.push(Step { truth, ..step });
+    }
+
+    /// Returns the step of an event at node `i` without the truth of predicates, and its source locations.
+    fn effects(&mut self, before: &State, event: &Event, after: &State, i: usize) -> (Step, Vec<Site>) {
+        let node = event.node();
+        let observed::Observed { sent, log, sites } =
+            observed::observe(before.local(i), event, self.owns_process());
+        let sent = sent.unwrap_or_else(|| new_messages(before, after, node));
+        let sent = sent
+            .into_iter()
+            .map(|(to, message)| self.message(Envelope { from: node, to, message }))
+            .collect();
+        let step = Step::of(self.happening(event));
+        (Step { after: Some(self.node_state(after.local(i))), sent, log, ..step }, sites)
     }
 
     /// Returns whether a step, or the state after it, violates an invariant that only applies
@@ -417,6 +434,7 @@ pub fn system_of(state: &State) -> System {
     let mut system = System::new();
     system.set_links(state.links());
     state.drift().into_iter().for_each(|drift| system.set_drift(drift));
+    state.picture.iter().for_each(|picture| system.set_picture(picture.clone()));
     for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
         let mut local = Local::clone(initial);
         local.handle(*address, Stimulus::Crash(None)).expect("a crash encodes nothing");

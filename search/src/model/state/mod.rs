@@ -30,6 +30,7 @@ use crate::model::handler::{CAUSES, REPEATS, try_debug};
 use crate::model::zone::{TIMED, Zone};
 use events::FaultLimits;
 use framework::testing::guard::{self, Panic};
+use framework::testing::picture::Picture;
 
 /// A state of a system: for every node its fields, its pending timers, its durable state, and the messages that it has
 /// sent and that are still in the network; with the way that led there.
@@ -51,6 +52,7 @@ pub struct State {
     outboxes: Vec<Arc<Outbox<Address, Payload>>>,
     /// The constraints of the path so far on leases and waits, if the system states a drift.
     pub(crate) zone: Option<Arc<Zone>>,
+    pub(crate) picture: Option<Picture>,
     dropped: Arc<Vec<Envelope>>,
     history: Option<Arc<Link>>,
     depth: u32,
@@ -338,6 +340,7 @@ impl State {
             links,
             outboxes: addresses.iter().filter(|_| links.consume()).map(|_| Arc::default()).collect(),
             zone: None,
+            picture: None,
             dropped: Arc::default(),
             history: None,
             depth: 0,
@@ -356,6 +359,7 @@ impl State {
     ) -> Result<Self, StepError> {
         let addresses: Arc<[Address]> = system.nodes().map(|(address, _)| address).collect();
         let mut state = Self::empty(addresses, system.links(), supervision);
+        state.picture = system.picture().cloned();
         for (i, (address, node)) in system.nodes().enumerate() {
             started.store(i, Ordering::Relaxed);
             let _noted = note_init(supervision, address);
@@ -614,6 +618,7 @@ fn copied(system: &System, supervision: &Supervision) -> System {
     let mut copy = System::new();
     copy.set_links(system.links());
     system.drift().into_iter().for_each(|drift| copy.set_drift(drift));
+    system.picture().into_iter().for_each(|picture| copy.set_picture(picture.clone()));
     for (address, node) in system.nodes() {
         let _noted = note_init(supervision, address);
         let copy_of_node = node.boxed();
