@@ -1,5 +1,7 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
+mod picture;
+
 use clientserver::{KvCommand, KvResponse, KvWorkload};
 use framework::testing::{System, SystemError};
 use framework::{Address, Client, Node};
@@ -104,6 +106,7 @@ fn system_of<D: Design>(
     clients: impl IntoIterator<Item = (Address, KvWorkload)>,
 ) -> Result<(System, Vec<Address>), SystemError> {
     let mut system = System::new();
+    system.set_picture(picture::picture::<D::Server>());
     for own in &servers {
         system.add(*own, server(*own))?;
     }

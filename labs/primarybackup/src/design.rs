@@ -1,7 +1,8 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
-use clientserver::{KvCommand, KvResponse, KvWorkload};
-use framework::testing::{System, SystemError};
+use clientserver::{KvCommand, KvResponse, KvStore, KvWorkload};
+use framework::testing::picture::{Picture, Row};
+use framework::testing::{System, SystemError, Value};
 use framework::{Address, Client, Node};
 
 use crate::client::StoreClient;
@@ -95,6 +96,7 @@ pub fn system<D: Design>(
     clients: impl IntoIterator<Item = (Address, KvWorkload)>,
 ) -> Result<System, SystemError> {
     let mut system = System::new();
+    system.set_picture(picture::<D>());
     system.add(VIEW_SERVER, design.view_server())?;
     for server in (1..=server_count).map(Address::server) {
         system.add(server, design.server())?;
@@ -103,4 +105,29 @@ pub fn system<D: Design>(
         system.add_client(address, design.client(), workload)?;
     }
     Ok(system)
+}
+
+/// Returns the picture of the nodes in a failure: the view that each knows, and the store of each server.
+fn picture<D: Design>() -> Picture {
+    let row = |view: View| {
+        let name = |server: Option<Address>| server.map(|server| server.to_string()).unwrap_or_default();
+        Row::new()
+            .text("view", view.number)
+            .text("primary", name(view.primary))
+            .text("backup", name(view.backup))
+    };
+    Picture::of(move |views: &D::ViewServer| {
+        row(views.view()).text("acknowledged", if views.is_acknowledged() { "yes" } else { "no" })
+    })
+    .and(move |server: &D::Server| row(server.view()).text("store", content(server.store())))
+}
+
+/// Returns the fields of a store without their names, which are a solution's own.
+fn content(store: &KvStore) -> String {
+    match Value::of(store) {
+        Value::Record { fields, .. } => {
+            Vec::from_iter(fields.iter().map(|(_, value)| value.to_string())).join(" ")
+        }
+        other => other.to_string(),
+    }
 }

@@ -12,7 +12,6 @@ pub mod predicates;
 mod rules;
 mod server;
 mod timer;
-mod transfers;
 mod view;
 mod view_server;
 

@@ -1,12 +1,14 @@
 //! The rules that name the first wrong step of a counterexample. They decide no points.
 
+mod transfers;
+
 use clientserver::{KvCommand, KvResponse, KvStore};
 use framework::testing::predicate::{Breach, Execution, Rule};
 use framework::{Application, Node};
 
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::predicates::views_follow_each_other;
-use crate::transfers::{backup_has_state, backup_keeps_values, state_stays};
+use transfers::{backup_has_state, backup_keeps_values, state_stays};
 
 /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
 pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule> {

@@ -1,5 +1,7 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
+mod picture;
+
 use clientserver::{KvCommand, KvResponse};
 use framework::testing::{System, SystemError, Workload};
 use framework::{Address, Client, Node};
@@ -90,6 +92,7 @@ pub fn add_servers<D: Design>(
     count: u16,
     options: &Options,
 ) -> Result<Vec<Address>, SystemError> {
+    system.set_picture(picture::picture::<D::Server>());
     let servers = server_addresses(count);
     let (group, spare) = servers.split_at(usize::from(members).min(servers.len()));
     for own in group {

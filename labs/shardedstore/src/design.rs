@@ -1,11 +1,12 @@
 //! Designs: the kinds of nodes that a solution has, and the systems that are built from them.
 
 use clientserver::{KvCommand, KvResponse};
+use framework::testing::picture::{Cell, Picture, Row};
 use framework::testing::{ContextOf, System, SystemError, Workload};
 use framework::{Address, Client, Node};
 use serde::{Deserialize, Serialize};
 use shardgroup::{StoreCommand, StoreResponse};
-use shardmaster::{MasterCommand, MasterResponse};
+use shardmaster::{MasterCommand, MasterResponse, SHARDS};
 
 use crate::client::StoreClient;
 use crate::inspect::Inspect;
@@ -131,6 +132,7 @@ impl Layout {
 /// When two servers have the same address: there are at most nine in a group.
 pub fn system<D: Design>(design: &D, layout: Layout) -> Result<System, SystemError> {
     let mut system = System::new();
+    system.set_picture(picture::<D::Server>());
     let masters = layout.masters();
     for master in &masters {
         system.add(*master, design.master(&masters))?;
@@ -142,6 +144,16 @@ pub fn system<D: Design>(design: &D, layout: Layout) -> Result<System, SystemErr
         }
     }
     Ok(system)
+}
+
+/// Returns the picture of the servers in a failure: the configuration of each, and the shards that it serves.
+fn picture<S: Node + Inspect>() -> Picture {
+    let row = |server: &S| {
+        let served = (1..=SHARDS).filter(|shard| server.serves(*shard));
+        let cells = served.map(|shard| Cell::at(shard.into(), "x").hue(1));
+        Row::new().text("configuration", server.configuration()).cells("shards", cells)
+    };
+    Picture::of(row).with_legend("[x] serves the shard")
 }
 
 /// A client that takes the commands of lab 1, so that its workloads and its checks of results can be used.

@@ -104,7 +104,7 @@ impl Lab for ShardedStore {
 
     fn rules(&self, options: &LabOptions, _: &System) -> Vec<Rule> {
         match options.own("careless") {
-            Ok(false) => crate::rules::<StoreServer>(),
+            Ok(false) => crate::predicates::rules::<StoreServer>(),
             _ => Vec::new(),
         }
     }

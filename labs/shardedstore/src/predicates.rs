@@ -2,6 +2,8 @@
 //!
 //! They compare servers as if each knew all that its group has decided, so they are for groups of one server.
 
+mod rules;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use clientserver::{KvCommand, KvResponse};
@@ -14,6 +16,8 @@ use shardmaster::{MasterResponse, SHARDS, shard_of};
 
 use crate::design::OPERATOR;
 use crate::inspect::Inspect;
+
+pub use rules::rules;
 
 /// A server's group has begun the configuration with this number, or a later one, and serves these shards and no others.
 pub fn serves_exactly<S: Node + Inspect>(

@@ -51,7 +51,10 @@ pub(crate) fn start_open<D: Design, C: Client>(
     for (number, workload) in (1..).zip(workloads) {
         system.add_client(Address::client(number), client(design.client(&masters)), workload)?;
     }
-    let start = search.rules(shardedstore::rules::<D::Server>()).lend_timers(disturbs::<D>).start(&system)?;
+    let start = search
+        .rules(shardedstore::predicates::rules::<D::Server>())
+        .lend_timers(disturbs::<D>)
+        .start(&system)?;
     let outcome = none_decided().check(&storekit::decided(&start)?.view());
     check!(outcome.is_ok(), "no message has arrived yet, but {}", outcome.reason());
     if layout.servers == 1 {

@@ -134,14 +134,14 @@ fn promise_is_true(step: &Step<'_, '_>) -> Option<Breach> {
             accepted.as_ref().filter(|told| !step.proposals().any(|(_, other)| other == *told))
         {
             return Some(step.blame(&format!(
-                "reported {} under number {}, which nobody proposed (§2.2)",
+                "reported {} under number {}, which no proposer proposed (§2.2)",
                 told.value, told.number
             )));
         }
         let told = accepted.as_ref().map(|told| told.number);
         let hidden = step.own().find(|own| own.number < *number && told < Some(own.number))?;
         Some(step.blame(&format!(
-            "promised number {number} without a word of proposal {}, which it had accepted (§2.2)",
+            "promised number {number} without reporting proposal {}, which it had accepted (§2.2)",
             hidden.number
         )))
     })

@@ -73,7 +73,7 @@ fn main() -> ExitCode {
             "reports-nothing::synod",
             || faulty::part(Mistake::ReportsNothing),
             "t06",
-            "without a word of proposal",
+            "without reporting proposal",
         ),
         Case::explained(
             "counts-promises-twice::synod",

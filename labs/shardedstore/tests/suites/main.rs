@@ -56,7 +56,7 @@ fn main() -> ExitCode {
             "keeps-shards::shardedstore",
             || faulty::part(Mistake::KeepsShards),
             "t11",
-            "server11 goes on serving shard",
+            "server11 still serves shard",
         ),
         Case::explained(
             "drops-data::shardedstore",

@@ -58,7 +58,7 @@ pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) ->
             || effects.is_none_or(|(receivers, timers)| receivers.contains(&server) || !timers.is_empty())
             || copy.fields() != later.fields()
     };
-    // Alone, it may step down for want of a quorum. So it also gets the last message of each server again and again.
+    // Alone, it may step down because it lacks a quorum. So it also gets the last message of each server repeatedly.
     let last_of =
         |other: &Address| reign.iter().find_map(|at| servers.sender(*at).filter(|it| it.address == *other));
     let echoes: Vec<&Envelope> = servers.addresses.iter().filter_map(last_of).map(|it| it.envelope).collect();

@@ -71,7 +71,7 @@ fn shard_is_in_one_place<S: Node + Inspect>(path: &Execution<'_>, number: usize)
     let sent = path.received(number).filter(|(message, _)| message.from == other).map(|(_, sent)| sent);
     if let Some(sent) = sent.filter(|sent| has_begun(sent) && (*sent..number).all(serves)) {
         let reason = format!(
-            "{other} goes on serving shard {shard}, although this step makes {server} serve it in event {number}"
+            "{other} still serves shard {shard}, although this step makes {server} serve it in event {number}"
         );
         return Some(Breach::at(sent, reason));
     }
