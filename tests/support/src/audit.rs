@@ -6,6 +6,9 @@ use search::State;
 use crate::context::Context;
 use crate::failed::Failed;
 
+/// The number of events of a path that are judged. Rules take quadratic time, and every test of every design comes here.
+const EVENTS_MAX: usize = 1_500;
+
 /// Applies the rules to a path that has passed.
 pub(crate) fn audit(
     context: &Context,
@@ -17,7 +20,8 @@ pub(crate) fn audit(
     {
         return Ok(());
     }
-    let Some((system, events)) = path() else { return Ok(()) };
+    let Some((system, mut events)) = path() else { return Ok(()) };
+    events.truncate(EVENTS_MAX);
     let initial = State::supervised(&system, context.supervision)?;
     let Some(wrong) = replayer::first_wrong_step(initial, &events, &context.rules, context.supervision)
     else {

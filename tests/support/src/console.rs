@@ -1,30 +1,22 @@
-//! The output for students: a line for each test, a block for each failure, and the points.
+//! The output for students: a line or two for each test, the points, and the explanation of each cause of failure.
 
+use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Write};
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use format::{Judgement, TestRecord};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use libtest_mimic::{Arguments, ColorSetting, FormatSetting};
+use trace::model::line::Line;
 use trace::numbers::counted;
-use trace::text::{UNCUT, fit, folded, wrapped};
+use trace::text::{fit, wrapped};
 
-use crate::context::command;
-use crate::failed::{Failure, WIDTH};
+use crate::causes::{self, Failing};
+use crate::diagnosis::Diagnosis;
+use crate::failed::WIDTH;
 use crate::part::{Part, Test};
 use crate::text::seconds;
-
-/// The greatest number of lines of a message, and of the test's own output.
-const MESSAGE_LINES: usize = 6;
-/// The last lines of a message that is too long. Long values come first, and the advice last.
-const LAST_LINES: usize = 2;
-const OUTPUT_LINES: usize = 3;
-/// The greatest length of a message: it may contain any value of a node.
-const MESSAGE_MAX: usize = 2_000;
-/// The greatest length of a line that a test printed.
-const OUTPUT_MAX: usize = 400;
 
 /// Prints one line about an error that is not the student's.
 pub(crate) fn error(problem: &str) {
@@ -48,12 +40,16 @@ pub(crate) struct Console {
     quiet: bool,
     live: Option<ProgressBar>,
     one_by_one: bool,
-    /// The `todo!`s whose blocks were printed.
-    unwritten: Vec<String>,
+    /// Whether the events of each failure are printed.
+    has_events: bool,
+    /// The columns of an indented sentence.
+    width: usize,
+    /// The failures so far, by the names of their tests.
+    diagnoses: BTreeMap<String, Diagnosis>,
 }
 
 impl Console {
-    pub(crate) fn new(args: &Arguments) -> Self {
+    pub(crate) fn new(args: &Arguments, tests: usize, width: usize) -> Self {
         let file = args.logfile.as_ref().and_then(|path| std::fs::File::create(path).ok());
         let terminal = io::stdout().is_terminal() && file.is_none();
         let color = match args.color {
@@ -67,7 +63,9 @@ impl Console {
             quiet: args.quiet || args.format == Some(FormatSetting::Terse),
             live: (io::stderr().is_terminal() && !args.nocapture).then(live_line),
             one_by_one: true,
-            unwritten: Vec::new(),
+            has_events: tests == 1 || args.show_output || args.nocapture,
+            width: width.min(WIDTH),
+            diagnoses: BTreeMap::new(),
         }
     }
 
@@ -112,7 +110,7 @@ impl Console {
         }))
     }
 
-    pub(crate) fn test_ends(&mut self, record: &TestRecord) {
+    pub(crate) fn test_ends(&mut self, record: &TestRecord, diagnosis: Option<Diagnosis>) {
         if let Some(live) = &self.live {
             live.set_message("");
         }
@@ -127,19 +125,26 @@ impl Console {
             text.push_str(&format!("test {} ... ", record.test));
         }
         text.push_str(&format!("{word}{}\n", line_end(record)));
-        if let Some(todo) = todo_of(record) {
-            if self.unwritten.contains(&todo) {
-                return self.print(&text);
+        let lines = match &diagnosis {
+            None => record.block.clone(),
+            Some(diagnosis) if self.has_events => {
+                // Without a wrong step, the facts belong to the explanation.
+                let facts = if diagnosis.is_named { &diagnosis.facts[..] } else { &[] };
+                [&diagnosis.head, facts, &diagnosis.events]
+                    .concat()
+                    .iter()
+                    .map(|line| format!("  {line}"))
+                    .collect()
             }
-            self.unwritten.push(todo);
-        }
-        for line in &record.block {
+            Some(_) => {
+                record.message.iter().map(|message| format!("  {}", fit(message, self.width))).collect()
+            }
+        };
+        for line in lines {
             text.push_str(&format!("{line}\n"));
         }
-        if record.verdict != Judgement::Pass && !record.block.is_empty() {
-            text.push('\n');
-        }
         self.print(&text);
+        self.diagnoses.extend(diagnosis.map(|diagnosis| (record.test.clone(), diagnosis)));
     }
 
     pub(crate) fn end(
@@ -160,6 +165,12 @@ impl Console {
             lines.extend(table(part, records));
             lines.push(String::new());
         }
+        // A `todo!` needs no explanation, unless it is all that the reader asked about.
+        let failing = records.iter().filter(|record| self.has_events || todo_of(record).is_none());
+        let failing: Vec<Failing<'_>> =
+            failing.filter_map(|record| Some((record, self.diagnoses.get(&record.test)?))).collect();
+        let shown = if self.color { Line::coloured } else { Line::text };
+        lines.extend(causes::lines(&failing, self.has_events, self.width).iter().map(shown));
         // Somebody who has written nothing yet needs no failure to begin with.
         let hint = part.hint.filter(|_| filtered_out == 0 && records.iter().all(|record| record.earned == 0));
         // The one that stops most tests; of equally many, that of the first test.
@@ -173,7 +184,7 @@ impl Console {
                 let text = format!("{}: nothing passes yet. Begin with {hint}.", part.title);
                 lines.extend(wrapped(&text, WIDTH));
             }
-            (None, None) => lines.extend(begin_with(part, records)),
+            (None, None) => {}
         }
         let handout = handout.map(|handout| {
             let word = |key: &str| handout.get(key).and_then(|word| word.as_str()).unwrap_or("?").to_owned();
@@ -211,76 +222,6 @@ fn line_end(record: &TestRecord) -> String {
         0 => format!(" ({time})"),
         points => format!(" ({}/{points} points, {time})", record.earned),
     }
-}
-
-/// The block about a test that did not pass. Sentences are folded; only on a terminal, where `width` is
-/// limited, a long message is also shortened.
-pub(crate) fn block(
-    record: &TestRecord,
-    failure: &Failure,
-    target: &str,
-    trace: Option<&str>,
-    output: &[String],
-    (width, given_seed): (usize, Option<u64>),
-) -> Vec<String> {
-    let mut head = vec![format!("  {}.", record.claim.trim_end_matches('.'))];
-    if let Some(stage) = &record.stage {
-        let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
-        let number = failure.stage.unwrap_or(number);
-        head.push(format!("  stage {number}: {stage}"));
-    }
-    let end = failure.message.char_indices().nth(MESSAGE_MAX);
-    let message =
-        end.map_or_else(|| failure.message.clone(), |(end, _)| format!("{}…", &failure.message[..end]));
-    let mut message = wrapped(&message, WIDTH.min(width));
-    if message.len() > MESSAGE_LINES && width != UNCUT {
-        message.splice(MESSAGE_LINES - 1 - LAST_LINES..message.len() - LAST_LINES, ["…".to_owned()]);
-    }
-    head.extend(message.into_iter().map(|line| format!("  {line}")));
-    let mut tail = Vec::new();
-    if failure.trace.is_none() && !output.is_empty() {
-        tail.push("  The end of its output:".to_owned());
-        let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
-        let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
-        tail.extend(last.iter().map(|line| fit(&format!("    | {line}"), width.min(OUTPUT_MAX))));
-    }
-    match trace {
-        Some(trace) if Path::new(trace).is_relative() => {
-            tail.push(format!("  Step through it: cargo lab show {trace}"));
-            tail.push(format!("  Debug it:        cargo lab debug {trace}"));
-        }
-        // Outside of the workspace are the files of a grader, which the reader does not have.
-        Some(_) => tail.push(
-            "  Step through it: run it in your copy; it prints the command, `cargo lab show …`".to_owned(),
-        ),
-        None => {}
-    }
-    let short = record.test.split('_').next().unwrap_or(&record.test);
-    tail.push(format!("  Run it again:    {}", command(target, short, given_seed)));
-    let lines = failure.lines.iter().flat_map(|line| folded(line, width));
-    let body = lines.map(|line| format!("  {line}"));
-    head.into_iter().chain(body).chain(tail).collect()
-}
-
-/// The failure to read first, if there are several: one mistake makes many tests fail, and the shortest trace to it says most. After
-/// those come the ways to the state nearest to a goal, and then runs whose time was up.
-fn begin_with(part: &Part, records: &[TestRecord]) -> Option<String> {
-    let failed: Vec<&TestRecord> = records.iter().filter(|r| r.verdict == Judgement::Fail).collect();
-    let says_little = |record: &TestRecord| match record.cause.as_deref() {
-        Some("time-up" | "waited" | "too-many-events" | "check-failed" | "refused" | "panicked") => 2,
-        Some("goal-not-found") => 1,
-        _ => 0,
-    };
-    let first = failed.iter().filter(|record| record.steps.is_some());
-    // A staged scenario explains a bug better than a guided search.
-    let first = first.min_by_key(|record| {
-        (record.test.contains("_guided"), says_little(record), record.steps, record.number)
-    })?;
-    let events = counted(first.steps? as u64, "event");
-    let short = first.test.split('_').next().unwrap_or(&first.test);
-    (failed.len() > 1).then(|| {
-        format!("begin with {short}, which fails after {events}: {}", command(part.target, short, None))
-    })
 }
 
 /// The points of each test, added up under each heading.
@@ -334,36 +275,4 @@ fn summary(records: &[TestRecord], filtered_out: usize, elapsed: Duration) -> St
          filtered out; {earned}/{of} points; finished in {:.2}s",
         elapsed.as_secs_f64()
     )
-}
-
-#[cfg(test)]
-mod tests {
-    use format::Kind;
-
-    use super::*;
-
-    #[test]
-    fn a_command_names_only_files_that_its_reader_has() {
-        let record = TestRecord {
-            test: "t04_search_votes".to_owned(),
-            kind: Some(Kind::Search),
-            claim: "No server votes twice".to_owned(),
-            points: 5,
-            verdict: Judgement::Fail,
-            ..TestRecord::default()
-        };
-        let failure = Failure::fail("violated", "violated: one vote a term".to_owned());
-        let said = |trace: &str, seed| {
-            block(&record, &failure, "part2", Some(trace), &[], (UNCUT, seed))[2..].join("\n")
-        };
-        insta::assert_snapshot!(said("target/traces/part2-t04.json", None), @"
-          Step through it: cargo lab show target/traces/part2-t04.json
-          Debug it:        cargo lab debug target/traces/part2-t04.json
-          Run it again:    cargo test --test part2 t04
-        ");
-        insta::assert_snapshot!(said("/out/traces/part2-t04.json", Some(7)), @"
-          Step through it: run it in your copy; it prints the command, `cargo lab show …`
-          Run it again:    TESTKIT_SEED=7 cargo test --test part2 t04
-        ");
-    }
 }

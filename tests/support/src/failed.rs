@@ -32,8 +32,10 @@ pub(crate) struct Failure {
     pub(crate) detector: Option<String>,
     /// A summary in one line.
     pub(crate) message: String,
-    /// The lines below it: the events of a trace, the coverage, advice.
+    /// The lines below it: the coverage, advice.
     pub(crate) lines: Vec<String>,
+    /// The events that lead there, as text.
+    pub(crate) events: Vec<String>,
     /// The saved trace, relative to the workspace.
     pub(crate) trace: Option<String>,
     /// The number of its steps.
@@ -54,6 +56,7 @@ impl Failure {
             detector: None,
             message: message.into(),
             lines: Vec::new(),
+            events: Vec::new(),
             trace: None,
             steps: None,
             cluster: None,
@@ -75,7 +78,7 @@ impl Failure {
     pub(crate) fn with_events_of(mut self, other: Option<Self>) -> Self {
         if let Some(other) = other {
             self.lines.extend(other.lines);
-            (self.trace, self.steps) = (other.trace, other.steps);
+            (self.events, self.trace, self.steps) = (other.events, other.trace, other.steps);
         }
         self
     }

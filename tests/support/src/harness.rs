@@ -21,6 +21,7 @@ use crate::child;
 use crate::console;
 use crate::console::{Console, ProgressLine};
 use crate::corpus;
+use crate::diagnosis::{Diagnoser, Diagnosis};
 use crate::failed::{Failure, WIDTH};
 use crate::filters::Filters;
 use crate::lines::Locator;
@@ -42,7 +43,8 @@ const INTERNAL: u8 = 70;
 /// # The command line
 ///
 /// As for the built-in harness: filters, `--exact`, `--skip`, `--list`, `--nocapture`, `--test-threads` (by default 1,
-/// because a search uses all cores), `--format`, `--color`. The exit code is 101 when a test did not pass.
+/// because a search uses all cores), `--format`, `--color`. The events of a failure are printed if only one test runs, or with
+/// `--show-output` or `--nocapture`. The exit code is 101 when a test did not pass.
 ///
 /// # The environment
 ///
@@ -178,7 +180,7 @@ impl Session {
         chosen.sort_by_key(|test| failed_before.get(test.name.as_str()).copied().unwrap_or(usize::MAX));
         let first = failed_before.len();
         let threads = args.test_threads.or_else(test_threads).unwrap_or(1).clamp(1, chosen.len().max(1));
-        let console = Mutex::new(Console::new(args));
+        let console = Mutex::new(Console::new(args, chosen.len(), self.width));
         locked(&console).begin(&self.part, chosen.len(), first);
         let began = Instant::now();
         let next = AtomicUsize::new(0);
@@ -190,11 +192,11 @@ impl Session {
                     while let Some(test) = chosen.get(next.fetch_add(1, Ordering::Relaxed)) {
                         locked(&console).test_begins(test, threads == 1);
                         let line = locked(&console).progress(test);
-                        let record = self.run_test(test, line);
+                        let (record, diagnosis) = self.run_test(test, line);
                         if let Err(error) = self.keep(&record) {
                             locked(&problems).push(error.to_string());
                         }
-                        locked(&console).test_ends(&record);
+                        locked(&console).test_ends(&record, diagnosis);
                         locked(&records).push(record);
                     }
                 });
@@ -227,7 +229,7 @@ impl Session {
         let trials = chosen.map(|i| {
             let session = std::sync::Arc::clone(&session);
             Trial::test(session.part.tests[i].name.clone(), move || {
-                let record = session.run_test(&session.part.tests[i], None);
+                let (record, _) = session.run_test(&session.part.tests[i], None);
                 session.keep(&record)?;
                 if record.verdict == Judgement::Pass { Ok(()) } else { Err(record.block.join("\n").into()) }
             })
@@ -247,7 +249,7 @@ impl Session {
         Some(self.places.failures.as_ref()?.join(format!("{}.json", test.name)))
     }
 
-    fn run_test(&self, test: &Test, progress: Option<ProgressLine>) -> TestRecord {
+    fn run_test(&self, test: &Test, progress: Option<ProgressLine>) -> (TestRecord, Option<Diagnosis>) {
         let live = live_file(&test.name);
         let request = Request {
             test: test.name.clone(),
@@ -269,7 +271,7 @@ impl Session {
         if let Some(live) = live {
             let _never_written = std::fs::remove_file(live);
         }
-        let mut outcome = outcome.unwrap_or_else(|error| {
+        let outcome = outcome.unwrap_or_else(|error| {
             let message = format!("cannot start the test's process: {error}");
             let failure = Some(Failure::fail("not-started", message));
             let answer = Answer { failure, ..Answer::default() };
@@ -278,34 +280,21 @@ impl Session {
         if self.show {
             console::show(&outcome.output);
         }
-        if let Some(failure) = &mut outcome.answer.failure {
-            self.add_source(failure, progress.as_ref());
-        }
-        let record = self.record(test, request.seed, outcome);
+        let (record, diagnosis) = self.record(test, request.seed, outcome, progress.as_ref());
         if let Some(file) = self.corpus(test).filter(|_| record.verdict != Judgement::Pass) {
             corpus::remember(&file, record.steps);
         }
-        record
+        (record, diagnosis)
     }
 
-    /// Adds what the lab's source says about a failure: the lines that ran, or the likely causes of nondeterminism.
-    fn add_source(&self, failure: &mut Failure, progress: Option<&ProgressLine>) {
-        let root = &self.places.root;
-        if failure.cause == "nondeterministic" {
-            trace::code::hazards(root, self.part.lab).iter().for_each(|hint| failure.say(hint));
-        // The location of a handler's own fault is exact.
-        } else if let (Some(locator), Some(trace), false) =
-            (&self.locator, &failure.trace, failure.cause.starts_with("handler-"))
-        {
-            progress.inspect(|progress| {
-                progress("failed; finding the lines that ran (the first time, this compiles)")
-            });
-            locator.refine(&mut failure.lines, root, &self.places.trace_shown(trace), self.width);
-        }
-    }
-
-    /// Makes the record of a test.
-    fn record(&self, test: &Test, seed: u64, outcome: supervise::ProcessResult) -> TestRecord {
+    /// Makes the record of a test, and explains its failure.
+    fn record(
+        &self,
+        test: &Test,
+        seed: u64,
+        outcome: supervise::ProcessResult,
+        progress: Option<&ProgressLine>,
+    ) -> (TestRecord, Option<Diagnosis>) {
         let supervise::ProcessResult { answer: Answer { failure, stages, stage, left_out }, output, elapsed } =
             outcome;
         let failure = failure.or_else(|| never_ran(test, &stages));
@@ -324,11 +313,11 @@ impl Session {
             seconds: Some(elapsed.as_secs_f64()),
             ..TestRecord::default()
         };
-        let Some(failure) = failure else {
+        let Some(mut failure) = failure else {
             let lines =
                 left_out.iter().flat_map(|line| text::wrapped(&text::one_line(line), WIDTH.min(self.width)));
             record.block = lines.map(|line| format!("  {line}")).collect();
-            return record;
+            return (record, None);
         };
         record.verdict = failure.judgement;
         record.stage = stage;
@@ -341,17 +330,20 @@ impl Session {
             None => format!("{}/{}", test.name, failure.cause),
         });
         record.replayed = failure.replayed;
-        let trace = failure.trace.as_deref().map(|name| self.places.trace_shown(name));
-        record.block = console::block(
-            &record,
-            &failure,
-            self.part.target,
-            trace.as_deref(),
-            &output,
-            (self.width, self.seed),
-        );
-        record.cause = Some(failure.cause);
-        record
+        record.cause = Some(failure.cause.clone());
+        if failure.cause == "nondeterministic" {
+            trace::code::hazards(&self.places.root, self.part.lab).iter().for_each(|hint| failure.say(hint));
+        }
+        let Self { places, part, locator, seed, width, .. } = self;
+        let diagnoser =
+            Diagnoser { places, target: part.target, locator: locator.as_ref(), seed: *seed, width: *width };
+        let diagnosis = diagnoser.diagnose(&record, failure, &output, || {
+            progress.inspect(|progress| {
+                progress("failed; finding the lines that ran (the first time, this compiles)")
+            });
+        });
+        record.block = diagnosis.block(record.trace.is_some());
+        (record, Some(diagnosis))
     }
 }
 

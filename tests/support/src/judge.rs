@@ -16,8 +16,6 @@ use crate::text::depth_covered;
 
 /// The number of lines about the trace in a failure; some lines of advice may follow.
 const TRACE_LINES: usize = 30;
-/// The usual number of lines about the first wrong step.
-const DIAGNOSIS_LINES: usize = 4;
 
 /// Judges a stage with goals, which passes when one is found.
 pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
@@ -104,8 +102,8 @@ fn goal_lost(stage: &StageContext<'_>, results: &Results, trap: &Trap, goal: &Pr
     failure.say(format!("from {} the goal is unreachable: {rest}", counted(trap.traps, "state")));
     let way = Results { trace: Some(trap.trace.clone()), ..results.clone() };
     let file = add_trace(&mut failure, stage, &way);
-    failure.lines.push("The shortest path to one of them:".to_owned());
-    failure.lines.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
+    failure.events.push("The shortest path to a state from which the goal is unreachable:".to_owned());
+    failure.events.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
     failure
 }
 
@@ -120,7 +118,7 @@ pub(crate) fn failing(stage: &StageContext<'_>, results: &Results, replayed: Opt
     }
     failure.cluster = Some(cluster(stage, results));
     let file = add_trace(&mut failure, stage, results);
-    failure.lines.extend(file.iter().flat_map(|file| events_of(stage.context, file)));
+    failure.events.extend(file.iter().flat_map(|file| events_of(stage.context, file)));
     failure.lines.extend(advice(verdict).map(str::to_owned));
     failure
 }
@@ -145,11 +143,14 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
     };
     missed.lines().iter().for_each(|line| failure.say(line));
     if let Some(near) = missed.goals.first() {
-        let way = Results { trace: Some(near.trace.clone()), ..results.clone() };
+        let rules = if stage.context.verdict_only { &[][..] } else { &stage.context.rules };
+        let wrong = replayer::way_to_wrong_step(&near.trace, stage.settings, rules);
+        let end = if wrong.is_some() { "a wrong step" } else { "the nearest state" };
+        let way = Results { trace: wrong.or_else(|| Some(near.trace.clone())), ..results.clone() };
         let file = add_trace(&mut failure, stage, &way);
-        if !near.history().is_empty() {
-            failure.lines.push("The path to that state:".to_owned());
-            failure.lines.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
+        if file.as_ref().is_some_and(|file| file.events().next().is_some()) {
+            failure.events.push(format!("The path to {end}:"));
+            failure.events.extend(file.iter().flat_map(|file| way_of(stage.context, file)));
         }
     }
     failure
@@ -260,13 +261,10 @@ pub(crate) fn save_trace(
 
 /// The events of a trace as text, and the fields to blame at its end.
 pub(crate) fn events_of(context: &Context, file: &TraceFile) -> Vec<String> {
-    // A short trace keeps its details when prints and source locations join them.
-    let places = trace::code::suspects(&trace::Model::new(file.clone())).len();
-    let extra =
-        places + usize::from(places > 0) + file.steps.iter().map(|step| step.log.len()).sum::<usize>();
-    let extra = extra + if file.is_judged() { DIAGNOSIS_LINES } else { 0 };
-    let max_lines = TRACE_LINES + if file.steps.len() < TRACE_LINES { extra } else { 0 };
-    text::body(file, &Layout { max_lines, ..layout(context) })
+    // A short trace keeps its details when prints join them.
+    let prints = file.steps.iter().map(|step| step.log.len()).sum::<usize>();
+    let max_lines = TRACE_LINES + if file.steps.len() < TRACE_LINES { prints } else { 0 };
+    text::account(file, &Layout { max_lines, ..layout(context) })
 }
 
 /// The events of a trace as text.
@@ -274,7 +272,7 @@ fn way_of(context: &Context, file: &TraceFile) -> Vec<String> {
     text::way(file, &layout(context))
 }
 
-pub(crate) fn layout(context: &Context) -> Layout {
+fn layout(context: &Context) -> Layout {
     Layout { width: context.width, max_lines: TRACE_LINES, next: Vec::new() }
 }
 

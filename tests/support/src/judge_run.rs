@@ -12,14 +12,17 @@ use trace::file::TraceFile;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
+use crate::context::Context;
 use crate::failed::Failure;
-use crate::judge::{events_of, layout, save_trace};
+use crate::judge::{events_of, save_trace};
 use crate::run_test::RunTest;
 
 /// The greatest number of steps in a saved trace. Of more events it has the last ones as steps: a step has the whole node after it, and all
 /// predicates.
 const STEPS_MAX: usize = 500;
 const STEPS_MIN: usize = 10;
+/// The greatest number of steps that are saved so that they reach from the first wrong step to a violation.
+const REACH_MAX: usize = 3_000;
 /// The greatest length of a run that is repeated, to shorten it or to save its end.
 const REPEATED_MAX: usize = 20_000;
 /// The time limit for shortening, as a multiple of the time limit of a handler: for machines that are very slow.
@@ -76,24 +79,19 @@ fn describe(
     match shown {
         Some((verdict, trace)) => {
             let file = save_end(&mut failure, test, &settings, verdict, trace);
-            failure.lines.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
+            failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
         }
         None if run.trace().is_empty() && violation(kind).is_some() => {}
         None => {
             situation(run).iter().for_each(|line| failure.say(line));
-            failure.lines.extend(events_that_matter(run, test.context.width));
+            failure.events = events_that_matter(run, test.context.width);
+            last_change(run.trace()).into_iter().for_each(|line| failure.say(line));
             if let Some(trace) = repeatable(test, run) {
-                let saved = trace.events.len() as u64;
                 let file = save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
-                if saved < events {
-                    failure.say(format!(
-                        "The run is too long to save: the trace has only its first {}.",
-                        counted(saved, "event")
-                    ));
+                if let Some(saved) = failure.steps.map(|saved| saved as u64).filter(|saved| *saved < events) {
+                    failure
+                        .say(format!("The trace has only the first {} of the run.", counted(saved, "event")));
                 }
-                failure
-                    .lines
-                    .extend(file.iter().flat_map(|file| text::wrong_step(file, &layout(&test.context))));
                 if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
                     failure.say("The viewer shows what the handlers printed, under each step.");
                 }
@@ -206,7 +204,8 @@ fn repeatable(test: &RunTest, run: &runner::Failure) -> Option<Trace> {
     Some(Trace { start, events, found_len })
 }
 
-/// Saves the last steps of a trace. The events before them are in the file, too, without their effects.
+/// Saves the last steps of a trace. The events before them are in the file, too, without their effects. If the first wrong step is
+/// among those, it is what a reader needs: the steps then begin before it, and a run that shows no violation ends soon after it.
 fn save_end(
     failure: &mut Failure,
     test: &RunTest,
@@ -214,9 +213,23 @@ fn save_end(
     verdict: Verdict,
     mut trace: Trace,
 ) -> Option<TraceFile> {
+    let mut steps = STEPS_MAX;
+    let Context { rules, supervision, .. } = &test.context;
+    let unseen = &trace.events[..trace.events.len().saturating_sub(STEPS_MAX)];
+    if let Some(wrong) = replayer::first_wrong_step(trace.start.clone(), unseen, rules, supervision) {
+        if matches!(verdict, Verdict::BudgetSpent(_)) {
+            trace.events.truncate(wrong.event + STEPS_MAX / 2);
+        } else {
+            steps = Some(trace.events.len() - wrong.event + STEPS_MIN)
+                .filter(|all| *all <= REACH_MAX)
+                .unwrap_or(steps);
+        }
+    }
     let mut file = None;
     // Large nodes may exceed the size limit of a file; then fewer steps have to do.
-    for steps in [STEPS_MAX, STEPS_MIN] {
+    let mut tries = vec![steps, STEPS_MAX, STEPS_MIN];
+    tries.dedup();
+    for steps in tries {
         let wanted = trace.events.len().saturating_sub(steps);
         let mut before = 0;
         // The trace begins earlier if an event cannot be repeated, and says why.
@@ -277,6 +290,15 @@ fn situation(run: &runner::Failure) -> Vec<String> {
     lines
 }
 
+/// The last change that the test made to the network or to the nodes.
+fn last_change(trace: &runner::Trace) -> Option<String> {
+    // A trace that is cut off has a note of its own about that, the first one past its events.
+    let end =
+        trace.notes.iter().position(|note| trace.left_out > 0 && note.after_events >= trace.len() as u64);
+    let (_, note) = trace.notes.iter().enumerate().rfind(|(place, _)| Some(*place) != end)?;
+    Some(format!("The last change to the network or the nodes, at {}: {}.", time(note.at), note.text))
+}
+
 /// The last event of each kind, and how often there was one. The last events of a run without a violation are mostly
 /// heartbeats; of those, one is enough. Half of the room is for the clients that wait.
 fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
@@ -307,15 +329,13 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     shown.extend(theirs.into_iter().take(EVENTS_SHOWN - shown.len()));
     shown.sort_by_key(|(place, ..)| *place);
     let mut lines = vec!["The last event of each kind:".to_owned()];
-    lines.extend(shown.into_iter().map(|(_, count, timed)| {
+    lines.extend(shown.into_iter().map(|(place, count, timed)| {
         let times = if count > 1 { format!(" ({} times)", grouped(count)) } else { String::new() };
         let start = format!("{:>10}  ", time(timed.at));
         let room = width.saturating_sub(start.len() + times.len());
-        format!("{start}{}{times}", text::event(&timed.event, room))
+        let first = trace.is_first_start(place).then(|| format!("{} starts", timed.event.node()));
+        format!("{start}{}{times}", first.unwrap_or_else(|| text::event(&timed.event, room)))
     }));
-    if let Some(note) = trace.notes.last() {
-        lines.push(format!("The last thing that the test did, at {}: {}.", time(note.at), note.text));
-    }
     lines
 }
 

@@ -45,11 +45,13 @@
 //! - [`main`]: the command line, the environment, the files.
 
 mod audit;
+mod causes;
 mod channel;
 mod child;
 mod console;
 mod context;
 mod corpus;
+mod diagnosis;
 mod effort;
 mod failed;
 mod filters;

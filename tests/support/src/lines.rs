@@ -1,26 +1,26 @@
-//! Replaces the inferred locations of a failure by the lines that ran. `cargo lab locate` does the work, so that nothing of it is
+//! Replaces the inferred locations in a saved trace by the lines that ran. `cargo lab locate` does the work, so that nothing of it is
 //! compiled before a test fails.
 
+use std::collections::BTreeSet;
 use std::env;
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Mutex;
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use trace::text::{fit, one_line};
+use trace::text::one_line;
 
-/// The time after which further failures of one run keep their inferred locations. The first, which compiles, does not count.
+/// The time after which further failures with a known cause keep their inferred locations. The first, which compiles, does not count.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// The heading of the locations.
-const WHERE: &str = "Where:";
 
 /// Finds the executed lines for the failures of one run of a suite.
 #[derive(Debug)]
 pub(crate) struct Locator {
     cargo: OsString,
-    /// The time spent; `None` before the first failure.
-    spent: Mutex<Option<Duration>>,
+    root: PathBuf,
+    /// The time spent, and the causes for which it was spent.
+    spent: Mutex<(Duration, BTreeSet<String>)>,
 }
 
 impl Locator {
@@ -31,21 +31,22 @@ impl Locator {
         let cargo = env::var_os("CARGO").filter(|_| {
             is_wanted && root.join("labs").join(lab).is_dir() && root.join("visualizer/lab").is_dir()
         })?;
-        Some(Self { cargo, spent: Mutex::new(None) })
+        Some(Self { cargo, root: root.to_owned(), spent: Mutex::default() })
     }
 
-    /// Rewrites the locations in the lines of a failure, or says why they are only inferred.
-    pub(crate) fn refine(&self, lines: &mut Vec<String>, root: &Path, trace: &str, width: usize) {
-        let Some(first) = lines.iter().position(|line| line == WHERE) else { return };
-        let end = first + 1 + lines[first + 1..].iter().take_while(|line| line.starts_with("  ")).count();
-        let Ok(mut spent) = self.spent.lock() else { return };
-        if spent.is_some_and(|spent| spent > PATIENCE) {
-            return lines
-                .insert(end, format!("  (inferred; for the lines that ran: cargo lab locate {trace})"));
+    /// Stores the lines that ran in the file `trace`. The first failure with each `cause` always gets them. An error is a
+    /// remark for the explanation that says why the locations are only inferred.
+    pub(crate) fn refine(&self, trace: &str, cause: &str) -> Result<(), String> {
+        let (spent, causes) = &mut *self.spent.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_first = causes.is_empty();
+        if !causes.insert(cause.to_owned()) && *spent > PATIENCE {
+            return Err(format!(
+                "the locations are inferred; for the lines that ran: cargo lab locate {trace}"
+            ));
         }
         let began = Instant::now();
         let mut cargo = Command::new(&self.cargo);
-        cargo.args(["run", "--quiet", "--bin", "lab", "--", "locate", trace]).current_dir(root);
+        cargo.args(["run", "--quiet", "--bin", "lab", "--", "locate", trace]).current_dir(&self.root);
         // Build scripts watch some of the variables that cargo has set for this test.
         for (name, _) in env::vars_os() {
             if name
@@ -55,21 +56,17 @@ impl Locator {
                 cargo.env_remove(name);
             }
         }
-        let output = cargo.env("COLUMNS", width.to_string()).stdin(Stdio::null()).output();
-        *spent = Some(spent.map_or(Duration::ZERO, |spent| spent + began.elapsed()));
+        let output = cargo.stdin(Stdio::null()).output();
+        if !is_first {
+            *spent += began.elapsed();
+        }
         let problem = match output {
-            Ok(output) if output.status.success() => {
-                lines.splice(
-                    first..end,
-                    String::from_utf8_lossy(&output.stdout).lines().map(|line| fit(line, usize::MAX)),
-                );
-                return;
-            }
+            Ok(output) if output.status.success() => return Ok(()),
             Ok(output) => {
                 String::from_utf8_lossy(&output.stderr).lines().last().map(one_line).unwrap_or_default()
             }
             Err(error) => error.to_string(),
         };
-        lines.insert(end, format!("  (inferred from the source text; `cargo lab locate` says: {problem})"));
+        Err(format!("the locations are inferred from the source text; `cargo lab locate` says: {problem}"))
     }
 }

@@ -222,7 +222,7 @@ impl Script {
         let mut failure = Failure::fail("check-failed", message);
         let results = results(Verdict::BudgetSpent(Budget::Depth), self.trace());
         let file = judge::save_trace(&mut failure, &self.context, &self.settings, &results, "script");
-        failure.lines.extend(file.iter().flat_map(|file| judge::events_of(&self.context, file)));
+        failure.events.extend(file.iter().flat_map(|file| judge::events_of(&self.context, file)));
         failure.into()
     }
 }

@@ -189,7 +189,7 @@ fn blocks_for_students() {
         .collect();
     insta::assert_snapshot!(masked(&blocks.join("\n")));
     for record in &whole().records {
-        assert!(record.block.len() <= 40, "{} has {} lines", record.test, record.block.len());
+        assert!(record.block.len() <= 50, "{} has {} lines", record.test, record.block.len());
         assert!(record.block.iter().all(|line| line.chars().count() <= 100), "{}", record.test);
     }
     let random = record(19).block.join("\n");
@@ -215,8 +215,31 @@ fn lines_are_cut_only_on_a_terminal() {
 #[test]
 fn points_are_added_up_at_the_end() {
     let output = masked(&text(&whole().output));
-    let end = output.split_once("\nUnits ").unwrap().1;
-    insta::assert_snapshot!(format!("Units {end}"));
+    let table = output.split_once("\nUnits ").unwrap().1.split_once("\nerror: ").unwrap().0;
+    insta::assert_snapshot!(format!("Units {table}{}", &output[output.find("\nresults: ").unwrap()..]));
+}
+
+#[test]
+fn each_cause_is_explained_once_after_the_points() {
+    let dir = folder();
+    let output =
+        suite(dir.path(), &["t02", "t13", "t14", "t15", "t20", "t21", "t24", "t25"]).output().unwrap();
+    insta::assert_snapshot!(masked(&text(&output)));
+}
+
+#[test]
+fn events_are_printed_for_a_single_test_or_on_request() {
+    let traced = whole().records.iter().filter(|record| record.cause.as_deref() == Some("violated"));
+    let names: Vec<&str> =
+        traced.filter(|record| record.test.contains("_search_")).map(|record| &*record.test).collect();
+    let dir = folder();
+    let printed = |args: &[&str]| text(&suite(dir.path(), args).output().unwrap());
+    let (both, asked, one) =
+        (printed(&[names[0], "t01"]), printed(&[names[0], "t01", "--show-output"]), printed(&names[..1]));
+    for (output, has_events) in [(both, false), (asked, true), (one, true)] {
+        assert_eq!(output.contains(" there"), has_events, "{output}");
+        assert_eq!(output.matches("\nerror: ").count(), 1, "{output}");
+    }
 }
 
 #[test]

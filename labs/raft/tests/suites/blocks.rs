@@ -60,10 +60,14 @@ fn compare(name: &str, design: &str, part: &str, test: &str) -> Result<(), Faile
     let record = records.first().ok_or_else(|| format!("unknown test `{test}`"))?;
     // Line numbers change with every edit of a design.
     let masked = |line: &String| {
-        Some(format!("{}.rs: event {}", line.split_once(".rs:")?.0, line.split_once(": event ")?.1))
+        let rest = line.trim_start().trim_start_matches(char::is_numeric).trim_start();
+        match rest.split_once(".rs:") {
+            Some((path, rest)) => format!("  {path}.rs{}", rest.trim_start_matches(char::is_numeric)),
+            None if rest.starts_with('|') && !line.starts_with("        ") => format!("  {rest}"),
+            None => line.clone(),
+        }
     };
-    let block: Vec<String> =
-        record.block.iter().map(|line| masked(line).unwrap_or_else(|| line.clone())).collect();
+    let block: Vec<String> = record.block.iter().map(masked).collect();
     insta::assert_snapshot!(name, block.join("\n"));
     Ok(())
 }

@@ -1,0 +1,85 @@
+//! Groups the failures of a run by cause, and explains each cause once, from the failure that shows it best.
+
+use format::TestRecord;
+use trace::model::line::{Line, Role};
+use trace::numbers::counted;
+use trace::text::wrapped;
+
+use crate::diagnosis::{Diagnosis, short_name};
+
+/// A test that did not pass.
+pub(crate) type Failing<'a> = (&'a TestRecord, &'a Diagnosis);
+
+/// The explanation of each cause, the clearest first. `has_events` says whether the events of the failures were printed.
+pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> Vec<Line> {
+    let mut best = failing.to_vec();
+    best.sort_by_key(|failing| rank(*failing));
+    let mut known = std::collections::BTreeSet::new();
+    best.retain(|(_, diagnosis)| known.insert(&diagnosis.cause));
+    let mut lines = Vec::new();
+    for (record, diagnosis) in &best {
+        let mut details = Vec::new();
+        // Without a wrong step, the reader has to know what the test was trying.
+        if !diagnosis.is_named && !has_events {
+            let tried = format!("{}: {}", short_name(record), diagnosis.head.join(" It failed in "));
+            details.extend(wrapped(&tried, width));
+        }
+        if !diagnosis.is_named {
+            details.extend(diagnosis.facts.iter().cloned());
+        }
+        let same = failing.iter().filter(|(_, other)| other.cause == diagnosis.cause);
+        details.extend(wrapped(&fails(&Vec::from_iter(same.map(|(record, _)| *record))), width));
+        lines.extend(diagnosis.explanation.iter().cloned());
+        lines.extend(details.iter().map(|line| Line::plain(format!("  {line}"))));
+        let command = |name: &str, command: &str| Line::of(Role::Strong, name).with(Role::Plain, command);
+        if let Some(trace) = &diagnosis.trace {
+            lines.push(command("  next: ", &format!("cargo lab show {trace}")));
+            lines.extend(has_events.then(|| command("  debug: ", &format!("cargo lab debug {trace}"))));
+        }
+        if !has_events {
+            let name = if diagnosis.events.is_empty() { "  again: " } else { "  all events: " };
+            lines.push(command(name, &diagnosis.again));
+        }
+        lines.push(Line::new());
+    }
+    if let [(first, diagnosis), _, ..] = best[..] {
+        let (count, name) = (best.len(), short_name(first));
+        let text = format!(
+            "{count} errors, which one bug may share. Begin with the first, in {name}: {}",
+            diagnosis.again
+        );
+        lines.push(Line::plain(text));
+    }
+    lines
+}
+
+/// Less is better. A named wrong step says most, then a violation, then the way to the state nearest to a goal, and then a run whose
+/// time was up. A staged scenario tells a better story than a guided search.
+fn rank((record, diagnosis): Failing<'_>) -> impl Ord {
+    let says_little = match record.cause.as_deref() {
+        Some("time-up" | "waited" | "too-many-events" | "check-failed" | "refused" | "panicked") => 2,
+        Some("goal-not-found") => 1,
+        _ => 0,
+    };
+    let (is_guided, steps) = (record.test.contains("_guided"), record.steps.unwrap_or(usize::MAX));
+    (
+        !diagnosis.is_named,
+        record.steps.is_none(),
+        !diagnosis.is_located,
+        says_little,
+        is_guided,
+        steps,
+        record.number,
+    )
+}
+
+/// `fails t08, t11 and t19: 15 points`.
+fn fails(records: &[&TestRecord]) -> String {
+    let mut names: Vec<&str> = records.iter().map(|record| short_name(record)).collect();
+    let last = names.pop().unwrap_or_default();
+    let names = if names.is_empty() { last.to_owned() } else { format!("{} and {last}", names.join(", ")) };
+    match records.iter().map(|record| record.points.saturating_sub(record.earned)).sum::<u32>() {
+        0 => format!("fails {names}"),
+        lost => format!("fails {names}: {}", counted(lost.into(), "point")),
+    }
+}

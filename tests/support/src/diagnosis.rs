@@ -1,0 +1,159 @@
+//! The explanation of one failing test, and its block in the results.
+
+use std::path::Path;
+
+use format::TestRecord;
+use trace::file::SiteKind;
+use trace::model::line::Line;
+use trace::text::{Explanation, UNCUT, fit, folded};
+use trace::{Model, TraceFile};
+
+use crate::context::command;
+use crate::failed::{Failure, WIDTH};
+use crate::lines::Locator;
+use crate::places::Places;
+
+/// The greatest length of a message: it may contain any value of a node.
+const MESSAGE_MAX: usize = 2_000;
+/// The greatest number of lines of the test's own output, and the greatest length of each.
+const OUTPUT_LINES: usize = 3;
+const OUTPUT_MAX: usize = 400;
+
+/// The facts about a test that did not pass.
+#[derive(Debug)]
+pub(crate) struct Diagnosis {
+    /// The same for tests that most likely fail for the same reason.
+    pub(crate) cause: String,
+    /// Whether a rule names the wrong step.
+    pub(crate) is_named: bool,
+    /// Whether the locations are lines that ran.
+    pub(crate) is_located: bool,
+    /// The claim of the test, and the stage in which it failed.
+    pub(crate) head: Vec<String>,
+    pub(crate) explanation: Vec<Line>,
+    /// Further remarks: the coverage of a search, advice, the end of its output.
+    pub(crate) facts: Vec<String>,
+    pub(crate) events: Vec<String>,
+    /// The saved trace, if the reader has it.
+    pub(crate) trace: Option<String>,
+    /// The command that runs the test again.
+    pub(crate) again: String,
+}
+
+/// The surroundings of the failures of one run of a suite.
+pub(crate) struct Diagnoser<'a> {
+    pub(crate) places: &'a Places,
+    pub(crate) target: &'a str,
+    pub(crate) locator: Option<&'a Locator>,
+    pub(crate) seed: Option<u64>,
+    /// The columns of a line within a block.
+    pub(crate) width: usize,
+}
+
+impl Diagnoser<'_> {
+    /// Explains a failure from its saved trace. `locating` is called before the executed lines are looked for, which takes seconds.
+    pub(crate) fn diagnose(
+        &self,
+        record: &TestRecord,
+        failure: Failure,
+        output: &[String],
+        locating: impl FnOnce(),
+    ) -> Diagnosis {
+        let trace = failure.trace.as_deref().map(|name| self.places.trace_shown(name));
+        let load = || {
+            // Tested code may have replaced the file, even by a pipe.
+            let path = Some(self.places.root.join(trace.as_ref()?)).filter(|path| path.is_file())?;
+            let model = Model::whole(TraceFile::load(&path).ok()?);
+            Some((Explanation::of(&model)?, model))
+        };
+        let mut loaded = load();
+        let cause = cause(&failure, loaded.as_ref().map(|(explanation, _)| explanation));
+        // The location of a handler's own fault is exact.
+        let is_inferred = loaded.as_ref().is_some_and(|(explanation, _)| !explanation.places.is_empty())
+            && !failure.cause.starts_with("handler-")
+            && failure.cause != "nondeterministic";
+        let mut remark = None;
+        if let (Some(locator), Some(trace), true) = (self.locator, &trace, is_inferred) {
+            locating();
+            remark = locator.refine(trace, &cause).err();
+            loaded = load().or(loaded);
+        }
+        let (explanation, model) = loaded.unzip();
+        let mut explanation = explanation.unwrap_or_default().with_source(&self.places.root);
+        if explanation.rule.is_none() {
+            explanation.sentence = failure.message.chars().take(MESSAGE_MAX).collect();
+        }
+        explanation.remarks.extend(remark);
+        let (head, mut facts) = (head(record, &failure), failure.lines);
+        if failure.trace.is_none() && !output.is_empty() {
+            facts.push("The end of its output:".to_owned());
+            let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
+            let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
+            facts.extend(last.iter().map(|line| fit(&format!("  | {line}"), self.width.min(OUTPUT_MAX))));
+        }
+        let fold = |lines: Vec<String>| lines.iter().flat_map(|line| folded(line, self.width)).collect();
+        Diagnosis {
+            cause,
+            head,
+            is_named: explanation.rule.is_some(),
+            is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
+            explanation: explanation.lines(model.as_ref(), WIDTH.min(self.width)),
+            facts: fold(facts),
+            events: fold(failure.events),
+            // Outside of the workspace are the files of a grader, which the reader does not have.
+            trace: trace.filter(|trace| Path::new(trace).is_relative()),
+            again: command(self.target, short_name(record), self.seed),
+        }
+    }
+}
+
+/// `t04`.
+pub(crate) fn short_name(record: &TestRecord) -> &str {
+    record.test.split('_').next().unwrap_or(&record.test)
+}
+
+/// The broken rule, else the line that panicked, else the verdict without the numbers of nodes.
+fn cause(failure: &Failure, explanation: Option<&Explanation>) -> String {
+    if let Some(rule) = explanation.and_then(|explanation| explanation.rule.as_ref()) {
+        return format!("rule {rule}");
+    }
+    let first = explanation.and_then(|explanation| explanation.places.first());
+    if let Some(panic) = first.filter(|place| place.site.kind == SiteKind::Panic) {
+        return format!("panic {}", panic.site);
+    }
+    let about = failure.detector.as_ref().unwrap_or(&failure.message);
+    format!("{} {}", failure.cause, about.replace(|c: char| c.is_ascii_digit(), ""))
+}
+
+fn head(record: &TestRecord, failure: &Failure) -> Vec<String> {
+    let stage = record.stage.as_ref().map(|stage| {
+        let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
+        format!("stage {}: {stage}", failure.stage.unwrap_or(number))
+    });
+    [format!("{}.", record.claim.trim_end_matches('.'))].into_iter().chain(stage).collect()
+}
+
+impl Diagnosis {
+    /// Everything about the test, for the files of results: the explanation first, then the events.
+    pub(crate) fn block(&self, has_trace: bool) -> Vec<String> {
+        let commands = match &self.trace {
+            Some(trace) => {
+                vec![
+                    format!("Step through it: cargo lab show {trace}"),
+                    format!("Debug it:        cargo lab debug {trace}"),
+                ]
+            }
+            None if has_trace => {
+                vec![
+                    "Step through it: run it in your copy; it prints the command, `cargo lab show …`"
+                        .to_owned(),
+                ]
+            }
+            None => Vec::new(),
+        };
+        let explanation: Vec<String> = self.explanation.iter().map(Line::text).collect();
+        let again = [format!("Run it again:    {}", self.again)];
+        let parts = [&self.head[..], &explanation, &self.facts, &self.events, &commands, &again];
+        parts.concat().iter().map(|line| fit(&format!("  {line}"), UNCUT)).collect()
+    }
+}
