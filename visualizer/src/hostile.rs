@@ -16,7 +16,7 @@ use crate::{plain, screenshot};
 
 /// Shows all parts of a trace.
 fn show_all(trace: TraceFile) {
-    let mut session = Session::new(Model::new(trace.clone()), None);
+    let mut session = Session::new(Model::whole(trace.clone()), None);
     let mut out = Vec::new();
     plain::report(&mut session, &mut out).unwrap();
     plain::run(
@@ -36,7 +36,7 @@ fn show_all(trace: TraceFile) {
 
 /// Exports a trace in every format.
 fn export_all(trace: TraceFile) {
-    let model = Model::new(trace);
+    let model = Model::whole(trace);
     for (_, format, _) in Format::ALL {
         let _refused_or_written = export(&model, "t", format);
     }
@@ -135,7 +135,8 @@ fn edited(mut json: Value, edits: Vec<Edit>) -> Value {
 
 /// Samples with whole parts replaced, removed and copied elsewhere.
 fn edited_files() -> impl Strategy<Value = Vec<u8>> {
-    let samples = [sample::violated(), sample::staged(), sample::panicked(), sample::crashed()];
+    let samples =
+        [sample::violated(), sample::staged(), sample::panicked(), sample::crashed(), sample::explained()];
     let samples = samples.map(|file| serde_json::to_value(file).unwrap());
     (0..samples.len(), edits()).prop_filter_map("the edits change nothing", move |(which, edits)| {
         let json = edited(samples[which].clone(), edits);

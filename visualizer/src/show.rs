@@ -35,7 +35,7 @@ pub(crate) fn definition() -> Command {
                 .long("step")
                 .value_name("NUMBER")
                 .value_parser(value_parser!(usize))
-                .help("The step to start at; by default the violation"),
+                .help("The step to start at; by default the first wrong step, or else the violation"),
         );
     with_view_options(command)
 }
@@ -91,12 +91,14 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         let written = print(&trace, console);
         return console.written(written, ExitCode::Success);
     }
-    let mut session = Session::new(Model::new(trace), Some(console.here.join(path)));
+    let mut session = Session::new(Model::whole(trace), Some(console.here.join(path)));
     if let Some(number) = matches.get_one::<usize>("step") {
         let step = session.model().step_called(*number);
         if session.model().number(step) != *number {
             let (first, last) = (session.model().number(0), session.model().number(session.model().len()));
-            console.error(format_args!("the trace has steps {first} to {last}, not {number}"));
+            let earlier = format!("; `{} replay --step {number}` computes earlier ones", shell::program());
+            let earlier = if *number < first { earlier.as_str() } else { "" };
+            console.error(format_args!("the trace has steps {first} to {last}, not {number}{earlier}"));
             return ExitCode::Usage;
         }
         session.move_to(step);
@@ -178,7 +180,8 @@ fn print(trace: &TraceFile, console: &mut Console<'_>) -> io::Result<()> {
     let layout = Layout { next, width: console.width, ..Layout::default() };
     let colon = if trace.origin.lab.is_empty() { "" } else { ": " };
     let mut lines = vec![text::fit(&format!("{}{colon}{}", trace.origin.lab, text::verdict(trace)), 400)];
-    lines.extend(text::body(trace, &layout));
+    let root = shell::Workspace::find(&console.here).ok().map(|workspace| workspace.root);
+    lines.extend(text::body_with_source(trace, &layout, root.as_deref()));
     console.print(&lines)
 }
 

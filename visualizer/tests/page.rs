@@ -581,6 +581,26 @@ fn derived_rows_agree_with_the_model() {
 }
 
 #[test]
+fn the_page_opens_on_the_answer_and_the_picture_follows_the_step() {
+    let mut page = page!("answer");
+    let (path, model) = (page.folder().join("page.html"), Model::whole(trace::sample::explained()));
+    std::fs::write(&path, export(&model, "t.json", Format::Html).unwrap()).unwrap();
+    page.open(&path, "");
+    assert_eq!(
+        page.text("document.querySelector('h1').textContent"),
+        "✗ error: server1 took the text of a second client"
+    );
+    for at in [3, 2, 1] {
+        assert_eq!(step(&mut page), at);
+        let picture = model.picture(at, trace::model::picture::Room { width: 76, nodes: 9 });
+        let expected: String = picture.iter().map(trace::model::line::Line::text).collect();
+        assert_eq!(page.text("document.querySelector('#picture').textContent"), expected);
+        page.press(",");
+    }
+    page.was_quiet();
+}
+
+#[test]
 fn the_source_follows_the_step() {
     let mut page = page!("source");
     let mut trace = trace::sample::violated();

@@ -104,10 +104,8 @@ impl Demo {
             let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
             let layout = Layout { max_lines: LINES_MAX - lines.len(), width, next };
-            // One screen has no room for source locations; the viewer shows them.
-            let mut trace = trace.clone();
-            trace.set_sites(&[]);
-            lines.extend(text::body(&trace, &layout));
+            // One screen has no room for source lines and a picture; the viewer shows them.
+            lines.extend(text::account(trace, &layout));
         }
         lines
     }

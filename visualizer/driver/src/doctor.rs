@@ -286,7 +286,7 @@ fn seen_later(later: &Later, before: &[Finding]) -> Vec<Finding> {
 fn multipliers(profile: &Profile) -> Vec<Finding> {
     let finding = |row: &ProfileRow| {
         let mut finding = multiplier(row, profile.states)?;
-        // A struct, such as a wrapped server, has the states of all its fields; removing it is no remedy.
+        // A struct, such as a wrapped server, has the states of all its fields; removing it is not a remedy.
         let parts: Vec<_> = profile.rows.iter().filter(|part| contains(&row.item, &part.item)).collect();
         if parts.iter().any(|part| part.advice(profile.states).is_some()) {
             return None;

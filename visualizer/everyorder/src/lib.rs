@@ -56,7 +56,7 @@ pub use check::Check;
 pub use cli::{installed::installed_main, program::main};
 pub use framework::testing::{
     Action, Bound, Guidance, HistoryVariable, Lab, LabOption, LabOptions as Options, Links, Outcome, Pace,
-    Predicate, StepPredicate, System, View, Workload, predicate,
+    Predicate, StepPredicate, System, View, Workload, picture, predicate,
 };
 pub use framework::{
     Address, Application, Client, Context, Data, Drift, Durable, Node, Part, TimerLength, linearizability,

@@ -2,6 +2,7 @@
 
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
+use framework::testing::picture::Picture;
 use framework::testing::{
     Action, Guidance, Lab, LabOptions, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System,
     SystemError, Workload,
@@ -81,6 +82,12 @@ impl Model {
     /// needs.
     pub fn drift(mut self, drift: Drift) -> Self {
         self.scenario.system.set_drift(drift);
+        self
+    }
+
+    /// Sets how failures and the viewer show the nodes side by side. By default they show the fields that change.
+    pub fn picture(mut self, picture: Picture) -> Self {
+        self.scenario.system.set_picture(picture);
         self
     }
 

@@ -22,6 +22,7 @@ mod launch;
 mod locate;
 mod origin;
 mod progress;
+mod search;
 mod supervise;
 
 pub use command::{Viewer, about, command, run};

@@ -44,15 +44,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         return Err(usage("the trace is not of a lab's system, so it cannot be run again"));
     }
     let root = Workspace::find(&console.here).map_err(|error| usage(&error.to_string()))?.root;
-    let suspects = Model::new(trace.clone()).suspect_events();
-    if suspects.is_empty() {
-        return Err(usage(
-            "no event of this trace is to blame, or its failure already has an exact location",
-        ));
-    }
-    let (executed, effects) = executed(&trace, &suspects, &root)?;
-    code::add_executed(&mut trace, &executed, &root);
-    trace.save(&path).map_err(|error| (ExitCode::Internal, error.to_string()))?;
+    let effects = store(&mut trace, &path, &root)?;
     let model = Model::new(trace);
     let mut lines = vec!["Where:".to_owned()];
     for (number, site) in code::suspects(&model) {
@@ -71,10 +63,26 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         )?;
         let differs = |at: &usize| theirs.get(*at).is_none_or(|theirs| differ(&effects[*at], theirs));
         let first = (0..effects.len()).find(differs).map_or("none".to_owned(), |at| (at + 1).to_string());
-        lines.extend([format!("named event: {}", suspects[0]), format!("first difference: {first}")]);
+        lines.extend([
+            format!("named event: {}", model.suspect_events()[0]),
+            format!("first difference: {first}"),
+        ]);
     }
     let written = console.print(&lines);
     Ok(console.written(written, ExitCode::Success))
+}
+
+/// Adds the lines that ran to a trace, and saves it at `path`. Returns the effects of its events.
+pub(crate) fn store(trace: &mut TraceFile, path: &Path, root: &Path) -> Result<Vec<Effects>, Problem> {
+    let suspects = Model::new(trace.clone()).suspect_events();
+    if suspects.is_empty() {
+        let problem = "no event of this trace is to blame, or its failure already has an exact location";
+        return Err((ExitCode::Usage, problem.to_owned()));
+    }
+    let (executed, effects) = executed(trace, &suspects, root)?;
+    code::add_executed(trace, &executed, root);
+    trace.save(path).map_err(|error| (ExitCode::Internal, error.to_string()))?;
+    Ok(effects)
 }
 
 /// Whether the effects of an event differ in anything that both programs have: one may have more fields.

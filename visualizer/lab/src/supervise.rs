@@ -19,6 +19,11 @@ const WIDTH: usize = 100;
 
 /// Starts a driver and prints its answer.
 pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    run_command(Command::new(driver).args(args), console)
+}
+
+/// As [`run`], for a command that has its arguments.
+pub(crate) fn run_command(command: &mut Command, console: &mut Console<'_>) -> ExitCode {
     let cancel = CancelToken::default();
     listen_for_interrupts(&cancel);
     let line = console.progress.then(LiveLine::start);
@@ -27,16 +32,15 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
         progress: line.as_ref().map(LiveLine::callback),
         ..Supervisor::default()
     };
-    let mut command = Command::new(driver);
     if console.width != text::UNCUT {
         command.env("COLUMNS", console.width.to_string());
     }
-    let supervised = supervisor.run(command.args(args));
+    let supervised = supervisor.run(command);
     drop(line);
     match supervised {
         Ok(supervised) => show(&supervised, &cancel, console),
         Err(error) => {
-            console.error(format_args!("cannot start `{}`: {error}", driver.display()));
+            console.error(format_args!("cannot start `{}`: {error}", command.get_program().display()));
             ExitCode::Internal
         }
     }

@@ -106,7 +106,9 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             }
         }
     }
-    let model = Model::new(trace);
+    // Other programs get the steps as the file has them.
+    let is_viewed = matches!(format, Format::Html | Format::Text | Format::Screen);
+    let model = if is_viewed { Model::whole(trace) } else { Model::new(trace) };
     let files = match (matches.get_one::<PathBuf>("source"), shell::Workspace::find(&console.here)) {
         (Some(root), _) if !console.here.join(root).is_dir() => {
             console.error(format_args!("`{}` is not a folder", root.display()));

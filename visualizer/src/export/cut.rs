@@ -8,7 +8,7 @@ use trace::file::{Finding, TraceFile};
 pub struct Cut {
     /// The last step that stays, by its number; `None` keeps all. Later findings are left out, too.
     pub until: Option<usize>,
-    /// Whether reasons and blamed fields are left out.
+    /// Whether reasons, blamed fields, the first wrong step and its suspect lines are left out.
     pub hide_reason: bool,
     /// Whether the authors of notes and the command that searched are left out.
     pub anonymous: bool,
@@ -34,6 +34,8 @@ impl Cut {
                 trace.steps.truncate(steps);
                 trace.set_sites(&trace.sites());
                 trace.set_clocks(trace.clocks().as_ref());
+                trace.set_pictures(trace.pictures().as_ref());
+                trace.forget_diagnosis();
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;
@@ -45,6 +47,7 @@ impl Cut {
             }
         }
         if self.hide_reason {
+            trace.forget_diagnosis();
             trace.verdict.reason.clear();
             trace.verdict.blame.clear();
             let truths = trace.steps.iter_mut().map(|step| &mut step.truth);
@@ -55,6 +58,10 @@ impl Cut {
         }
         if self.anonymous {
             trace.notes.iter_mut().for_each(|note| note.by.clear());
+            if let Some(mut earlier) = trace.earlier() {
+                earlier.notes.iter_mut().for_each(|note| note.by.clear());
+                trace.set_earlier(Some(&earlier));
+            }
             trace.origin.command.clear();
         }
         // Values to which only the missing parts referred are left out, too.

@@ -14,6 +14,8 @@ fn renamed(names: &[String], texts: &[String]) -> Option<TraceFile> {
     json["marks"] = serde_json::json!([{"step": 2, "name": "m"}]);
     json["steps"][4]["fault"] = Value::from("f");
     json["steps"][4]["log"] = serde_json::json!(["l"]);
+    let explained = serde_json::to_value(sample::explained()).unwrap();
+    (json["picture"], json["wrong"]) = (explained["picture"].clone(), explained["wrong"].clone());
     let mut next = texts.iter().cycle();
     replace(&mut json, "", names, &mut next);
     TraceFile::parse("t".as_ref(), json.to_string().as_bytes()).ok()

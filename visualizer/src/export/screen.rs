@@ -147,6 +147,8 @@ fn colour(colour: Color, default: &'static str) -> &'static str {
         Color::Blue => "#79c0ff",
         Color::Magenta => "#d2a8ff",
         Color::Cyan => "#56d4dd",
+        Color::Gray => INK,
+        Color::Black => PAPER,
         _ => default,
     }
 }

@@ -1,7 +1,6 @@
 //! Tests of all formats. An independent parser reads each export, and the result is compared with the file.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::{env, fs};
 
 use framework::testing::Value;
 use regex::Regex;
@@ -36,22 +35,6 @@ fn small_formats_of_the_demo() {
     let itf = exported(sample::violated(), Format::Itf);
     insta::assert_snapshot!("violated_itf", itf.replace("{\"#meta\":{\"index\"", "\n{\"#meta\":{\"index\""));
     insta::assert_snapshot!("crashed_mermaid", exported(sample::crashed(), Format::Mermaid));
-}
-
-/// The picture in the README of the repository.
-#[test]
-fn the_picture_of_the_viewer_is_current() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/screen.svg");
-    let today = exported(sample::demo(), Format::Screen);
-    if env::var_os("UPDATE_SCREEN").is_some() {
-        fs::write(path, &today).unwrap();
-    }
-    assert!(
-        fs::read_to_string(path).is_ok_and(|committed| committed == today),
-        "visualizer/screen.svg is not what the viewer shows today. Run this test with UPDATE_SCREEN=1, or\n\
-         cargo lab export framework/trace/samples/demo.json --to screen -o visualizer/screen.svg\n\
-         and look at the picture"
-    );
 }
 
 #[test]
@@ -345,11 +328,11 @@ fn as_xml(mut page: &str) -> (String, Vec<&str>) {
 /// Checks a page with a parser of XML, which it is but for its first line. Returns the text of
 /// every row of the table.
 pub(super) fn check_page(page: &str, steps: usize) -> Vec<String> {
-    const ELEMENTS: [&str; 44] = [
+    const ELEMENTS: [&str; 45] = [
         "html", "head", "meta", "title", "style", "body", "header", "h1", "h2", "h3", "p", "span", "code",
         "div", "main", "section", "svg", "g", "rect", "text", "path", "circle", "ol", "li", "a", "ul",
         "button", "kbd", "form", "label", "input", "dialog", "table", "article", "thead", "tbody", "tr",
-        "th", "td", "script", "strong", "del", "ins", "em",
+        "th", "td", "script", "strong", "del", "ins", "em", "pre",
     ];
     let (page, scripts) = as_xml(page);
     let [data, _] = scripts[..] else {

@@ -119,6 +119,13 @@ pub(crate) fn compact(file: &TraceFile) -> TraceFile {
     let lost = file.start.lost.iter().map(|id| splice.message(*id)).collect();
     let history = file.history.iter().map(|event| splice.happening(event)).collect();
     let steps = file.steps.iter().map(|step| splice.step(step)).collect();
+    let earlier = file.earlier().map(|mut earlier| {
+        earlier.start.nodes = earlier.start.nodes.iter().map(|state| splice.state(state)).collect();
+        earlier.start.network = earlier.start.network.iter().map(|id| splice.message(*id)).collect();
+        earlier.steps = earlier.steps.iter().map(|step| splice.step(step)).collect();
+        earlier
+    });
+    into.set_earlier(earlier.as_ref());
     into.start.nodes = nodes;
     into.start.network = network;
     into.start.lost = lost;

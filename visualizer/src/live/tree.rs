@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use trace::file::{
-    Clocks, EXPLORED, Finding, Happening, Mark, MessageId, Note, PredicateInfo, PredicateKind, Sites, Step,
-    TraceFile, Truth,
+    Clocks, EXPLORED, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo, PredicateKind, Row,
+    Sites, Step, TraceFile, Truth,
 };
 
 /// A step after another one.
@@ -15,6 +15,8 @@ struct Node {
     before: Option<usize>,
     step: Step,
     sites: Sites,
+    /// The row of its node in the picture.
+    row: Row,
     /// The times of some path through this step.
     clocks: Option<Arc<Clocks>>,
 }
@@ -105,18 +107,28 @@ impl Tree {
             let known = (before.unwrap_or_default()..self.nodes.len())
                 .find(|node| self.nodes[*node].before == before && is_it(&self.nodes[*node].step));
             let node = known.unwrap_or_else(|| {
-                self.nodes.push(Node { before, step, sites: Sites::default(), clocks: None });
+                self.nodes.push(Node {
+                    before,
+                    step,
+                    sites: Sites::default(),
+                    row: Row::default(),
+                    clocks: None,
+                });
                 self.nodes.len() - 1
             });
             self.branch_mut().path.push(node);
         }
     }
 
-    /// Gives the last steps of the current branch the source locations and the times of the steps of a file, unless they have some.
+    /// Gives the last steps of the current branch the source locations, the rows and the times of the steps of a file, unless they have some.
     pub(crate) fn locate(&mut self, file: &TraceFile) {
         let sites = file.sites().into_iter().skip(file.history.len());
         let clocks = file.clocks().map(Arc::new);
+        let mut rows = file.pictures().unwrap_or_default().steps;
         for (node, sites) in self.branches[self.current].path.iter().rev().zip(sites.rev()) {
+            if let Some(row) = rows.pop().filter(|row| !row.is_empty()) {
+                self.nodes[*node].row = row;
+            }
             if self.nodes[*node].sites.is_empty() {
                 self.nodes[*node].sites = sites;
             }
@@ -129,6 +141,12 @@ impl Tree {
     /// The source locations of the steps of the current branch.
     pub(crate) fn sites(&self) -> impl Iterator<Item = Sites> {
         self.branch().path.iter().map(|node| self.nodes[*node].sites.clone())
+    }
+
+    /// The same pictures with the rows of the current branch.
+    pub(crate) fn pictures(&self, mut pictures: Pictures) -> Pictures {
+        pictures.steps = self.branch().path.iter().map(|node| self.nodes[*node].row.clone()).collect();
+        pictures
     }
 
     /// The times of the current branch, or of a longer path that begins with it. `None` if it has no steps.

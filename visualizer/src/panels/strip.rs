@@ -25,7 +25,9 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
     let lab = &model.file().origin.lab;
     line.push(Role::Dim, format!("  {lab}{}{} nodes", if lab.is_empty() { "" } else { ", " }, model.nodes()));
     let broken = model.broken(session.step());
+    let is_wrong = session.wrong_step() == Some(session.step());
     let (right, role) = match broken.first() {
+        _ if is_wrong => (format!("  {} the first wrong step ", style.no()), Role::Bad),
         Some(row) => (format!("  {} {} ", style.no(), row.name), Role::Bad),
         None if model.file().verdict.kind == "goal-found" && session.step() == model.len() => {
             (format!("  {} goal ", style.yes()), Role::Good)
@@ -37,6 +39,12 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
             let first = (1..=model.len()).find(|step| model.repeats(*step)).unwrap_or_default();
             let (first, last) = (model.number(first), model.number(model.len()));
             (format!("  {} steps {first} to {last} repeat forever ", style.no()), Role::Bad)
+        }
+        None if model.is_failure() => {
+            let kind = model.file().verdict.kind.replace('-', " ");
+            let word = if model.file().verdict.is_absence() { "after" } else { "at" };
+            let role = if model.fails_at(session.step()) { Role::Bad } else { Role::Dim };
+            (format!("  {kind} {word} step {} ", model.number(model.first_violation())), role)
         }
         None => (format!("  {} no invariant broken here ", style.yes()), Role::Good),
     };

@@ -240,7 +240,9 @@ fn dependence(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
         let numbers: Vec<String> =
             why.outside.iter().take(30).map(|s| model.number(*s).to_string()).collect();
         let (past, numbers) = (why.past.len(), numbers.join(", "));
-        texts.push(format!("this depends on {past} of {count} steps, not on {numbers}"));
+        texts.push(format!(
+            "that step and the blamed fields depend on {past} of {count} steps, not on {numbers}"
+        ));
     }
     if texts.is_empty() {
         return Vec::new();

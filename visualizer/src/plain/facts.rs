@@ -4,9 +4,11 @@ use trace::file::PredicateKind;
 use trace::file::{EXPLORED, Span};
 use trace::model::cause::Cause;
 use trace::model::diff::{FieldChange, Sign};
+use trace::model::line::Line;
 use trace::model::predicates::PredicateRow;
 use trace::model::tree::{self, Fold};
 use trace::model::{Model, label, pending};
+use trace::text;
 
 use crate::panels::{self, RowStyle, order_text};
 use crate::session::{Choice, Highlight, Session};
@@ -14,7 +16,7 @@ use crate::session::{Choice, Highlight, Session};
 /// The longest text of a value, in characters.
 const TEXT_MAX: usize = 400;
 
-/// The name of the trace, its finding, and its nodes.
+/// The name of the trace, its finding, its nodes, and why it fails.
 pub(super) fn summary(session: &Session) -> Vec<String> {
     let model = session.model();
     let file = model.file();
@@ -40,11 +42,15 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     }
     lines.extend(model.drift_needed());
     if file.search.found_len > file.event_count() {
-        lines.push(format!("shortened from {} steps", file.search.found_len));
+        let verb = if finding.is_absence() { "cut" } else { "shortened" };
+        lines.push(format!("{verb} from {} steps", file.search.found_len));
     }
     let nodes =
         model.lanes().iter().map(|node| format!("{} ({})", model.address(*node), model.type_name(*node)));
     lines.push(format!("nodes: {}", nodes.collect::<Vec<_>>().join(", ")));
+    let explanation = session.explanation().map(|explanation| explanation.lines(Some(model), text::UNCUT));
+    let in_ascii = |line: &Line| in_words(&line.text()).replace('✓', "v").replace('→', " to ");
+    lines.extend(explanation.iter().flatten().map(in_ascii));
     lines
 }
 
@@ -325,7 +331,7 @@ pub(super) fn why(session: &mut Session) -> Vec<String> {
     }
     let numbers: Vec<String> = why.outside.iter().map(|step| model.number(*step).to_string()).collect();
     if !numbers.is_empty() {
-        lines.push(format!("it does not depend on steps {}", numbers.join(", ")));
+        lines.push(format!("that step and the blamed fields do not depend on steps {}", numbers.join(", ")));
     }
     lines
 }

@@ -26,6 +26,7 @@ mod source;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::OnceLock;
 
 use action::{Action, Entry, Panel};
 use find::Search;
@@ -35,6 +36,7 @@ use trace::model::Model;
 use trace::model::field::Field;
 use trace::model::spacetime::Marks;
 use trace::model::why::Why;
+use trace::text::Explanation;
 
 pub use branches::BranchRow;
 pub use display::{Display, Drawing, Highlight};
@@ -60,6 +62,7 @@ pub struct Session {
     jumps: Jumps,
     /// The explanations so far, by predicate and step.
     why: BTreeMap<(usize, usize), Why>,
+    explanation: OnceLock<Option<Explanation>>,
     live: Option<Live>,
     pub(crate) source: Source,
 }
@@ -106,6 +109,7 @@ impl Session {
             search: Search::default(),
             jumps: Jumps::default(),
             why: BTreeMap::new(),
+            explanation: OnceLock::new(),
             live: None,
             source: Source::default(),
         }
@@ -131,6 +135,25 @@ impl Session {
         self.display.base.unwrap_or_else(|| self.step().saturating_sub(1))
     }
 
+    /// The explanation of the failure, if the trace shows one.
+    pub(crate) fn explanation(&self) -> Option<&Explanation> {
+        let explain = || {
+            Some(
+                self.source
+                    .root
+                    .iter()
+                    .fold(Explanation::of(&self.model)?, |all, root| all.with_source(root)),
+            )
+        };
+        self.explanation.get_or_init(explain).as_ref()
+    }
+
+    /// The first step that broke a rule, if the trace has its effects.
+    pub(crate) fn wrong_step(&self) -> Option<usize> {
+        let named = self.explanation().filter(|explanation| explanation.rule.is_some());
+        Some(self.model.step_called(named?.event?)).filter(|step| *step > 0)
+    }
+
     /// Whether the predicate can be explained: it is wrong somewhere, or the trace is about it.
     pub fn explains(&self) -> bool {
         let row = &self.model.predicates()[self.cursor.predicate];
@@ -151,7 +174,9 @@ impl Session {
 
     /// The steps that stand out in the drawing of the trace.
     pub fn marks(&mut self) -> Marks {
-        let blamed = self.why().blamed.iter().map(|blamed| blamed.since).filter(|step| *step > 0).collect();
+        let wrong = self.wrong_step();
+        let blamed = self.why().blamed.iter().map(|blamed| blamed.since).filter(|step| *step > 0);
+        let blamed = blamed.chain(wrong).collect();
         let file = self.model.file();
         Marks {
             selected: self.step(),

@@ -110,7 +110,7 @@ impl Session {
         let watches = self.notebook.watches.iter().map(|watch| watch.text().to_owned());
         self.model.people().view.watch = watches.collect();
         let saved =
-            if self.is_live() { self.branch_file().save(&path) } else { self.model.file().save(&path) };
+            if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
         saved.map_err(|error| error.to_string())?;
         (self.notebook.unsaved, self.notebook.unsaved_steps) = (false, false);
         Ok(Done::message(format!("saved as {}", path.display())))

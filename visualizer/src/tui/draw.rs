@@ -10,10 +10,11 @@ use ratatui::symbols::{Marker, border};
 use ratatui::widgets::canvas::{Canvas, Line as CanvasLine};
 use ratatui::widgets::{Block, Clear, Widget};
 use trace::model::line::{Line, Role};
+use trace::model::picture::Room;
 use trace::model::spacetime::{self, Diagram, Layout};
 
 use super::app::{App, Hit};
-use super::places::{HEIGHT_MIN, Places, WIDTH_MIN};
+use super::places::{HEIGHT_MIN, Places, WIDTH_MIN, Wishes};
 use crate::panels;
 use crate::session::Drawing;
 use crate::session::action::{Panel, entry_of};
@@ -46,11 +47,18 @@ pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     app.hits.clear();
     let (panel, side, zoomed) = (app.session.cursor.panel, app.side, app.zoomed);
     let predicates = app.session.model().predicates().len();
-    let explained = app.session.explains();
+    // The answer says more about the finding than the short explanation does.
+    let is_answered = app.session.cursor.predicate == 0 && app.session.wrong_step().is_some();
+    let explained = app.session.explains() && !is_answered;
     // Code and prints need whole lines, which a narrow screen has only for one panel.
     let reads = panel == Panel::Step && app.session.source.shown;
     let zoomed = zoomed || (reads && area.width < CODE_COLUMNS);
-    let Some(mut places) = Places::new(area, panel, side, zoomed, predicates, explained) else {
+    let (width, (lines, nodes)) = (usize::from(area.width), Wishes::limits(area.height));
+    let answer = panels::answer(&app.session, app.row_style(width), lines);
+    let room = Room { width: width.saturating_sub(1), nodes };
+    let picture = if nodes > 0 { app.session.model().picture(app.session.step(), room) } else { Vec::new() };
+    let wishes = Wishes { answer: answer.len(), picture: picture.len(), predicates, explained };
+    let Some(mut places) = Places::new(area, panel, side, zoomed, wishes) else {
         let text =
             format!("terminal too small: {}x{}, need {WIDTH_MIN}x{HEIGHT_MIN}", area.width, area.height);
         put(app, frame.buffer_mut(), area, 0, &Line::plain(text));
@@ -63,8 +71,11 @@ pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let strip = app.row_style(places.strip.width.into());
     let strip = panels::strip(&app.session, strip, places.strip.height.into());
     put(app, frame.buffer_mut(), places.title, 0, &title);
-    for (i, line) in strip.iter().enumerate() {
-        put(app, frame.buffer_mut(), places.strip, i, line);
+    let picture = Vec::from_iter(picture.into_iter().map(|line| Line::plain(" ").joined(line)));
+    for (lines, place) in [(answer, places.answer), (strip, places.strip), (picture, places.picture)] {
+        for (i, line) in lines.iter().enumerate() {
+            put(app, frame.buffer_mut(), place, i, line);
+        }
     }
     tabs(app, frame.buffer_mut(), &places);
     for (panel, rect) in &places.panels {
@@ -90,12 +101,13 @@ fn put(app: &App, buffer: &mut Buffer, area: Rect, row: usize, line: &Line) {
         return;
     };
     let mut x = area.x;
-    for span in line.spans() {
+    for (span, hue) in line.hued() {
         let left = usize::from((area.x + area.width).saturating_sub(x));
         if left == 0 || !buffer.area.contains((x, y).into()) {
             break;
         }
-        let style = app.options.theme.style(span.role);
+        let theme = app.options.theme;
+        let style = hue.map_or(theme.style(span.role), |hue| theme.cell(span.role, hue));
         (x, _) = if app.options.ascii && !span.text.is_ascii() {
             buffer.set_stringn(x, y, ascii(&span.text), left, style)
         } else {
@@ -110,6 +122,7 @@ fn ascii(text: &str) -> String {
         c if c.is_ascii() => c,
         '…' | '→' => '>',
         '–' => '-',
+        '✓' => 'v',
         _ => '?',
     };
     text.chars().map(nearest).collect()

@@ -14,6 +14,10 @@ pub(super) const HEIGHT_MIN: u16 = 8;
 pub(super) struct Places {
     /// The name of the trace and its finding.
     pub(super) title: Rect,
+    /// The cause of the failure.
+    pub(super) answer: Rect,
+    /// The nodes side by side.
+    pub(super) picture: Rect,
     /// The truth of predicates.
     pub(super) strip: Rect,
     /// The names of panels, where not all are shown.
@@ -26,6 +30,29 @@ pub(super) struct Places {
     pub(super) footer: Rect,
     /// Whether panels have frames.
     pub(super) framed: bool,
+}
+
+/// The numbers of lines that the parts around the panels would like to have.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Wishes {
+    pub(super) answer: usize,
+    pub(super) picture: usize,
+    pub(super) predicates: usize,
+    /// Whether there is a short explanation of the predicate.
+    pub(super) explained: bool,
+}
+
+impl Wishes {
+    /// The most lines of the answer, and the most nodes of the picture, on a screen of some height.
+    pub(super) fn limits(height: u16) -> (usize, usize) {
+        match height {
+            0..12 => (1, 0),
+            12..20 => (3, 0),
+            20..30 => (4, 5),
+            30..45 => (6, 7),
+            _ => (8, 9),
+        }
+    }
 }
 
 /// An area from which parts are cut off.
@@ -60,46 +87,45 @@ fn percent(of: u16, percent: u16) -> u16 {
 }
 
 impl Places {
-    /// The places for a screen; `None` if it is too small. `panel` is the focused one, `side` the one
-    /// beside the trace; `explained` is whether there is a short explanation.
-    pub(super) fn new(
-        area: Rect,
-        panel: Panel,
-        side: Panel,
-        zoomed: bool,
-        predicates: usize,
-        explained: bool,
-    ) -> Option<Self> {
+    /// The places for a screen; `None` if it is too small. `panel` is the focused one, and `side` the one beside the trace.
+    pub(super) fn new(area: Rect, panel: Panel, side: Panel, zoomed: bool, wishes: Wishes) -> Option<Self> {
         if area.width < WIDTH_MIN || area.height < HEIGHT_MIN {
             return None;
         }
         let mut cut = Cutter(area);
         let mut places = Self { title: cut.top(1), framed: true, ..Self::default() };
         places.footer = cut.bottom(1);
-        let predicates = u16::try_from(predicates).unwrap_or(u16::MAX);
-        let strip = match area.height {
+        let rows = |wish: usize, most: u16| u16::try_from(wish).unwrap_or(most).min(most);
+        if !zoomed {
+            places.answer = cut.top(rows(wishes.answer, area.height / 5));
+            places.picture = cut.bottom(rows(wishes.picture, area.height / 3));
+        }
+        // The rest is laid out by the height that is left for it.
+        let height = area.height - places.answer.height - places.picture.height;
+        let strip = match height {
             0..10 => 0,
             10..30 => 1,
-            30..45 => predicates.min(3),
-            _ => predicates.min(6),
+            30..45 => rows(wishes.predicates, 3),
+            _ => rows(wishes.predicates, 6),
         };
         places.strip = cut.top(strip);
+        let explained = wishes.explained && height >= if places.answer.is_empty() { 14 } else { 28 };
         if zoomed || area.width < 80 || area.height < 20 {
             places.framed = area.height >= 20;
             places.tabs = cut.top(1);
             // The panel says the same, and more.
-            if !zoomed && area.height >= 14 && explained && panel != Panel::Why {
+            if !zoomed && explained && panel != Panel::Why {
                 places.why = cut.bottom(3);
             }
             places.panels = vec![(panel, cut.0)];
-        } else if area.width <= 84 && area.height >= 46 {
+        } else if area.width <= 84 && height >= 40 {
             places.why = cut.bottom(5);
             let trace = cut.top(percent(cut.0.height, 45));
             let state = cut.top(percent(cut.0.height, 50));
             let other = if matches!(side, Panel::Trace | Panel::State) { Panel::Pending } else { side };
             places.tabs = cut.top(1);
             places.panels = vec![(Panel::Trace, trace), (Panel::State, state), (other, cut.0)];
-        } else if area.width >= 160 && area.height >= 45 {
+        } else if area.width >= 160 && height >= 40 {
             let mut left = Cutter(cut.left(percent(area.width, 58)));
             let mut right = cut;
             let (trace, why) = (left.top(percent(left.0.height, 48)), left.top(percent(left.0.height, 50)));
@@ -121,7 +147,7 @@ impl Places {
             let trace = cut.left(percent(area.width, if area.width < 100 { 58 } else { 60 }));
             places.panels = vec![(Panel::Trace, trace)];
             let side = if side == Panel::Trace { Panel::State } else { side };
-            if area.height >= 34 {
+            if height >= 30 {
                 let state = cut.top(percent(cut.0.height, 52));
                 places.panels.push((Panel::State, state));
                 places.tabs = cut.top(1);
@@ -160,13 +186,15 @@ mod tests {
                 let area = Rect { x: 0, y: 0, width, height };
                 for panel in Panel::ALL {
                     for (zoomed, explained) in [(false, true), (true, true), (false, false)] {
-                        let places = Places::new(area, panel, panel, zoomed, 4, explained);
+                        let wishes = Wishes { answer: 9, picture: 12, predicates: 4, explained };
+                        let places = Places::new(area, panel, panel, zoomed, wishes);
                         let Some(places) = places else {
                             assert!(width < WIDTH_MIN || height < HEIGHT_MIN);
                             continue;
                         };
                         let mut all =
                             vec![places.title, places.strip, places.tabs, places.why, places.footer];
+                        all.extend([places.answer, places.picture]);
                         all.extend(places.panels.iter().map(|(_, rect)| *rect));
                         for (i, rect) in all.iter().enumerate() {
                             assert_eq!(rect.intersection(area), *rect, "{width}x{height}");

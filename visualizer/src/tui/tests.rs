@@ -178,7 +178,7 @@ fn the_cause_of_the_demo_is_found_within_six_keys() {
     app.press(keys[0]);
     let text = screen(&mut app, 80, 24);
     assert!(
-        text.contains("acceptor2: 8 Prepare 2") && text.contains("(affects proposer2), then 9"),
+        text.contains("acceptor2: 8 Prepare number=2") && text.contains("(affects proposer2), then 9"),
         "{text}"
     );
     for key in &keys[1..] {

@@ -2,7 +2,7 @@
 //! has a meaning that is not written, too.
 
 use ratatui::style::{Color, Modifier, Style};
-use trace::model::line::Role;
+use trace::model::line::{Line, Role};
 
 /// A choice of colours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,6 +28,19 @@ impl Theme {
     pub(super) fn next(self) -> Self {
         let place = Self::ALL.iter().position(|(_, theme)| *theme == self).unwrap_or_default();
         Self::ALL[(place + 1) % Self::ALL.len()].1
+    }
+
+    /// The style of a cell of a picture.
+    pub(super) fn cell(self, role: Role, hue: usize) -> Style {
+        const ANSI: [Color; Line::HUES] =
+            [Color::Gray, Color::Cyan, Color::Green, Color::Yellow, Color::Magenta];
+        const OKABE: [u32; Line::HUES] = [0x00cc_cccc, 0x0056_b4e9, 0x00e6_9f00, 0x00f0_e442, 0x00cc_79a7];
+        let style = Self::Mono.style(role);
+        match self {
+            Self::Ansi => style.fg(Color::Black).bg(ANSI[hue]),
+            Self::Okabe => style.fg(Color::Black).bg(Color::from_u32(OKABE[hue])),
+            Self::Mono => style,
+        }
     }
 
     /// The style of a role.

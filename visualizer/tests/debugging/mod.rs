@@ -77,11 +77,14 @@ fn traces_of_stages_runs_and_scripts_fail_until_the_bug_is_fixed() {
 #[test]
 fn a_block_has_the_prints_and_the_places_of_its_events() {
     let block = Failure::of("t01").block;
-    let write = format!("{}: event 3, add may set total", place("FIXED\")"));
-    let arm = format!("{}: event 3, on_message handles Add", place("Message::Add =>"));
-    has_once(&block, &["adding to", "| adding to 1\n", "] self.total = 2\n", &write, &arm]);
-    let panic = format!("{}: event 8, add panics", place("assert!"));
-    has_once(&Failure::of("t03").block, &["| adding to 3\n", "too\n  many", &panic]);
+    let write = format!("--> {}, in add", place("FIXED\")"));
+    let arm = format!("or {}, in on_message", place("Message::Add =>"));
+    has_once(
+        &block,
+        &["adding to", "| adding to 1\n", "] self.total = 2\n", &write, "^ event 3 may set total", &arm],
+    );
+    let panic = format!("--> {}, in add", place("assert!"));
+    has_once(&Failure::of("t03").block, &["| adding to 3\n", "too\n       many", "^ event 8 panics", &panic]);
 }
 
 #[test]

@@ -138,7 +138,8 @@ fn options(options: framework::testing::LabOptions) -> Options {
 fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
     let file = shell::quoted(&console.relative(path));
     let next = ["show", "replay"].map(|verb| format!("{} {verb} {file}", shell::program())).into();
-    text::body(trace, &Layout { next, width: console.width, ..Layout::default() })
+    let layout = Layout { next, width: console.width, ..Layout::default() };
+    text::body_with_source(trace, &layout, Some(&Workspace::of_project(&console.here).root))
 }
 
 /// The result in a few lines.

@@ -12,6 +12,7 @@ use trace::model::line::{Role, harmless};
 use trace::model::spacetime::abbreviations;
 
 use super::super::{ExportError, SIZE_MAX};
+use super::answer::{self, Pictures};
 use super::source::{self, Code, Files};
 use super::system::{self, System};
 use super::watched;
@@ -28,6 +29,8 @@ pub(super) struct Data<'a> {
     violation: usize,
     /// The step at which the page opens.
     opening: usize,
+    /// The step from which links were off.
+    stage: usize,
     /// Whether it is one, rather than a goal.
     bad: bool,
     nodes: Vec<Node>,
@@ -35,6 +38,7 @@ pub(super) struct Data<'a> {
     #[serde(flatten)]
     system: System<'a>,
     code: Code<'a>,
+    pictures: Pictures,
     predicates: Vec<Predicate>,
     notes: Vec<PanelRow>,
     /// The watched expressions, each with its values.
@@ -178,11 +182,13 @@ pub(super) fn of<'a>(
         first: model.number(0),
         violation: model.first_violation(),
         opening: model.opening_step(),
+        stage: model.stage_start(),
         bad: model.is_failure(),
         nodes: model.lanes().iter().map(node).collect(),
         steps: steps(model, effects),
         system: system::of(model),
         code: source::of(model, files),
+        pictures: answer::pictures(model),
         predicates,
         notes,
         watches: watched::of(model, watches),
@@ -268,7 +274,7 @@ impl PanelRow {
     }
 }
 
-fn role(role: Role) -> &'static str {
+pub(super) fn role(role: Role) -> &'static str {
     match role {
         Role::Plain => "",
         Role::Dim => "dim",

@@ -6,6 +6,7 @@
 //! Nothing in a trace can run: values are text in elements, or JSON in a block of data, and the page's policy allows
 //! one script and one style, named by their digests, and no requests.
 
+mod answer;
 mod data;
 pub(super) mod source;
 mod system;
@@ -73,12 +74,12 @@ pub(super) fn write(
         digest(STYLE),
         Escaped(&title),
     )?;
-    header(model, out)?;
+    header(model, files, out)?;
     out.write_str(
         "<div id=\"strip\" hidden></div>\n<main>\n<section id=\"trace\" aria-label=\"Trace\">\n<div id=\"scroll\">",
     )?;
     let mut session = Session::new(model.clone(), None);
-    drawing(model, &session.marks(), out)?;
+    drawing(model, &session.marks(), session.wrong_step(), out)?;
     out.write_str("</div>\n<ol id=\"listed\" hidden></ol>\n</section>\n")?;
     out.write_str(include_str!("panels.html"))?;
     out.write_str("</main>\n")?;
@@ -93,20 +94,23 @@ pub(super) fn write(
     Ok(())
 }
 
-/// The finding, and the command that searches again.
-fn header(model: &Model, out: &mut Output) -> Result<(), ExportError> {
+/// The cause or else the finding, and the command that searches again.
+fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), ExportError> {
     let file = model.file();
     let verdict = &file.verdict;
     let (class, sign) = if model.is_failure() { ("bad", "✗") } else { ("good", "✓") };
-    write!(
-        out,
-        "<header>\n<h1><span class=\"{class}\">{sign} {}:</span> {}</h1>\n",
-        Escaped(&verdict.kind.replace('-', " ")),
-        Escaped(&verdict.name),
-    )?;
-    if !verdict.reason.is_empty() {
+    let explanation = answer::explanation(model, files);
+    let cause = explanation.as_ref().filter(|explanation| explanation.rule.is_some());
+    let (word, title) = match cause {
+        Some(cause) => ("error".to_owned(), &cause.sentence),
+        None => (verdict.kind.replace('-', " "), &verdict.name),
+    };
+    let (word, title) = (Escaped(&word), Escaped(title));
+    write!(out, "<header>\n<h1><span class=\"{class}\">{sign} {word}:</span> {title}</h1>\n")?;
+    if cause.is_none() && !verdict.reason.is_empty() {
         writeln!(out, "<p id=\"reason\">{}</p>", Escaped(&verdict.reason))?;
     }
+    explanation.iter().try_for_each(|explanation| answer::details(explanation, out))?;
     if let Some(needed) = model.drift_needed() {
         writeln!(
             out,
@@ -124,7 +128,12 @@ fn header(model: &Model, out: &mut Output) -> Result<(), ExportError> {
         write!(out, " after {}", count(model.history().len(), "earlier event"))?;
     }
     if file.search.found_len > file.event_count() {
-        write!(out, ", shortened from {}", file.search.found_len)?;
+        write!(
+            out,
+            ", {} from {}",
+            if verdict.is_absence() { "cut" } else { "shortened" },
+            file.search.found_len
+        )?;
     }
     if !file.origin.command.is_empty() {
         write!(out, "; searched again by <code>{}</code>", Escaped(&file.origin.command))?;
@@ -133,7 +142,7 @@ fn header(model: &Model, out: &mut Output) -> Result<(), ExportError> {
 }
 
 /// The drawing, with a label beside each step that links to its row of the table.
-fn drawing(model: &Model, marks: &Marks, out: &mut Output) -> Result<(), ExportError> {
+fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output) -> Result<(), ExportError> {
     let (width, height) = (LOOK.lanes_width(model), LOOK.height(model));
     writeln!(
         out,
@@ -143,7 +152,11 @@ fn drawing(model: &Model, marks: &Marks, out: &mut Output) -> Result<(), ExportE
     svg::draw(model, &LOOK, marks, out)?;
     writeln!(out, "</svg>\n<ol id=\"labels\" start=\"{}\">", model.number(0))?;
     for step in 0..=model.len() {
-        let bad = if model.fails_at(step) { " class=\"bad\"" } else { "" };
+        let bad = match (wrong == Some(step), model.fails_at(step)) {
+            (true, _) => " class=\"bad wrong\"",
+            (false, true) => " class=\"bad\"",
+            (false, false) => "",
+        };
         writeln!(
             out,
             "<li{bad}><a href=\"#t{step}\" data-step=\"{step}\">{}</a></li>",

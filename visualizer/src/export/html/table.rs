@@ -26,7 +26,9 @@ pub(super) fn write(
     watches: &[Expression],
     out: &mut Output,
 ) -> Result<(), ExportError> {
-    writeln!(out, "<article id=\"report\">\n<h2>Why</h2>")?;
+    writeln!(out, "<article id=\"report\">")?;
+    super::answer::still(model, out)?;
+    writeln!(out, "<h2>Why</h2>")?;
     list(&panels::rows(session, Panel::Why, RowStyle::PAGE), out)?;
     write!(
         out,

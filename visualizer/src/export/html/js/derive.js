@@ -189,7 +189,8 @@
       const counts = [count(open.length, 'message'), count(timers.length, 'timer'), arrived && arrived + ' arrived (A)'];
       rows.push([0, [['node', name], ['dim', ' ' + counts.filter(Boolean).join(', ')]], null]);
       const senders = new Set();
-      for (const [value, from, , sent, [next], off] of open.slice(0, MESSAGES_MAX)) {
+      for (const [value, from, , sent, [next], goesOff] of open.slice(0, MESSAGES_MAX)) {
+        const off = goesOff && step >= data.stage;
         rows.push([2, [['added', sent === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(sent)],
           ['cause', next ? ' →' + number(next) : '']], sent]);
         if (off || !up) note(4, 'bad', 'cannot: ' + (off ? 'the search let no message from ' + from + ' to ' + name + ' through' : name + ' is down'));

@@ -224,6 +224,8 @@
     const here = data.steps[see.step];
     $('here').replaceChildren(
       make('strong', '', 'step ' + number(see.step) + ' of ' + number(last)), ' ', here.facts[0]);
+    const picture = data.pictures.steps[see.step].map((line) => make('div', '', ...spans(data.pictures.lines[line])));
+    $('picture').replaceChildren(...picture);
     strip();
     panel();
     trace();

@@ -1,0 +1,26 @@
+//! The lines above the diagram that say why the trace fails.
+
+use trace::model::line::{Line, Role};
+
+use super::RowStyle;
+use crate::session::Session;
+
+/// The most lines of the first sentence.
+const HEADING_LINES: usize = 2;
+
+/// The cause, its source line and its consequence, as far as they fit into `height` lines. Empty if the trace shows no failure.
+pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<Line> {
+    let Some(explanation) = session.explanation() else { return Vec::new() };
+    let heading =
+        Line::of(Role::Bad, "error: ").with(Role::Strong, trace::text::one_line(&explanation.sentence));
+    let mut lines = style.wrapped_to(&heading, "error: ".len(), HEADING_LINES);
+    if let Some(place) = explanation.places.first() {
+        lines.push(place.location("  --> ").with(Role::Dim, format!(", at step {}", place.event)));
+        lines.extend(place.quoted().map(|quoted| Line::plain("  ").joined(quoted)));
+    }
+    for remark in &explanation.remarks {
+        let room = height.saturating_sub(lines.len()).min(HEADING_LINES);
+        lines.extend(style.wrapped_to(&Line::plain(format!("  {remark}")), 4, room));
+    }
+    lines.iter().take(height).map(|line| line.fit(style.width, style.more())).collect()
+}
