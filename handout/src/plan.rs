@@ -32,12 +32,13 @@ const ROOT: [&str; 7] = [
 /// Crates that are handed out whole, except for their own tests and benchmarks.
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
-/// Prefixes of the paths that serve only protocols outside the course.
-const OUTSIDE: [&str; 9] = [
+/// Prefixes of the paths that serve only readers and protocols outside the course.
+const OUTSIDE: [&str; 10] = [
     "search/asynchronous/",
     "search/foreign/",
     "search/studies/",
     "visualizer/everyorder/",
+    "visualizer/screen.svg",
     "docs/async",
     "docs/foreign.md",
     "docs/library.md",

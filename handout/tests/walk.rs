@@ -108,8 +108,7 @@ fn a_newcomer_implements_lab_0() {
     assert_eq!(code, Some(101), "{text}");
     assert!(text.contains("test t01_run_single_client_ping ... ok"), "{text}");
     assert!(text.contains("violated: clients got the expected results"), "{text}");
-    let command =
-        text.lines().find_map(|line| line.trim().strip_prefix("Step through it: cargo lab ")).unwrap();
+    let command = text.lines().find_map(|line| line.trim().strip_prefix("next: cargo lab ")).unwrap();
     let (code, steps) = copy.lab(&format!("{command} --plain -c why"));
     assert_eq!(code, Some(0), "{steps}");
     assert!(steps.contains("clients got the expected results is false since step"), "{steps}");

@@ -4,9 +4,16 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::Deserialize;
+
 use crate::grade::class::Class;
 use crate::grade::grades::{Graded, cause};
 use crate::results::Record;
+
+/// Stands between the harness's text in `cluster` and the name of the rule that the first wrong step broke.
+const RULE: &str = " | rule: ";
+/// The longest name of a rule, in characters.
+const RULE_MAX: usize = 200;
 
 /// Submissions that fail in the same way, in one test or in several.
 #[derive(Debug)]
@@ -45,8 +52,8 @@ pub(crate) fn clusters(class: &Class) -> Vec<Cluster<'_>> {
                 id: id_of(&key),
                 suite,
                 tests,
-                cause: record.word(),
-                detector: record.detector.as_deref(),
+                cause: if rule(record).is_some() { "broke a rule" } else { record.word() },
+                detector: rule(record).or(record.detector.as_deref()),
                 members: names,
                 exemplar: (graded, record),
             })
@@ -69,18 +76,55 @@ impl Cluster<'_> {
     }
 }
 
-/// Returns whether a failure is in the cluster with this identifier. Older marks name the finer clusters of [`detailed_key`].
+/// Notes in a record which rule its trace breaks, if it breaks one.
+pub(super) fn note_rule(record: &mut Record, trace: &[u8]) {
+    #[derive(Deserialize)]
+    struct Wrong {
+        rule: String,
+    }
+    #[derive(Deserialize)]
+    struct Trace {
+        wrong: Wrong,
+    }
+    if let (Some(cluster), Ok(Trace { wrong })) = (&mut record.cluster, serde_json::from_slice(trace)) {
+        cluster.extend(RULE.chars().chain(portable::printable(&wrong.rule).chars().take(RULE_MAX)));
+    }
+}
+
+fn rule(record: &Record) -> Option<&str> {
+    Some(record.cluster.as_ref()?.rsplit_once(RULE)?.1)
+}
+
+/// Returns the failure among `others` that explains the cause of a record best, unless that is the record itself.
+pub(super) fn explained_by<'a>(
+    suite: &str,
+    record: &Record,
+    others: impl IntoIterator<Item = &'a Record>,
+) -> Option<&'a Record> {
+    let own = record.trace.as_ref().map(|_| key(suite, record))?;
+    let same = others.into_iter().filter(|other| other.trace.is_some() && key(suite, other) == own);
+    same.min_by_key(|other| (length(other), &other.test)).filter(|best| best.test != record.test)
+}
+
+/// Returns whether a failure is in the cluster with this identifier. Older marks name the clusters of the other keys.
 pub(crate) fn has_id(suite: &str, record: &Record, id: &str) -> bool {
-    [key(suite, record), detailed_key(suite, record)].iter().any(|key| id_of(key) == id)
+    [key, property_key, detailed_key].iter().any(|key| id_of(&key(suite, record)) == id)
 }
 
 fn id_of(key: &[String; 4]) -> String {
     format::hash(key.join("\n").as_bytes())[..8].to_owned()
 }
 
-/// Returns the texts that equal failures of different submissions share. One bug violates its property in many tests, stages and orders
-/// of events, so these do not count, and neither does the part of a lab.
+/// Returns the texts that equal failures of different submissions share. One bug breaks the same rule wherever it shows.
 fn key(suite: &str, record: &Record) -> [String; 4] {
+    match rule(record) {
+        Some(rule) => [suite.trim_end_matches(char::is_numeric), "rule", rule, ""].map(str::to_owned),
+        None => property_key(suite, record),
+    }
+}
+
+/// One bug violates its property in many tests, stages and orders of events, so these do not count, and neither does the part of a lab.
+fn property_key(suite: &str, record: &Record) -> [String; 4] {
     let [suite, cause, detector, details] = detailed_key(suite, record);
     if cause == "violated" && !detector.is_empty() {
         return [suite.trim_end_matches(char::is_numeric).to_owned(), cause, detector, String::new()];
@@ -91,7 +135,10 @@ fn key(suite: &str, record: &Record) -> [String; 4] {
 fn detailed_key(suite: &str, record: &Record) -> [String; 4] {
     let common = match &record.cluster {
         // The harness writes the test's name before what is the same in other tests as well.
-        Some(cluster) => cluster.strip_prefix(&record.test).unwrap_or(cluster).to_owned(),
+        Some(cluster) => {
+            let cluster = cluster.rsplit_once(RULE).map_or(cluster.as_str(), |(own, _)| own);
+            cluster.strip_prefix(&record.test).unwrap_or(cluster).to_owned()
+        }
         None => normal(record.message.as_deref().unwrap_or_default()),
     };
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
@@ -139,6 +186,27 @@ mod tests {
             tests: results::parse(&lines.join("\n")).unwrap(),
         };
         Graded::example(name, vec![suite])
+    }
+
+    #[test]
+    fn one_broken_rule_is_one_group_and_older_marks_still_name_its_failures() {
+        let violates = |test: &str, property: &str, steps: u32| {
+            format!(
+                r#""test":"{test}","verdict":"fail","cause":"violated","detector":"{property}","cluster":"{test}/x","trace":"t","steps":{steps}"#
+            )
+        };
+        let mut ada =
+            submission("ada", &[&violates("t01", "one leader", 9), &violates("t02", "a majority", 4)]);
+        let records = &mut ada.suites[0].tests;
+        let older = [key, detailed_key].map(|key| id_of(&key("part2", &records[0])));
+        assert_ne!(key("part2", &records[0]), key("part2", &records[1]));
+        note_rule(&mut records[0], br#"{"wrong":null}"#);
+        assert_eq!(rule(&records[0]), None);
+        records.iter_mut().for_each(|record| note_rule(record, br#"{"wrong":{"rule":"votes count once"}}"#));
+        assert_eq!(key("part2", &records[0]), key("part3", &records[1]));
+        assert!(older.iter().all(|id| has_id("part2", &records[0], id)));
+        let by = |place: usize| explained_by("part2", &records[place], &*records).map(|best| &*best.test);
+        assert_eq!([by(0), by(1)], [Some("t02"), None]);
     }
 
     #[test]

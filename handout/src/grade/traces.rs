@@ -5,6 +5,7 @@ use std::path::Path;
 
 use anyhow::Result;
 
+use crate::grade::cluster;
 use crate::grade::slot::Slot;
 use crate::results::Record;
 
@@ -31,6 +32,7 @@ pub(super) fn keep(
     fs::create_dir_all(folder.join("traces"))?;
     fs::write(folder.join(&path), &bytes)?;
     record.trace = Some(path);
+    cluster::note_rule(record, &bytes);
     let Some(lab) = lab else { return Ok(()) };
     for (named, format, ending, most) in
         [(&mut record.page, "html", "html", MOST_PAGE), (&mut record.transcript, "text", "txt", MOST_TEXT)]

@@ -47,13 +47,14 @@ fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
     }
     let mut files = Tree::default();
     for suite in graded.suites.iter().filter(|_| grading.shown.of(false) != Visibility::Hidden) {
-        let (hidden, public): (Vec<_>, Vec<_>) =
-            suite.tests.iter().partition(|record| grading.is_hidden(&suite.suite, &record.test));
+        let hidden = gradescope::hidden_tests(suite, grading);
+        let public =
+            Vec::from_iter(suite.tests.iter().filter(|record| !hidden.contains(record.test.as_str())));
         if let Some(problem) = gradescope::problem(suite, !hidden.is_empty()).filter(|_| !public.is_empty()) {
             let _never_fails = writeln!(text, "\n{}: {problem}", suite.suite);
         }
         for record in public {
-            let output = gradescope::output(suite, record, !hidden.is_empty(), folder);
+            let output = gradescope::output(suite, record, &hidden, None);
             let (name, earned, points) = (&record.test, record.earned, record.points);
             let _never_fails = writeln!(
                 text,

@@ -8,6 +8,7 @@ use anyhow::Result;
 use format::gradescope;
 use serde_json::{Value, json};
 
+use crate::grade::cluster;
 use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, total};
 use crate::results::Record;
 
@@ -37,7 +38,7 @@ pub(crate) fn results(graded: &Graded, grading: &Grading, folder: &Path) -> Resu
                 any_hidden = true;
             }
             seconds += record.seconds.unwrap_or_default();
-            let mut test = test(suite, record, visibility, !hidden.is_empty(), folder);
+            let mut test = test(suite, record, visibility, &hidden, folder);
             test["number"] = json!(format!("{section}.{}", record.number.unwrap_or(position)));
             tests.push(test);
         }
@@ -70,7 +71,7 @@ fn section(suite: &str, grading: &Grading) -> usize {
     })
 }
 
-fn hidden_tests<'a>(suite: &SuiteGrade, grading: &'a Grading) -> BTreeSet<&'a str> {
+pub(super) fn hidden_tests<'a>(suite: &SuiteGrade, grading: &'a Grading) -> BTreeSet<&'a str> {
     let tests = grading.suites.get(&suite.suite).into_iter().flatten();
     tests.filter(|worth| worth.hidden).map(|worth| worth.test.as_str()).collect()
 }
@@ -80,14 +81,14 @@ fn test(
     suite: &SuiteGrade,
     record: &Record,
     visibility: Visibility,
-    beside_hidden: bool,
+    hidden: &BTreeSet<&str>,
     folder: &Path,
 ) -> Value {
     let name = format!("{} {}", suite.suite, record.test);
     let output = if visibility == Visibility::Hidden {
         String::new()
     } else {
-        output(suite, record, beside_hidden, folder)
+        output(suite, record, hidden, Some(folder))
     };
     let mut test = gradescope::test(&name, record, &output);
     test["visibility"] = json!(visibility);
@@ -125,19 +126,36 @@ fn without_hidden(problem: &str) -> String {
     })
 }
 
-/// Returns the text for the author: the remarks of instructors, then the text of the harness.
-pub(super) fn output(suite: &SuiteGrade, record: &Record, beside_hidden: bool, folder: &Path) -> String {
+/// Returns the text for the author: the remarks of instructors, then the text of the harness. With the `folder` of the transcripts it
+/// has all steps, for readers who do not get the traces.
+pub(super) fn output(
+    suite: &SuiteGrade,
+    record: &Record,
+    hidden: &BTreeSet<&str>,
+    folder: Option<&Path>,
+) -> String {
     let waived = record.waived.as_deref().map(|why| {
         let before = record.earned_in_run.unwrap_or_default();
         format!("{} points, where the run earned {before}: {why}", record.earned)
     });
     let remarks: Vec<&str> = waived.as_deref().into_iter().chain(record.comment.as_deref()).collect();
-    let text = of_the_harness(suite, record, beside_hidden, folder);
+    let public = suite.tests.iter().filter(|other| !hidden.contains(other.test.as_str()));
+    let text = match cluster::explained_by(&suite.suite, record, public) {
+        Some(best) => {
+            let (claim, message) =
+                (record.claim.trim_end_matches('.'), record.message.as_deref().unwrap_or_default());
+            format!(
+                "  {claim}.\n  {message}\n  The cause is most likely the one that is explained under {}.",
+                best.test
+            )
+        }
+        None => of_the_harness(suite, record, !hidden.is_empty(), folder),
+    };
     remarks.into_iter().chain((!text.is_empty()).then_some(&*text)).collect::<Vec<_>>().join("\n\n")
 }
 
 /// Returns the harness's text about a test.
-fn of_the_harness(suite: &SuiteGrade, record: &Record, beside_hidden: bool, folder: &Path) -> String {
+fn of_the_harness(suite: &SuiteGrade, record: &Record, beside_hidden: bool, folder: Option<&Path>) -> String {
     if record.passes() {
         let claim = record.claim.trim_end_matches('.');
         return if claim.is_empty() { String::new() } else { format!("{claim}.") };
@@ -162,10 +180,11 @@ fn of_the_harness(suite: &SuiteGrade, record: &Record, beside_hidden: bool, fold
         }
     };
     if let Some(steps) =
-        record.transcript.as_ref().and_then(|path| fs::read_to_string(folder.join(path)).ok())
+        record.transcript.as_ref().and_then(|path| fs::read_to_string(folder?.join(path)).ok())
     {
         text.push_str("\n\nThe whole counterexample:\n\n");
-        text.push_str(&beginning(&steps));
+        // A transcript begins with the explanation, which the block has already.
+        text.push_str(&beginning(steps.find("\nstep ").map_or(&steps, |first| &steps[first + 1..])));
     }
     text
 }
