@@ -27,7 +27,7 @@
 //! }
 //! ```
 //!
-//! By default one correct design and one worthless solution run, chosen by [`sample`], and all tables and explanations are compared.
+//! By default one correct design and one trivial solution run, chosen by [`sample`], and all tables and explanations are compared.
 //! `-- --include-ignored` runs everything, `DESIGNS_SEED=7` with another seed.
 
 mod table;

@@ -25,7 +25,14 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 3] = [
+const EXPLAINED: [(&str, &str, &str, &str); 4] = [
+    // The refusal is not on the way to the state nearest to the goal.
+    (
+        "batching+NeedsLongerLog",
+        "part3",
+        "t19_search_longer_log_of_an_earlier_term",
+        "The path to a wrong step:",
+    ),
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
     (
         "naive+WaitsBriefly",

@@ -316,6 +316,8 @@ pub enum Flaw {
     PretendsToChange,
     /// Worthless from part 5 on: ignores all options and administrators.
     IgnoresOptions,
+    /// Votes only for a log that is also at least as long as its own.
+    NeedsLongerLog,
     /// Part 7: a leader waits forever for a transfer.
     NeverAborts,
     /// Part 9: a new leader waits just as long as a lease lasts.

@@ -131,6 +131,7 @@ impl VariantServer {
 
     pub(super) fn on_vote(&mut self, from: Address, term: u64, last: Place, ballot: Ballot, out: &mut Out) {
         let good = if self.has(Flaw::ComparesLengths) { last.1 >= self.end().1 } else { last >= self.end() };
+        let good = good && (last.1 >= self.end().1 || !self.has(Flaw::NeedsLongerLog));
         if ballot == Ballot::Question {
             if self.variant.silent && self.hears_leader() {
                 return;
