@@ -13,20 +13,17 @@ use transfers::{backup_has_state, backup_keeps_values, state_stays};
 /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
 pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule> {
     vec![
-        Rule::of_steps(views_follow_each_other::<V>()).about("primary backup view"),
+        Rule::of_steps(views_follow_each_other::<V>()).about("view: view"),
         Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>)
-            .about("acknowledged ping view"),
-        Rule::new("views never go back", view_never_goes_back::<S>).about("view number"),
+            .about("is_acknowledged view: is_acknowledged view"),
+        Rule::new("views never go back", view_never_goes_back::<S>).about("view: number"),
         Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>)
-            .about("view number primary"),
-        Rule::new("the backup has what the primary answers", backup_has_answer::<S>)
-            .about("reply backup forward"),
+            .about("store: number primary"),
+        Rule::new("the backup has what the primary answers", backup_has_answer::<S>).about("Reply: backup"),
         Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>)
-            .about("send: state transfer application started backup"),
-        Rule::new("a backup keeps its values", backup_keeps_values::<S>)
-            .about("application: state transfer started"),
-        Rule::new("finished appends stay", state_stays::<V, S>)
-            .about("application: state transfer save persist recover"),
+            .about("send: store backup"),
+        Rule::new("a backup keeps its values", backup_keeps_values::<S>).about("store: view"),
+        Rule::new("finished appends stay", state_stays::<V, S>).about("store persist: view"),
     ]
 }
 

@@ -29,7 +29,15 @@ pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision:
     events.extend(trace.events.iter().cloned());
     events.truncate(returned);
     let Ok(initial) = State::supervised(&system_of(&trace.start), supervision) else { return };
-    file.set_wrong_step(first_wrong_step(initial, &events, rules, supervision).as_ref());
+    let wrong = first_wrong_step(initial, &events, rules, supervision).or_else(|| {
+        let (kind, name, reason) = (&file.verdict.kind, &file.verdict.name, &file.verdict.reason);
+        let rule =
+            rules.iter().find(|rule| rule.is_of_verdict() && kind == "violated" && rule.name() == name)?;
+        let mut wrong = WrongStep::new(returned, name, reason);
+        rule.keywords().clone_into(&mut wrong.keywords);
+        Some(wrong).filter(|_| (1..=EVENTS_MAX).contains(&returned))
+    });
+    file.set_wrong_step(wrong.as_ref());
 }
 
 /// Returns the first breach of a rule on the path that `events` take from an initial state. A rule that panics is ignored: it may
@@ -157,7 +165,14 @@ impl Path {
             });
             if let Some((rule, breach)) = breaches.into_iter().min_by_key(|(_, breach)| breach.event) {
                 let mut wrong = WrongStep::new(breach.event, rule.name(), &breach.reason);
-                (wrong.sender, wrong.keywords) = (breach.sender, rule.keywords().to_owned());
+                // A rule that blames the sender of the judged event's message has found that message to be wrong.
+                let blames_sender = path.received(number).is_some_and(|(_, sent)| sent == breach.event);
+                let effects = rule.keywords().split_once(':').map(|(effects, _)| effects);
+                let has_message =
+                    |effects: &str| effects.contains("send") || effects.contains(char::is_uppercase);
+                let effect =
+                    if blames_sender && effects.is_some_and(|it| !has_message(it)) { "send " } else { "" };
+                (wrong.sender, wrong.keywords) = (breach.sender, format!("{effect}{}", rule.keywords()));
                 return Some(wrong);
             }
         }

@@ -107,6 +107,7 @@ type Check = dyn Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync;
 pub struct Rule {
     name: String,
     keywords: &'static str,
+    is_of_verdict: bool,
     check: Arc<Check>,
 }
 
@@ -116,7 +117,7 @@ impl Rule {
         name: impl Into<String>,
         check: impl Fn(&Execution<'_>, usize) -> Option<Breach> + Send + Sync + 'static,
     ) -> Self {
-        Self { name: name.into(), keywords: "", check: Arc::new(check) }
+        Self { name: name.into(), keywords: "", is_of_verdict: false, check: Arc::new(check) }
     }
 
     /// The rule that every step keeps a step invariant.
@@ -135,9 +136,19 @@ impl Rule {
         })
     }
 
-    /// Sets the words, separated by spaces, that identifiers in the code for this rule are likely to contain. Executed lines with
-    /// them are listed first. Words before a colon name the wrong effect, the likeliest first: a field that the step writes, or `send`.
-    /// Lines that lead to that effect are then preferred, as with `"commit: majority quorum"`.
+    /// The rule that the event which violates the invariant of this name is itself the wrong one, if a test fails for that invariant and no
+    /// other rule is broken. It suits an invariant that only some tests check, such as one about durability.
+    pub fn of_verdict(invariant: impl Into<String>) -> Self {
+        Self { is_of_verdict: true, ..Self::new(invariant, |_, _| None) }
+    }
+
+    /// Says where the search for the faulty line begins: the wrong or missing effects, the likeliest first, then a colon, then the state
+    /// that should have decided them, as in `"commit_index: current_term"`. Executed lines through which that state flows into such an
+    /// effect are listed first.
+    ///
+    /// A word is a method of a trait through which tests inspect nodes, and stands for the fields that a design reads in it; any other
+    /// word stands for the fields that have it in their names. Further effects are `send`, `persist`, `set_timer`, the writes in
+    /// `recover`, and a message's variant, such as `Reply`. The state `len` is the size of any collection.
     #[must_use]
     pub fn about(self, keywords: &'static str) -> Self {
         Self { keywords, ..self }
@@ -151,6 +162,11 @@ impl Rule {
     /// The words of [`about`](Self::about).
     pub fn keywords(&self) -> &'static str {
         self.keywords
+    }
+
+    /// Whether it was made by [`of_verdict`](Self::of_verdict).
+    pub fn is_of_verdict(&self) -> bool {
+        self.is_of_verdict
     }
 
     /// Judges one event of a path.

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use super::program::Program;
 use super::rank::{Evidence, Line};
 use super::scan::{self, Function};
-use super::{digest, is_of_lab, source, students_files};
+use super::{digest, is_of_lab, locate, students_files};
 use crate::file::{Site, SiteKind, Sites, TraceFile};
 use crate::model::Model;
 use crate::model::culprit::Culprit;
@@ -20,18 +21,21 @@ pub type Executed = BTreeMap<String, BTreeSet<usize>>;
 /// event's, but are not stored as executed.
 pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>, root: &Path) {
     let model = Model::new(trace.clone());
-    let paths: BTreeSet<&String> = executed.values().flat_map(Executed::keys).collect();
-    let texts: BTreeMap<&str, String> =
-        paths.into_iter().filter_map(|path| Some((path.as_str(), source(root, path)?))).collect();
+    let lab = &model.file().origin.lab;
+    let paths: BTreeSet<String> = executed.values().flat_map(Executed::keys).cloned().collect();
+    let mut texts = locate::read(root, lab, &paths);
+    let students = students_files(root, texts.keys().cloned());
+    // The design's other files may have its accessors, or an effect that was skipped.
+    texts.retain(|path, _| paths.contains(path) || students.contains(path) && is_of_lab(path, lab));
     let functions: Vec<Function<'_>> =
         texts.iter().flat_map(|(path, text)| scan::functions(path, text)).collect();
     let sources: BTreeMap<&str, Vec<&str>> =
-        texts.iter().map(|(path, text)| (*path, text.lines().collect())).collect();
+        texts.iter().map(|(path, text)| (path.as_str(), text.lines().collect())).collect();
+    let program = Program::new(&functions);
     let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     let (suspects, mut all) = (model.suspect_events(), trace.sites());
-    let (lab, restart) = (&model.file().origin.lab, executed.get(&Counting::RESTART));
+    let restart = executed.get(&Counting::RESTART);
     let of_suspects = suspects.iter().filter_map(|number| executed.get(number)).flat_map(Executed::keys);
-    let students = students_files(root, texts.keys().map(|path| (*path).to_owned()));
     // Otherwise the design is not in the student's files, or is not marked as a solution.
     let is_students = of_suspects.into_iter().any(|file| students.contains(file) && is_of_lab(file, lab));
     let priority = |file: &str| (!is_students || students.contains(file)).then(|| is_of_lab(file, lab));
@@ -41,6 +45,7 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         let has_run = |file: &str, line: usize| has(ran, file, line);
         let restart = restart.filter(|_| suspects.first() == Some(number));
         let would_run = |file: &str, line: usize| restart.is_some_and(|lines| has(lines, file, line));
+        let is_restart = model.is_restart(*number);
         let mut sites: Vec<Site> = Vec::new();
         let mut lines = Vec::new();
         for function in &functions {
@@ -53,7 +58,13 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
                 let others =
                     events().filter(|(other, ran)| *other != number && has(ran, function.file, line));
                 let share = count(others.count()) / count(events().count());
-                Line { function, number: line, source: &sources[function.file], share }
+                Line {
+                    function,
+                    number: line,
+                    text: sources[function.file].get(line - 1).unwrap_or(&""),
+                    share,
+                    is_of_restart: is_restart || !own.contains(&line),
+                }
             }));
         }
         let mut kept: Sites = old.clone();
@@ -67,13 +78,14 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             };
             kept = old.iter().filter(is_true).cloned().collect();
         }
-        let handler = old.iter().find(|site| site.kind == SiteKind::Callee);
-        let keywords = keywords(&model, *number, &kept);
-        let evidence = Evidence { lines, effects: &kept, handler, keywords: &keywords };
-        let ranked = if suspects.contains(number) { evidence.rank(&priority) } else { Vec::new() };
+        let about = about(&model, *number);
+        let evidence = Evidence { program: &program, lines, about: &about, priority: &priority };
+        let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
             let deed = if has_run(line.function.file, line.number) {
-                describe(line, evidence.effect(line), &has_run)
+                let effect =
+                    kept.iter().find(|site| site.file == line.function.file && site.line == line.number);
+                describe(line, effect, &has_run)
             } else {
                 "would run this line in a restart after it".to_owned()
             };
@@ -95,7 +107,7 @@ fn site(
     kind: SiteKind,
     line: usize,
     subject: String,
-    texts: &BTreeMap<&str, String>,
+    texts: &BTreeMap<String, String>,
 ) -> Site {
     let (name, digest) = (function.name.to_owned(), digest(&texts[function.file]));
     Site { function: name, digest, ..Site::new(kind, function.file, line, subject) }
@@ -110,31 +122,21 @@ fn ranges(lines: &[usize]) -> String {
     runs.collect::<Vec<_>>().join(",")
 }
 
-/// The [keywords](Evidence::keywords) of an event: those of the broken rule, or else of the verdict and the fields that it blames.
-fn keywords(model: &Model, number: usize, effects: &[Site]) -> String {
+/// What an event's failure is [about](Evidence::about): as the broken rule says, or else the fields that the verdict blames.
+fn about(model: &Model, number: usize) -> String {
     let verdict = &model.file().verdict;
-    let fields: Vec<&str> =
-        verdict.blame.iter().filter_map(|blame| blame.field.split(['.', '[']).next()).collect();
-    let changed: Vec<&str> = fields
-        .iter()
-        .filter_map(|field| field.split('_').rfind(|word| !["index", "for"].contains(word)))
-        .collect();
-    let (changed, topic) =
-        (changed.join(" "), format!("{} {}", verdict.name, fields.join(" ")).replace(':', " "));
+    let fields = verdict.blame.iter().filter_map(|blame| blame.field.split(['.', '[']).next());
+    let fields = fields.collect::<Vec<_>>().join(" ");
     match model.culprit() {
+        _ if model.is_restart(number) && model.suspect_events()[0] != number => "recover:".to_owned(),
         Some(Culprit::Rule(wrong)) if wrong.event != number => {
             format!("send: {}", wrong.keywords.replace(':', " "))
         }
         Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => wrong.keywords,
-        Some(Culprit::Stalled(_)) => "send reply return".to_owned(),
-        Some(Culprit::Reply(_)) => format!("send: {topic} reply response"),
-        // What was persisted and is still lost was saved or restored wrongly.
-        _ if verdict.reason.contains("restart")
-            && effects.iter().any(|site| site.kind == SiteKind::Persist) =>
-        {
-            format!("persist restore recover durable {}", fields.join(" "))
-        }
-        _ => format!("{changed}: {topic}"),
+        Some(Culprit::Stalled(_)) => "send set_timer:".to_owned(),
+        Some(Culprit::Reply(_)) => format!("Reply send: {fields}"),
+        _ if verdict.reason.contains("restart") => format!("{fields} recover persist:"),
+        _ => format!("{fields}: {fields}"),
     }
 }
 
@@ -156,39 +158,65 @@ mod tests {
     use crate::code::suspects;
     use crate::file::WrongStep;
 
-    const SOURCE: &str = "fn on_vote(&mut self) {
-    self.count += 1;
-    self.other();
-    self.more();
-    if last_index >= self.last_index {
-        self.grant();
+    /// A design whose names share nothing with those of the rule, but for its two accessors.
+    const SOURCE: &str = "impl Inspect for Node {
+    fn voted_for(&self) -> u64 { self.pick }
+    fn last_index(&self) -> u64 { self.tail }
+}
+impl Node {
+    fn on_ask(&mut self, theirs: u64) {
+        if self.load > self.limit {
+            self.shed();
+        }
+        let fine = self.weigh(theirs);
+        self.calls += 1;
+        self.tidy();
+        self.rest();
+        if fine {
+            self.pick = 1;
+        }
     }
-    self.tidy();
-    self.rest();
-    if self.is_busy {
-        self.wait();
+    fn weigh(&self, theirs: u64) -> bool {
+        theirs >= self.tail
     }
 }
 ";
 
-    #[test]
-    fn the_branch_that_the_rule_is_about_comes_first() {
+    /// The locations of a wrong event 2, which ran these lines of [`SOURCE`].
+    fn ranked(about: &str, lines: &[usize]) -> (Vec<(usize, String)>, Model) {
         let dir = tempfile::tempdir().unwrap();
-        std::fs::write(dir.path().join("a.rs"), SOURCE).unwrap();
+        std::fs::create_dir_all(dir.path().join("labs/store")).unwrap();
+        std::fs::write(dir.path().join("labs/store/a.rs"), SOURCE).unwrap();
         let mut trace = crate::sample::violated();
-        let wrong = WrongStep { keywords: "last log".to_owned(), ..WrongStep::new(2, "rule", "reason") };
-        trace.set_wrong_step(Some(&wrong));
-        let ran = Executed::from([("a.rs".to_owned(), BTreeSet::from([1, 2, 3, 4, 5, 6, 8, 9, 10]))]);
+        trace.origin.lab = "store".to_owned();
+        trace.set_wrong_step(Some(&WrongStep {
+            keywords: about.to_owned(),
+            ..WrongStep::new(2, "rule", "reason")
+        }));
+        let ran = Executed::from([("labs/store/a.rs".to_owned(), lines.iter().copied().collect())]);
         add_executed(&mut trace, &BTreeMap::from([(2, ran)]), dir.path());
         let model = Model::new(trace);
-        let listed: Vec<_> =
-            suspects(&model).iter().map(|(event, site)| (*event, site.line, site.action())).collect();
-        assert_eq!(
-            listed[..2],
-            [(2, 5, "on_vote takes this branch".to_owned()), (2, 10, "on_vote skips this branch".to_owned())]
-        );
+        (suspects(&model).iter().map(|(_, site)| (site.line, site.action())).collect(), model)
+    }
+
+    #[test]
+    fn the_comparison_through_which_the_state_flows_into_the_effect_comes_first() {
+        let (listed, model) = ranked("voted_for: last_index", &[7, 10, 11, 12, 13, 14, 15, 19]);
+        assert_eq!(listed[0], (19, "weigh runs this line".to_owned()));
         let ran: Vec<_> = model.sites(2).iter().flat_map(Site::executed).collect();
-        assert_eq!(ran, [2..=6, 8..=10]);
+        assert_eq!(ran, [7..=7, 10..=15, 19..=19]);
+    }
+
+    #[test]
+    fn a_missing_effect_leads_to_what_skipped_it() {
+        let listed = ranked("voted_for: last_index", &[7, 10, 11, 12, 13, 14, 19]).0;
+        assert_eq!(listed[0].0, 19);
+        assert!(listed.contains(&(14, "on_ask skips this branch".to_owned())), "{listed:?}");
+    }
+
+    #[test]
+    fn another_rule_ranks_the_same_lines_in_another_order() {
+        assert_eq!(ranked("calls: load", &[7, 10, 11, 12, 13, 14, 15, 19]).0[0].0, 7);
     }
 
     /// The lines that are listed if event 2 is wrong. A file has its text, and the event under which all its lines ran.
@@ -201,7 +229,7 @@ mod tests {
         }
         let mut trace = crate::sample::violated();
         trace.origin.lab = "store".to_owned();
-        let wrong = WrongStep { keywords: "last log".to_owned(), ..WrongStep::new(2, "rule", "reason") };
+        let wrong = WrongStep { keywords: "recover log:".to_owned(), ..WrongStep::new(2, "rule", "reason") };
         trace.set_wrong_step(Some(&wrong));
         add_executed(&mut trace, &executed, dir.path());
         let model = Model::new(trace);

@@ -16,25 +16,6 @@ const FILES_MAX: usize = 300;
 const CHANGES_MAX: usize = 12;
 /// The largest number of lines that are listed for one field.
 const WRITES_MAX: usize = 2;
-/// Prefixes of the methods with which standard collections change.
-const MUTATORS: [&str; 16] = [
-    "append",
-    "clear",
-    "drain",
-    "entry",
-    "extend",
-    "get_mut",
-    "get_or_insert",
-    "insert",
-    "pop",
-    "push",
-    "remove",
-    "replace",
-    "retain",
-    "split_off",
-    "take",
-    "truncate",
-];
 
 /// Stores the locations of all events in a trace. `effects` has the recorded ones of each step; `root` is the workspace.
 pub fn locate(trace: &mut TraceFile, mut effects: Vec<Vec<Site>>, root: &Path) {
@@ -280,10 +261,7 @@ impl<'a> Index<'a> {
 
     /// The first lines that write to the outermost field of a path, and to the innermost one that any line writes to.
     fn writes(&self, reached: &[Reached<'_, 'a>], path: &[String]) -> Vec<Site> {
-        let mutates = |name: &str| {
-            MUTATORS.iter().any(|prefix| name.starts_with(prefix))
-                || self.named(name).iter().any(|f| f.mutates)
-        };
+        let mutates = |name: &str| scan::is_mutator(name) || self.named(name).iter().any(|f| f.mutates);
         let to = |depth: usize| -> Vec<Site> {
             let lines = reached.iter().flat_map(|(function, body)| {
                 let lines = scan::writes(body, &path[depth], &mutates).into_iter();

@@ -5,10 +5,13 @@
 //! replaces them by the lines that [ran](add_executed).
 
 mod executed;
+mod flow;
 mod hazards;
 mod locate;
+mod program;
 mod rank;
 mod scan;
+mod statements;
 mod suspects;
 
 use std::collections::BTreeSet;

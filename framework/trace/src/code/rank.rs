@@ -1,247 +1,199 @@
 //! Ranks the lines that a suspect event executed.
 //!
-//! A wrong step has a wrong effect, such as a write to `commit_index`, and the bug lies on the way to that effect. So the ranking starts
-//! at the lines that have the effect, and spreads backwards: to the earlier lines of their functions, into the functions that those call
-//! to decide something, and up to the callers. This approximates a dynamic backward slice from names alone. Within the slice, a line
-//! scores for being a condition and for naming what the broken rule is about, and scores less the more other events ran it, too.
+//! A wrong step has a wrong effect, such as a write to the commit index, or lacks one, and the bug lies on the way to that effect. So the
+//! ranking starts at the statements that have it, or would have had it, and takes their [slice](super::flow). Within the slice, a line
+//! scores for deciding something and for reading the state that the broken rule is about, and scores less the more other events ran it.
+//!
+//! A rule names effects and state by the methods through which tests inspect a node. Their bodies say which fields a design uses.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use super::scan::{self, Function};
-use crate::file::{Site, SiteKind};
+use super::flow::{self, SKIPPED};
+use super::program::{CALLS_MAX, Fields, Id, Node, Program};
+use super::scan::{self, Function, Token};
 
 /// The number of ranked lines of one event.
 const RANKED_MAX: usize = 5;
 /// The distance up to which a reader sees a line beside a listed one.
 const NEAR: usize = 2;
-/// The tokens that make a line a branch, in formatted code.
-const DECISIONS: [&str; 16] = [
-    " == ",
-    " != ",
-    " < ",
-    " > ",
-    " <= ",
-    " >= ",
-    "&& ",
-    "|| ",
-    ".min(",
-    ".max(",
-    ".filter(",
-    ".any(",
-    ".all(",
-    ".contains(",
-    "matches!(",
-    "if ",
+/// The operators that compare and those that compute, in formatted code.
+const COMPARISONS: [&str; 6] = [" == ", " != ", " < ", " > ", " <= ", " >= "];
+const ARITHMETIC: [&str; 6] = [" + ", " - ", " * ", " / ", ".min(", ".max("];
+/// The relevance of each effect of a rule as a share of the previous one's, that of any other write or condition, and the least.
+const NEXT_EFFECT: f64 = 0.6;
+const UNRELATED: f64 = 0.15;
+const LEAST: f64 = 0.1;
+/// The methods of a context that have each effect other than a write.
+const CALLS: [(&str, &[&str]); 3] = [
+    ("send", &["send", "broadcast"]),
+    ("persist", &["persist"]),
+    (
+        "set_timer",
+        &["set_timer", "reset_timer", "set_lease", "reset_lease", "set_wait", "reset_wait", "cancel_timer"],
+    ),
 ];
-/// The tokens that make a line change something.
-const WRITES: [&str; 9] =
-    [" = ", " += ", " -= ", ".push", ".insert(", ".append(", ".truncate(", ".clear(", ".remove("];
-
-/// The relevance of a line outside the slice, where that of the wrong effect is 1.
-const OUTSIDE: f64 = 0.1;
-/// The share of a line's relevance that passes to later lines of its function, to its callers, and to a function with effects that it
-/// calls. A function without effects gets all of it, since the line's decision is made there.
-const LATER: f64 = 0.4;
-const CALLER: f64 = 0.5;
-const CALLEE: f64 = 0.6;
-/// The number of nested calls that relevance follows.
-const DEPTH: usize = 3;
 
 /// An executed line.
 pub(super) struct Line<'a> {
     pub(super) function: &'a Function<'a>,
     pub(super) number: usize,
-    /// The source of its file.
-    pub(super) source: &'a [&'a str],
+    pub(super) text: &'a str,
     /// The share of the other recorded events that ran it.
     pub(super) share: f64,
+    /// Whether it runs in a restart: the event itself, or one that would follow it.
+    pub(super) is_of_restart: bool,
 }
 
 impl Line<'_> {
-    fn text_at(&self, number: usize) -> &str {
-        let text = self.source.get(number.wrapping_sub(1)).copied().unwrap_or_default();
-        text.split("//").next().unwrap_or_default().trim()
-    }
-
-    fn text(&self) -> &str {
-        self.text_at(self.number)
+    fn code(&self) -> &str {
+        self.text.split("//").next().unwrap_or_default().trim()
     }
 
     /// Whether it only closes or opens a block.
     fn is_brace(&self) -> bool {
-        !self.text().replace("else", "").contains(char::is_alphanumeric)
+        !self.code().replace("else", "").contains(char::is_alphanumeric)
     }
 
-    fn is_beside(&self, other: &Self) -> bool {
-        std::ptr::eq(self.function, other.function)
+    fn is_near(&self, other: &Self) -> bool {
+        std::ptr::eq(self.function, other.function) && self.number.abs_diff(other.number) <= NEAR
     }
-
-    fn calls(&self, callee: &Function<'_>) -> bool {
-        let body = &self.function.body;
-        let own = &body[body.partition_point(|token| token.line < self.number)..];
-        let own = &own[..own.partition_point(|token| token.line == self.number)];
-        !std::ptr::eq(self.function, callee) && scan::calls(own).iter().any(|(_, name)| *name == callee.name)
-    }
-}
-
-/// The words of a text or of its identifiers, in lower case.
-fn words(text: &str) -> BTreeSet<String> {
-    let mut spaced = String::new();
-    for c in text.replace("matches!", "").replace("match ", "").chars() {
-        spaced.extend(c.is_ascii_uppercase().then_some(' '));
-        spaced.push(c.to_ascii_lowercase());
-    }
-    spaced
-        .split(|c: char| !c.is_ascii_alphabetic())
-        .filter(|word| word.len() > 2)
-        .map(str::to_owned)
-        .collect()
-}
-
-/// Whether a text has a word, or another form of it: `voted` is about `vote`.
-fn has(text: &BTreeSet<String>, keyword: &str) -> bool {
-    let extends =
-        |long: &str, short: &str| short.len() > 3 && long.len() <= short.len() + 3 && long.starts_with(short);
-    text.iter().any(|word| word == keyword || extends(word, keyword) || extends(keyword, word))
 }
 
 /// The facts about one event.
 pub(super) struct Evidence<'a> {
+    pub(super) program: &'a Program<'a>,
     pub(super) lines: Vec<Line<'a>>,
-    /// The writes to changed fields, sends and so on.
-    pub(super) effects: &'a [Site],
-    /// The function that handles the event, at whose first line a missing check would stand.
-    pub(super) handler: Option<&'a Site>,
-    /// The words for the wrong effect, the likeliest first, then a colon, then those for the code that decides it.
-    pub(super) keywords: &'a str,
+    /// The wrong effects, the likeliest first, then a colon, then the state that should have decided them.
+    pub(super) about: &'a str,
+    /// `None` for a file that is not listed, and `true` for one that comes before all others.
+    pub(super) priority: &'a dyn Fn(&str) -> Option<bool>,
 }
 
 impl<'a> Evidence<'a> {
-    pub(super) fn effect(&self, line: &Line<'_>) -> Option<&Site> {
-        self.effects.iter().find(|site| site.file == line.function.file && site.line == line.number)
+    fn fields_of(&self, word: &str) -> Fields<'a> {
+        self.program.fields_of(word, &|file| (self.priority)(file) == Some(true))
     }
 
-    fn acts(&self, line: &Line<'_>) -> bool {
-        let text = line.text();
-        self.effect(line).is_some() || !text.contains("let ") && WRITES.iter().any(|sign| text.contains(sign))
-    }
-
-    /// The indexes of the lines that have the wrong effect; none if the step is wrong for what it did not do.
-    fn anchors(&self) -> Vec<usize> {
-        let effects = self.keywords.split_once(':').map_or("", |(effects, _)| effects);
-        let with = |keyword: &str| -> Vec<usize> {
-            let has_it = |line: &Line<'_>| match self.effect(line) {
-                Some(site) if site.kind == SiteKind::Send => keyword == "send",
-                _ => {
-                    self.acts(line)
-                        && has(&words(line.text().split(" = ").next().unwrap_or_default()), keyword)
+    /// For each statement, whether it has an effect: a call of the context, the send of a message of some kind, or a write.
+    fn having(&self, effect: &str) -> Vec<bool> {
+        let (nodes, fields) = (&self.program.nodes, self.fields_of(effect));
+        let has = |id: Id| {
+            let (file, tokens) = (nodes[id].function.file, &nodes[id].statement.tokens);
+            match CALLS.iter().find(|(name, _)| *name == effect) {
+                Some((_, methods)) => scan::calls(tokens).iter().any(|(_, name)| methods.contains(name)),
+                None if effect == "recover" => {
+                    let is_restored = |line: &Line<'_>| {
+                        line.is_of_restart
+                            && line.function.file == file
+                            && tokens.iter().any(|token| token.line == line.number)
+                    };
+                    self.lines.iter().any(is_restored) && !self.program.writes(id).is_empty()
                 }
-            };
-            (0..self.lines.len()).filter(|at| has_it(&self.lines[*at])).collect()
+                None if effect.starts_with(char::is_uppercase) => {
+                    let is_pattern =
+                        !nodes[id].statement.binds.is_empty() && !nodes[id].statement.parts.is_empty();
+                    !is_pattern && tokens.iter().any(|token| token.text == effect)
+                }
+                None => !self.program.writes(id).is_disjoint(&fields),
+            }
         };
-        effects.split_whitespace().map(with).find(|lines| !lines.is_empty()).unwrap_or_default()
+        (0..nodes.len()).map(has).collect()
     }
 
-    /// The relevance of each line to the wrong effect, up to 1.
-    fn slice(&self) -> Vec<f64> {
-        let lines = &self.lines;
-        let mut relevance = vec![OUTSIDE; lines.len()];
-        // A point is a line that the wrong effect happens in or below.
-        let mut points: Vec<(usize, f64)> = self.anchors().into_iter().map(|at| (at, 1.0)).collect();
-        if points.is_empty() {
-            lines
-                .iter()
-                .zip(&mut relevance)
-                .filter(|(line, _)| line.function.mutates)
-                .for_each(|(_, own)| *own = 1.0);
+    /// The statements at which the slice begins, with their relevance.
+    fn anchors(&self, effects: &str, ran: &[bool]) -> Vec<(Id, f64)> {
+        let nodes = &self.program.nodes;
+        let entered = self.program.in_function_with(ran);
+        let (mut anchors, mut weight) = (Vec::new(), 1.0);
+        for effect in effects.split_whitespace() {
+            let has = self.having(effect);
+            // An effect may also be missing: these would have led to it.
+            let leads = self.program.leads_to(|id| has[id]);
+            let found =
+                (0..ran.len()).filter(|id| if ran[*id] { has[*id] } else { leads[*id] && entered[*id] });
+            let before = anchors.len();
+            anchors.extend(found.map(|id| (id, weight * if ran[id] { 1.0 } else { SKIPPED })));
+            weight *= if anchors.len() == before { 1.0 } else { NEXT_EFFECT };
         }
-        let mut known: BTreeSet<usize> = points.iter().map(|(at, _)| *at).collect();
-        let mut next = 0;
-        while let Some(&(at, weight)) = points.get(next) {
-            for (other, line) in lines.iter().enumerate() {
-                if line.is_beside(&lines[at]) {
-                    // The arguments of a call may continue on later lines.
-                    let is_before = line.number <= lines[at].number + NEAR;
-                    relevance[other] = relevance[other].max(if is_before { weight } else { weight * LATER });
-                } else if line.calls(lines[at].function) && known.insert(other) {
-                    points.push((other, weight * CALLER));
-                }
-            }
-            next += 1;
-        }
-        let mut callers: BTreeMap<(&str, usize), Vec<usize>> = BTreeMap::new();
-        let key = |line: &Line<'a>| (line.function.file, line.function.lines.start);
-        for line in lines {
-            let all = || (0..lines.len()).filter(|at| lines[*at].calls(line.function)).collect();
-            callers.entry(key(line)).or_insert_with(all);
-        }
-        let in_chain: BTreeSet<_> = known.iter().map(|at| key(&lines[*at])).collect();
-        for _depth in 0..DEPTH {
-            for (at, line) in lines.iter().enumerate().filter(|(_, line)| !in_chain.contains(&key(line))) {
-                let best = callers[&key(line)].iter().map(|caller| relevance[*caller]).fold(0.0, f64::max);
-                relevance[at] = relevance[at].max(best * if line.function.mutates { CALLEE } else { 1.0 });
-            }
-        }
-        relevance
+        // Any other write or condition may be to blame if the rule does not know the design's effect.
+        let acts =
+            |id: &Id| ran[*id] && (nodes[*id].statement.is_condition || !self.program.writes(*id).is_empty());
+        anchors.extend((0..ran.len()).filter(acts).map(|id| (id, UNRELATED)));
+        anchors
     }
 
     fn scores(&self) -> Vec<f64> {
-        let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
-        let texts: Vec<_> = self.lines.iter().map(|line| words(line.text())).collect();
-        // A keyword that many lines have says little about each.
-        let weight =
-            |keyword: &str| count(texts.iter().filter(|text| has(text, keyword)).count() + 1).sqrt().recip();
-        let keywords = words(self.keywords.rsplit(':').next().unwrap_or_default());
-        let keywords: Vec<(&str, f64)> =
-            keywords.iter().map(|keyword| (&**keyword, weight(keyword))).collect();
-        let about = |text: &BTreeSet<String>| -> f64 {
-            keywords.iter().filter(|(keyword, _)| has(text, keyword)).map(|(_, weight)| weight).sum()
+        let nodes = &self.program.nodes;
+        let lines: BTreeMap<(&str, usize), usize> =
+            self.lines.iter().enumerate().map(|(at, line)| ((line.function.file, line.number), at)).collect();
+        let line_of = |id: Id, token: &Token<'_>| lines.get(&(nodes[id].function.file, token.line)).copied();
+        let first = |id: Id| nodes[id].statement.tokens.first();
+        let counted: Vec<bool> =
+            (0..nodes.len()).map(|id| first(id).is_some_and(|it| line_of(id, it).is_some())).collect();
+        let entered = self.program.in_function_with(&counted);
+        // A statement without tokens only holds the values of its blocks.
+        let ran: Vec<bool> =
+            (0..nodes.len()).map(|id| counted[id] || entered[id] && first(id).is_none()).collect();
+        let (effects, state) = self.about.split_once(':').unwrap_or(("", self.about));
+        let anchors = self.anchors(effects, &ran);
+        let anchored_above = |least: f64| {
+            let mut is = vec![false; nodes.len()];
+            anchors.iter().filter(|(_, weight)| *weight > least).for_each(|(id, _)| is[*id] = true);
+            is
         };
-        let score = |(at, line): (usize, &Line<'_>)| {
-            let function = line.function;
-            let previous = at.checked_sub(1).map(|at| &self.lines[at]).filter(|other| other.is_beside(line));
-            let is_entry = previous.is_none()
-                && self
-                    .handler
-                    .is_some_and(|site| site.file == function.file && site.line == function.lines.start);
-            let decides =
-                !line.text().starts_with("assert") && DECISIONS.iter().any(|sign| line.text().contains(sign));
-            // What did not run after a condition tells what that condition is about.
-            let goes_on = self
-                .lines
-                .get(at + 1)
-                .is_some_and(|next| next.is_beside(line) && next.number == line.number + 1);
-            let skipped = if goes_on { 0.0 } else { about(&words(line.text_at(line.number + 1))) };
-            let kind = [(true, 1.0), (decides, 1.0), (is_entry, 2.0), (self.acts(line), 0.3)];
-            let kind: f64 = kind.iter().filter(|(is, _)| *is).map(|(_, weight)| weight).sum();
-            let topic = 1.0 + 3.0 * about(&texts[at]) + 3.0 * about(&words(function.name)) + skipped;
-            kind * topic / (1.0 + 4.0 * line.share)
-        };
-        self.lines
-            .iter()
-            .enumerate()
-            .map(score)
-            .zip(self.slice())
-            .map(|(score, slice)| score * slice)
-            .collect()
+        let (anchored, beside_anchor) =
+            (anchored_above(SKIPPED), self.program.in_function_with(&anchored_above(UNRELATED)));
+        let relevance = flow::slice(self.program, &ran, &anchors);
+        let state: Fields<'a> = state.split_whitespace().flat_map(|word| self.fields_of(word)).collect();
+        let (influenced, of_getters) =
+            (flow::influenced(self.program, &ran, &state), self.program.of_getters());
+        let mut scores = vec![0.0; self.lines.len()];
+        for (id, Node { function, statement, .. }) in nodes.iter().enumerate().filter(|(id, _)| ran[*id]) {
+            for tokens in statement.tokens.chunk_by(|a, b| a.line == b.line) {
+                let Some(at) = line_of(id, &tokens[0]) else { continue };
+                let line = &self.lines[at];
+                let has = |signs: &[&str]| signs.iter().any(|sign| line.code().contains(sign));
+                // The factors are fitted to seeded bugs, and rounded. If the rule names no state that should have decided the effect, the
+                // effect itself is likelier to be wrong than a comparison is.
+                let factors = [
+                    (has(&COMPARISONS), if state.is_empty() { 1.5 } else { 4.0 }),
+                    (anchored[id], if state.is_empty() { 2.0 } else { 0.5 }),
+                    (has(&ARITHMETIC), 1.5),
+                    (statement.is_result, 1.5),
+                    (beside_anchor[id], 1.5),
+                    (!self.program.writes(id).is_empty(), 2.5),
+                    (!self.program.reads(function, tokens, CALLS_MAX).is_disjoint(&state), 2.5),
+                    (influenced[id], 2.5),
+                    (line.is_of_restart, 4.0),
+                    (of_getters[id], 0.3),
+                    (function.mutates && function.body[0].line == line.number, 0.6),
+                    (has(&["=>"]), 0.7),
+                    (line.code().starts_with("assert"), 0.1),
+                ];
+                let factor: f64 =
+                    factors.iter().filter(|(holds, _)| *holds).map(|(_, factor)| factor).product();
+                let rarity = (1.0 + 4.0 * line.share).powi(-2);
+                scores[at] = f64::max(scores[at], factor * rarity * relevance[id].max(LEAST).powf(1.25));
+            }
+        }
+        scores
     }
 
     /// The best lines, no two of them near each other. A line gains from its neighbors, which the reader sees with it.
-    /// `priority` is `None` for a file that is not listed, and `true` for one that comes before all others.
-    pub(super) fn rank(&self, priority: &dyn Fn(&str) -> Option<bool>) -> Vec<&Line<'a>> {
+    pub(super) fn rank(&self) -> Vec<&Line<'a>> {
         let mut open: Vec<(&Line<'a>, f64)> = self.lines.iter().zip(self.scores()).collect();
-        let near = |a: &Line<'_>, b: &Line<'_>| a.is_beside(b) && a.number.abs_diff(b.number) <= NEAR;
         let mut ranked = Vec::new();
         while ranked.len() < RANKED_MAX {
-            let around =
-                |own| open.iter().filter(|(other, _)| near(own, other)).map(|(_, score)| score).sum::<f64>();
+            let around = |own: &Line<'a>| {
+                open.iter().filter(|(other, _)| own.is_near(other)).map(|(_, score)| score).sum::<f64>()
+            };
             let totals = open.iter().filter(|(line, _)| !line.is_brace()).filter_map(|(line, score)| {
-                Some((*line, priority(line.function.file)?, score + around(line)))
+                Some((*line, (self.priority)(line.function.file)?, score + around(line)))
             });
             let Some((best, ..)) = totals.max_by(|a, b| a.1.cmp(&b.1).then(a.2.total_cmp(&b.2))) else {
                 break;
             };
-            open.retain(|(other, _)| !near(best, other));
+            open.retain(|(other, _)| !best.is_near(other));
             ranked.push(best);
         }
         ranked

@@ -5,6 +5,27 @@ use std::ops::{Range, RangeInclusive};
 
 /// The tokens of more than one character that matter here.
 const OPERATORS: [&str; 10] = ["::", "=>", "->", "==", "!=", "<=", ">=", "+=", "-=", "|="];
+/// The operators that assign.
+pub(super) const ASSIGNMENTS: [&str; 4] = ["=", "+=", "-=", "|="];
+/// Prefixes of the methods with which standard collections change.
+const MUTATORS: [&str; 16] = [
+    "append",
+    "clear",
+    "drain",
+    "entry",
+    "extend",
+    "get_mut",
+    "get_or_insert",
+    "insert",
+    "pop",
+    "push",
+    "remove",
+    "replace",
+    "retain",
+    "split_off",
+    "take",
+    "truncate",
+];
 
 /// A word or an operator. Comments are dropped, and a literal is one token.
 #[derive(Clone, Copy, Debug)]
@@ -21,6 +42,10 @@ pub(super) struct Function<'a> {
     /// The type of its `impl` block; may be empty.
     pub(super) owner: &'a str,
     pub(super) lines: Range<usize>,
+    /// Whether that block implements a trait.
+    pub(super) is_of_trait: bool,
+    /// The names of its parameters, without `self`.
+    pub(super) parameters: Vec<&'a str>,
     /// Whether a parameter is mutable, so that it can have effects.
     pub(super) mutates: bool,
     pub(super) body: Vec<Token<'a>>,
@@ -85,7 +110,7 @@ fn length(text: &str) -> usize {
 }
 
 /// The index of the first of some tokens outside brackets, or of the bracket that closes the enclosing group.
-fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
+pub(super) fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
     let mut depth = 0_usize;
     for (at, token) in tokens.iter().enumerate().skip(from) {
         match token.text.as_bytes() {
@@ -99,26 +124,33 @@ fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
     tokens.len()
 }
 
-fn word<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
+pub(super) fn word<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
     tokens.get(at).map_or("", |token| token.text)
 }
 
 /// Returns the functions of a file. A nested function counts as part of the one around it.
 pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
     let tokens = tokens(text);
-    let (mut found, mut owner, mut at) = (Vec::new(), ("", 0), 0);
+    let (mut found, mut owner, mut at) = (Vec::new(), ("", 0, false), 0);
     while at < tokens.len() {
         if matches!(tokens[at].text, "impl" | "fn") {
             let open = next(&tokens, at, &["{", ";"]);
             if word(&tokens, open) == "{" {
                 let (head, close) = (&tokens[at..open], next(&tokens, open + 1, &[]));
                 if tokens[at].text == "impl" {
-                    (owner, at) = ((implemented(head), close), open);
+                    (owner, at) =
+                        ((implemented(head), close, head.iter().any(|token| token.text == "for")), open);
                 } else {
                     found.push(Function {
                         file,
                         name: word(head, 1),
                         owner: if at < owner.1 { owner.0 } else { "" },
+                        is_of_trait: at < owner.1 && owner.2,
+                        parameters: head
+                            .windows(2)
+                            .filter(|pair| pair[1].text == ":")
+                            .map(|pair| pair[0].text)
+                            .collect(),
                         lines: tokens[at].line..tokens.get(close).map_or(usize::MAX, |end| end.line + 1),
                         mutates: head.iter().any(|token| token.text == "mut"),
                         body: tokens[open + 1..close].to_vec(),
@@ -132,15 +164,25 @@ pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
     found
 }
 
+/// The index of the brace that opens the block of the keyword at an index. The `if` of a guard has none.
+pub(super) fn block_of(tokens: &[Token<'_>], keyword: usize) -> Option<usize> {
+    let mut open = next(tokens, keyword + 1, &["{", "=>"]);
+    // The braces of a pattern, as in `if let Reply { term } = message {`, and those of an operand.
+    while word(tokens, open) == "{" {
+        let after = next(tokens, open + 1, &[]) + 1;
+        if !matches!(word(tokens, after), "=" | "in" | "|") && !matches!(word(tokens, open - 1), "&" | "|") {
+            return Some(open);
+        }
+        open = next(tokens, after, &["{", "=>"]);
+    }
+    None
+}
+
 /// Returns each `if` and `while` whose body begins on a later line: the lines of its condition, and the first line of its body.
 pub(super) fn branches(body: &[Token<'_>]) -> Vec<(RangeInclusive<usize>, usize)> {
     let branch = |at: usize| {
-        let mut open = next(body, at + 1, &["{", "=>"]);
-        // The braces of a pattern, as in `if let Reply { term } = message {`.
-        while word(body, open) == "{" && word(body, next(body, open + 1, &[]) + 1) == "=" {
-            open = next(body, next(body, open + 1, &[]) + 1, &["{", "=>"]);
-        }
-        let (brace, first) = (body.get(open).filter(|token| token.text == "{")?, body.get(open + 1)?);
+        let open = block_of(body, at)?;
+        let (brace, first) = (&body[open], body.get(open + 1)?);
         (first.line > brace.line).then_some((body[at].line..=brace.line, first.line))
     };
     (0..body.len()).filter(|at| matches!(body[*at].text, "if" | "while")).filter_map(branch).collect()
@@ -198,12 +240,17 @@ pub(super) fn arms<'t, 'a>(body: &'t [Token<'a>], variant: &str) -> Vec<Arm<'t, 
     (0..body.len()).filter(|at| body[*at].text == variant && !is_tested(*at)).filter_map(arm).collect()
 }
 
+/// Whether a method of this name changes a standard collection.
+pub(super) fn is_mutator(method: &str) -> bool {
+    MUTATORS.iter().any(|prefix| method.starts_with(prefix))
+}
+
 /// Returns the lines that assign to a field or call a mutating method on it.
 pub(super) fn writes(body: &[Token<'_>], field: &str, mutates: &dyn Fn(&str) -> bool) -> Vec<usize> {
     let is_write = |at: &usize| {
         let after = if word(body, at + 1) == "[" { next(body, at + 2, &[]) + 1 } else { at + 1 };
         match word(body, after) {
-            "=" | "+=" | "-=" | "|=" => matches!(word(body, at.wrapping_sub(1)), "." | "*"),
+            text if ASSIGNMENTS.contains(&text) => matches!(word(body, at.wrapping_sub(1)), "." | "*"),
             "." => word(body, after + 2) == "(" && mutates(word(body, after + 1)),
             _ => false,
         }

@@ -113,14 +113,18 @@ pub fn suspects(model: &Model) -> Vec<(usize, &Site)> {
     chosen
 }
 
-/// The ranked lines that the suspect events ran, if they were recorded. The first event gets the first three places.
+/// The ranked lines that the suspect events ran, if they were recorded. The first event gets the first three places,
+/// but leaves the third to an earlier restart.
 fn executed(model: &Model) -> Vec<(usize, &Site)> {
     let mut all = Vec::new();
     for (order, number) in model.suspect_events().into_iter().enumerate() {
         let sites = model.sites(number).iter().filter(|site| site.kind == SiteKind::Suspect).enumerate();
-        all.extend(sites.map(|(rank, site)| {
-            (if order == 0 { 2 * rank } else { 4 * rank + 2 * order + 3 }, number, site)
-        }));
+        let place = |rank: usize| match (order, rank) {
+            (0, _) => 2 * rank,
+            (_, 0) if model.is_restart(number) => 3,
+            _ => 4 * rank + 2 * order + 3,
+        };
+        all.extend(sites.map(|(rank, site)| (place(rank), number, site)));
     }
     all.sort_by_key(|(place, _, site)| (!is_of_lab(&site.file, &model.file().origin.lab), *place));
     let mut known = BTreeSet::new();

@@ -56,7 +56,7 @@ pub struct WrongStep {
     pub reason: String,
     /// The event that sent its message, if the bug may be in either handler.
     pub sender: Option<usize>,
-    /// Words that identifiers in the code for the rule are likely to contain, separated by spaces.
+    /// The wrong effects and, after a colon, the state that should have decided them, separated by spaces.
     pub keywords: String,
 }
 

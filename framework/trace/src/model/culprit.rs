@@ -5,8 +5,11 @@ mod stall;
 use std::collections::BTreeSet;
 
 use super::Model;
-use crate::file::{MessageId, WrongStep};
+use crate::file::{Happening, MessageId, WrongStep};
 use crate::values::Entry;
+
+/// The largest number of events of a counterexample that is taken to have no needless ones.
+const SHORT: usize = 60;
 
 /// The reason for looking at an event. Events are given by their [numbers](Model::number).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,9 +88,20 @@ impl Model {
                 stalls.iter().flat_map(of).flatten().chain([last]).collect()
             }
         };
+        // A short counterexample has a restart only because the failure needs it: the node may have lost something.
+        let restart = events
+            .first()
+            .filter(|_| last <= SHORT)
+            .and_then(|first| (1..*first).rfind(|it| self.is_restart(*it)));
+        events.extend(restart);
         let mut known = BTreeSet::new();
         events.retain(|event| *event > 0 && known.insert(*event));
         events
+    }
+
+    /// Whether the event of a number is a restart.
+    pub(crate) fn is_restart(&self, number: usize) -> bool {
+        matches!(self.file().events().nth(number.wrapping_sub(1)), Some(Happening::Restart { .. }))
     }
 
     /// The step at which viewers open: the first wrong one if the trace has its effects, else the violation.

@@ -19,18 +19,18 @@ impl<N: Node + Inspect> Group<N> {
             Rule::new(name, move |path, number| check(&group, path, number))
         };
         vec![
-            Rule::of_states(p::markers_in_order::<N>()).about("first cleared last"),
-            Rule::of_steps(p::chosen_commands_never_change::<N>()).about("chosen slot insert"),
-            Rule::of_steps(p::slots_are_never_emptied::<N>()).about("slot remove clear"),
-            rule("a leader has promises", Self::leader_has_promises)
-                .about("promise promises majority ballot"),
+            Rule::of_states(p::markers_in_order::<N>())
+                .about("first_non_cleared last_non_empty: first_non_cleared last_executed"),
+            Rule::of_steps(p::chosen_commands_never_change::<N>()).about("command: status"),
+            Rule::of_steps(p::slots_are_never_emptied::<N>()).about("command: status"),
+            rule("a leader has promises", Self::leader_has_promises).about("leads: len"),
             rule("a leader proposes what is chosen", Self::proposes_what_is_chosen)
-                .about("promise accepted ballot found highest"),
-            rule("a chosen command stays", Self::keeps_chosen).about("ballot promise accepted highest"),
-            rule("a majority chooses", Self::majority_chooses).about("majority accepted chosen ballot"),
-            rule("slots are executed in order", Self::executes_in_order).about("execute executed chosen"),
+                .about("command leads: ballot_number"),
+            rule("a chosen command stays", Self::keeps_chosen).about("command: ballot_number"),
+            rule("a majority chooses", Self::majority_chooses).about("status: len ballot_number"),
+            rule("slots are executed in order", Self::executes_in_order).about("last_executed store: status"),
             rule("accepted commands survive a restart", Self::crash_loses_nothing)
-                .about("persist save recover"),
+                .about("persist recover command:"),
         ]
     }
 

@@ -31,14 +31,13 @@ pub fn rules<D: Design>() -> Vec<Rule> {
         Rule::new(name, move |path, number| check(&Step::of::<D>(path, number)?))
     };
     vec![
-        rule("a number has one proposal", number_is_unique).about("number proposers"),
-        rule("a promise is kept", promise_is_kept).about("accepted send: promised number"),
-        rule("an acceptor has what it accepted", acceptor_has_its_proposal).about("accepted number"),
-        rule("a promise is true", promise_is_true).about("send: promise accepted"),
-        rule("a proposal has promises", proposal_has_promises).about("send: promises majority number"),
-        rule("a chosen value is the only one proposed", chosen_value_stays)
-            .about("value send: value accepted number"),
-        rule("a decided value is chosen", decision_is_chosen).about("decision: majority accepted number"),
+        rule("a number has one proposal", number_is_unique).about("send: ballot_number"),
+        rule("a promise is kept", promise_is_kept).about("accepted send:"),
+        rule("an acceptor has what it accepted", acceptor_has_its_proposal).about("accepted: accepted"),
+        rule("a promise is true", promise_is_true).about("send: accepted"),
+        rule("a proposal has promises", proposal_has_promises).about("send: len ballot_number"),
+        rule("a chosen value is the only one proposed", chosen_value_stays).about("send:"),
+        rule("a decided value is chosen", decision_is_chosen).about("decision: len ballot_number"),
     ]
 }
 

@@ -117,9 +117,9 @@ pub fn lease_rules<D: Design + Default>(group: &Group<D::Server>) -> Vec<Rule> {
         (!is_current.check(&step).is_ok()).then(|| overlap::explain(path, number, reads_alone::<D>))?
     });
     rules.extend([
-        is_timed.about("lease expiry expired timer"),
-        knows_commits.about("commit committed read"),
-        excludes.about("lease wait promise expiry drift"),
+        is_timed.about("set_timer:"),
+        knows_commits.about("Reply: commit_index"),
+        excludes.about("set_timer commit_index voted_for:"),
     ]);
     rules
 }

@@ -15,13 +15,13 @@ use crate::inspect::Inspect;
 pub fn rules<S: Node + Inspect>() -> Vec<Rule> {
     vec![
         Rule::new("configurations never go back", configuration_never_goes_back::<S>)
-            .about("configuration: number"),
+            .about("configuration: configuration"),
         Rule::new("a shard is served in one place", shard_is_in_one_place::<S>)
-            .about("shards: configuration number"),
+            .about("serves: configuration"),
         Rule::new("a shard has its finished appends", shard_has_its_appends::<S>)
-            .about("shards: install number"),
-        Rule::new("appends stay", appends_stay::<S>).about("shards: install number"),
-        Rule::new("a reply answers its request", reply_is_fresh).about("sequence reply response"),
+            .about("value serves: configuration"),
+        Rule::new("appends stay", appends_stay::<S>).about("value serves: configuration"),
+        Rule::new("a reply answers its request", reply_is_fresh).about("Reply response: sequence"),
     ]
 }
 

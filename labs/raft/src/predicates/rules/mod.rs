@@ -191,95 +191,92 @@ impl<N: Node + Inspect> Group<N> {
         };
         let (steps, states) = (Rule::of_steps, Rule::of_states);
         vec![
-            steps(p::terms_never_decrease::<N>()).about("term: term later"),
-            steps(p::pre_votes_keep_the_term::<N>()).about("term: term pre"),
-            rule("a term has a cause", terms::term_has_cause).about("term: term later pre"),
-            rule("a vote belongs to a term", terms::vote_ends_with_term).about("term: voted term later"),
-            rule("later terms are adopted", terms::later_terms_win).about("term later follower ignores role"),
+            steps(p::terms_never_decrease::<N>()).about("current_term: current_term"),
+            steps(p::pre_votes_keep_the_term::<N>()).about("current_term: current_term"),
+            rule("a term has a cause", terms::term_has_cause).about("current_term: current_term"),
+            rule("a vote belongs to a term", terms::vote_ends_with_term)
+                .about("voted_for current_term: voted_for current_term"),
+            rule("later terms are adopted", terms::later_terms_win).about("current_term role: current_term"),
             rule("stale leaders change nothing", terms::stale_leaders_are_ignored)
-                .about("role state phase: term current"),
-            steps(p::one_vote_a_term::<N>()).about("vote: voted free"),
+                .about("role: current_term"),
+            steps(p::one_vote_a_term::<N>()).about("voted_for: voted_for"),
             rule("a vote is for a candidate of its term", elections::vote_is_of_term)
-                .about("vote: granted term"),
-            rule("election restriction", elections::vote_is_up_to_date).about("last date log"),
-            rule("a free vote is given", elections::vote_is_given).about("last date log granted"),
-            steps(p::leaders_were_candidates(self)).about("role follower leader later votes"),
+                .about("voted_for votes: current_term"),
+            rule("election restriction", elections::vote_is_up_to_date).about("voted_for: last_index"),
+            rule("a free vote is given", elections::vote_is_given).about("voted_for: last_index"),
+            steps(p::leaders_were_candidates(self)).about("role: role current_term"),
             rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves)
-                .about("role state phase: voted term candidate"),
-            rule("a pre-vote comes first", campaigns::pre_vote_comes_first).about("term: pre options"),
+                .about("role current_term: voted_for"),
+            rule("a pre-vote comes first", campaigns::pre_vote_comes_first).about("current_term: pre_vote"),
             rule("an election has a cause", campaigns::election_has_cause)
-                .about("term: term role timeout candidate"),
-            rule("a successor has the log", campaigns::successor_has_the_log)
-                .about("send: transfer match last target"),
+                .about("current_term: current_term role"),
+            rule("a successor has the log", campaigns::successor_has_the_log).about("send: last_index match"),
             rule("a pre-vote was won", campaigns::pre_vote_was_won)
-                .about("term send: pre granted hears date leader majority"),
-            rule("only votes are counted", elections::counts_only_votes).about("vote: vote granted term"),
-            rule("a leader was elected", elections::leader_was_elected)
-                .about("role state phase: votes majority quorum voters len"),
-            restarts::persists_before_sending(self).about("persist save reply"),
-            restarts::crash_loses_nothing(self).about("persist save restore recover"),
-            rule("entries come from the leader", logs::entries_are_current)
-                .about("entries log: term current"),
-            rule("only conflicts are removed", logs::removes_only_conflicts)
-                .about("truncate clear entries log: truncate remove term conflict"),
-            rule("a log follows the leader's", logs::follows_leader).about("entries log: prev term entry"),
+                .about("current_term send: last_index role voters"),
+            rule("only votes are counted", elections::counts_only_votes).about("votes role: current_term"),
+            rule("a leader was elected", elections::leader_was_elected).about("role: len"),
+            restarts::persists_before_sending(self).about("persist send:"),
+            restarts::crash_loses_nothing(self).about("persist recover last_index voted_for current_term:"),
+            rule("entries come from the leader", logs::entries_are_current).about("last_index: current_term"),
+            rule("only conflicts are removed", logs::removes_only_conflicts).about("last_index: entry"),
+            rule("a log follows the leader's", logs::follows_leader).about("last_index: entry"),
             rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)
-                .about("entries log: term included install"),
-            steps(p::leader_append_only::<N>()).about("entries log: truncate remove"),
-            steps(p::entries_are_made_by_leaders::<N>()).about("log entries: leader append term"),
-            steps(p::commit_index_never_decreases::<N>()).about("commit: commit max"),
-            steps(p::committed_entries_never_change::<N>())
-                .about("truncate clear entries log: truncate remove term"),
-            steps(p::only_own_term_is_counted::<N>()).about("commit: term uncommitted highest"),
+                .about("last_index snapshot: entry"),
+            steps(p::leader_append_only::<N>()).about("last_index: role"),
+            steps(p::entries_are_made_by_leaders::<N>()).about("last_index: role current_term"),
+            steps(p::commit_index_never_decreases::<N>()).about("commit_index: commit_index"),
+            steps(p::committed_entries_never_change::<N>()).about("last_index: entry"),
+            steps(p::only_own_term_is_counted::<N>()).about("commit_index: current_term last_index"),
             rule("matchIndex was acknowledged", commits::match_index_is_known)
-                .about("match send: match next last success term"),
-            rule("acknowledgments are of the term", commits::counts_own_term).about("match: term success"),
-            rule("acknowledgments are true", commits::acknowledges_what_it_has)
-                .about("send: index last next matches"),
-            rule("a commit has a majority", commits::commit_has_majority)
-                .about("commit: majority quorum voters len outgoing"),
+                .about("match send: last_index current_term"),
+            rule("acknowledgments are of the term", commits::counts_own_term)
+                .about("match commit_index: current_term"),
+            rule("acknowledgments are true", commits::acknowledges_what_it_has).about("send: last_index"),
+            rule("a commit has a majority", commits::commit_has_majority).about("commit_index: len"),
             rule("followers commit what leaders did", commits::follower_commits)
-                .about("commit send: commit min prev"),
-            states(p::indexes_in_order::<N>()).about("commit applied"),
-            steps(p::last_applied_never_decreases::<N>()).about("applied: applied newer"),
-            steps(p::snapshots_never_get_older::<N>()).about("snapshot: snapshot included commit"),
-            states(p::snapshot_in_order::<N>()).about("snapshot: included compact applied"),
+                .about("commit_index send: commit_index"),
+            states(p::indexes_in_order::<N>()).about("commit_index last_applied: commit_index last_applied"),
+            steps(p::last_applied_never_decreases::<N>()).about("last_applied: last_applied commit_index"),
+            steps(p::snapshots_never_get_older::<N>()).about("snapshot: snapshot commit_index"),
+            states(p::snapshot_in_order::<N>()).about("snapshot: last_applied commit_index"),
             rule("a snapshot describes its entries", snapshots::describes_its_entries)
-                .about("snapshot included membership configuration"),
-            states(p::terms_grow_along_a_log::<N>()).about("snapshot included term"),
-            rule("sessions are kept", snapshots::sessions_stay).about("application session"),
-            states(p::store_matches_log::<N>()).about("applied execute application"),
+                .about("snapshot: configuration current_term last_applied"),
+            states(p::terms_grow_along_a_log::<N>()).about("snapshot last_index: current_term"),
+            rule("sessions are kept", snapshots::sessions_stay).about("store snapshot: store"),
+            states(p::store_matches_log::<N>()).about("store last_applied: store last_applied"),
             rule("a store is the result of its entries", snapshots::store_matches_entries)
-                .about("application applied snapshot"),
-            states(p::stores_agree::<N>()).about("applied application snapshot"),
-            states(p::newest_configuration_is_used::<N>()).about("configuration membership"),
+                .about("store last_applied: store last_applied"),
+            states(p::stores_agree::<N>()).about("store last_applied: store last_applied"),
+            states(p::newest_configuration_is_used::<N>()).about("configuration: configuration"),
             rule("one change at a time", membership::one_change_at_a_time)
-                .about("append push: joint settled committed"),
-            states(p::configurations_are_well_formed(self)).about("voters outgoing learners joint"),
-            states(p::earlier_configurations_are_committed(self))
-                .about("append push: joint settled committed"),
-            rule("learners stay", membership::learners_stay).about("learners: learners retain"),
-            steps(p::new_voters_have_caught_up(self)).about("append push: caught match"),
-            rule("a leader leaves last", membership::leader_leaves_last)
-                .about("role state phase: follower voters"),
-            states(p::only_voters_campaign(self)).about("role state phase: campaign voters contains"),
+                .about("last_index: commit_index outgoing"),
+            states(p::configurations_are_well_formed(self)).about("last_index: voters outgoing learners"),
+            states(p::earlier_configurations_are_committed(self)).about("last_index: commit_index outgoing"),
+            rule("learners stay", membership::learners_stay).about("learners last_index: learners"),
+            steps(p::new_voters_have_caught_up(self)).about("last_index: match"),
+            rule("a leader leaves last", membership::leader_leaves_last).about("role: voters commit_index"),
+            states(p::only_voters_campaign(self)).about("role: voters"),
             rule("administrators are answered when committed", membership::answers_are_committed)
-                .about("send: settled sequence response committed"),
-            rule("a reply answers its request", clients::reply_is_fresh).about("sequence reply response"),
+                .about("AdminReply: commit_index sequence"),
+            rule("a reply answers its request", clients::reply_is_fresh).about("Reply response: sequence"),
             rule("writes are answered when committed", clients::write_is_committed)
-                .about("send: reply execute commit"),
+                .about("Reply: commit_index"),
             rule("reads see earlier commits", clients::read_is_current)
-                .about("confirmed reads send: read confirm committed sequence term"),
-            rule("stale leaders are told", terms::stale_leaders_are_told).about("term current reply"),
-            rule("a majority elects", progress::majority_elects).about("votes majority elected lead"),
-            rule("a majority commits", progress::majority_commits).about("commit majority match"),
-            rule("commits are applied", progress::commits_are_applied).about("applied apply commit"),
-            rule("voters time out", progress::voters_time_out).about("timer election"),
+                .about("Reply: commit_index current_term sequence"),
+            rule("stale leaders are told", terms::stale_leaders_are_told).about("send: current_term"),
+            rule("a majority elects", progress::majority_elects).about("role: len"),
+            rule("a majority commits", progress::majority_commits).about("commit_index: len match"),
+            rule("commits are applied", progress::commits_are_applied).about("last_applied: commit_index"),
+            rule("voters time out", progress::voters_time_out).about("set_timer role:"),
             rule("leaders reach all members", progress::leaders_reach_members)
-                .about("followers heartbeat timer send members"),
-            rule("leaders take commands", requests::leaders_take_commands).about("transfer request command"),
+                .about("send set_timer: servers voters learners"),
+            rule("leaders take commands", requests::leaders_take_commands).about("last_index:"),
             rule("changes are finished", progress::changes_are_finished)
-                .about("joint commit voters follower"),
+                .about("last_index role: commit_index outgoing"),
+            Rule::of_verdict("term, vote and log are persisted"),
+            Rule::of_verdict("snapshots are persisted"),
+            Rule::of_verdict("reads make no entries"),
+            Rule::of_verdict("who hears from a leader stays in its term"),
         ]
     }
 }
