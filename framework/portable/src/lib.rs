@@ -1,4 +1,5 @@
-//! Text from other people's machines: the one reader for text files, and escaping for terminals.
+//! Text from other people's machines: the one reader for text files, and escaping for terminals. [`counters`] has the
+//! compiler flags that differ between platforms.
 //!
 //! Every crate that needs Unix depends on this one, so a build on native Windows stops here, with a single error.
 
@@ -6,6 +7,8 @@
 compile_error!(
     "native Windows is not supported; use WSL 2: run `wsl --install`, then install Rust and keep this folder inside WSL"
 );
+
+pub mod counters;
 
 use std::borrow::Cow;
 use std::path::Path;

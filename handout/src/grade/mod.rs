@@ -12,6 +12,7 @@ mod exam;
 mod grades;
 mod intake;
 mod late;
+mod lines;
 mod log;
 mod marks;
 mod merge;
@@ -126,7 +127,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     warn_of_other_handouts(&submissions, &course);
 
     let _alone = prepare::lock(&options.out)?;
-    let Prepared { slots, tests, lab } = prepare(options, &exam, &backend, jobs)?;
+    let Prepared { slots, tests, lab, reader } = prepare(options, &exam, &backend, jobs)?;
     let conditions = conditions(options, &backend);
     let grading = Grading::new(&exam.handout.edition, exam.hidden_hash(), &options.only, conditions, tests);
     let deadline = deadline.map(|deadline| deadline.to_string());
@@ -136,7 +137,14 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     shard::keep_class(class.iter().map(|one| one.name.as_str()), &options.out)?;
     replay::keep_exam(options, &exam)?;
     Earlier::keep(earlier.as_ref(), &options.out)?;
-    let grader = Grader { options, exam: &exam, course: &course, grading: &grading, lab: lab.as_deref() };
+    let grader = Grader {
+        options,
+        exam: &exam,
+        course: &course,
+        grading: &grading,
+        lab: lab.as_deref(),
+        reader: reader.as_deref(),
+    };
     let failures = grade_all(grader, &slots, &submissions, log);
     let is_settled = publish(&options.out, roster.as_ref(), &intake.attention())?
         .summarize(started, options.outcome.strict);

@@ -14,7 +14,7 @@ use crate::grade::options::Options;
 use crate::grade::settle::settle;
 use crate::grade::slot::{Built, Refusal, Slot};
 use crate::grade::time::{Budget, Deadline};
-use crate::grade::{replay, report, traces};
+use crate::grade::{lines, replay, report, traces};
 use crate::manifest::Suite;
 use crate::tree::Tree;
 
@@ -27,16 +27,18 @@ pub(super) struct Grader<'a> {
     pub(super) grading: &'a Grading,
     /// The handout's own `lab`, which makes pages of traces.
     pub(super) lab: Option<&'a Path>,
+    /// Its reader of coverage data, if feedback is to have executed lines.
+    pub(super) reader: Option<&'a Path>,
 }
 
 /// A submission on its slot.
-struct Work<'a> {
-    slot: &'a Slot,
+pub(super) struct Work<'a> {
+    pub(super) slot: &'a Slot,
     /// The handout with the submission in it.
-    tree: &'a Tree,
+    pub(super) tree: &'a Tree,
     /// The folder of its results.
-    folder: &'a Path,
-    deadline: Deadline,
+    pub(super) folder: &'a Path,
+    pub(super) deadline: Deadline,
 }
 
 impl Grader<'_> {
@@ -75,6 +77,11 @@ impl Grader<'_> {
                 graded.notes.push(note);
             }
             graded.suites.push(grade);
+        }
+        report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
+        let mut budget = Budget::seconds(options.compile_seconds, deadline);
+        for grade in &mut graded.suites {
+            lines::add(self, &work, grade, &mut budget)?;
         }
         Ok(graded.complete(grading))
     }

@@ -12,6 +12,7 @@ use crate::console::note;
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
 use crate::grade::grades::Worth;
+use crate::grade::lines;
 use crate::grade::options::Options;
 use crate::grade::slot::{Built, Refusal, Settings, Slot, Tools};
 use crate::grade::time::{Budget, Deadline};
@@ -33,6 +34,8 @@ pub(super) struct Prepared {
     pub(super) tests: Tests,
     /// The handout's own `lab`, which makes pages of traces.
     pub(super) lab: Option<PathBuf>,
+    /// Its reader of coverage data, if feedback is to have executed lines.
+    pub(super) reader: Option<PathBuf>,
 }
 
 /// Makes the folder of the slots, and keeps other graders out of it while the returned file is open.
@@ -70,12 +73,13 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
         "jobs": jobs, "isolation": options.isolation, "reads": Worth::VERSION, "selection": selection(exam),
     });
     let file = scratch.join("prepared.json");
-    let lab = scratch.join("lab");
+    let (lab, reader) = (scratch.join("lab"), scratch.join("coverage"));
     let tests = match prepared_before(&file, &key)? {
         Some(tests) => tests,
         None => {
             note("compiling the handout …");
             let slots: Vec<Slot> = slots.iter().map(Slot::alone).collect();
+            let _not_there = fs::remove_file(&reader);
             build_lab(&slots, exam, &lab)?;
             let tests = ask(&slots, exam, &options.only)?;
             // A grader that is killed here prepares again.
@@ -85,7 +89,15 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
             tests
         }
     };
-    Ok(Prepared { slots, tests, lab: lab.canonicalize().ok() })
+    if lines::are_wanted() && lab.exists() && !reader.exists() {
+        let first = slots.first().context("a grading needs a job")?.alone();
+        first.set(&exam.tree)?;
+        if let Err(error) = first.build_reader(&reader, &mut budget()) {
+            note(format!("feedback will have only inferred source locations: {error:#}"));
+        }
+    }
+    let reader = reader.canonicalize().ok().filter(|_| lines::are_wanted());
+    Ok(Prepared { slots, tests, lab: lab.canonicalize().ok(), reader })
 }
 
 fn prepared_before(file: &Path, key: &Value) -> Result<Option<Tests>> {

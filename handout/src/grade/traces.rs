@@ -10,7 +10,7 @@ use crate::grade::slot::Slot;
 use crate::results::Record;
 
 /// The largest trace that is kept, and the largest page of one.
-const MOST_TRACE: u64 = 8 << 20;
+pub(super) const MOST_TRACE: u64 = 8 << 20;
 const MOST_PAGE: u64 = 32 << 20;
 /// The largest transcript that is kept.
 const MOST_TEXT: u64 = 1 << 20;
@@ -31,16 +31,30 @@ pub(super) fn keep(
     let path = format!("traces/{name}.json");
     fs::create_dir_all(folder.join("traces"))?;
     fs::write(folder.join(&path), &bytes)?;
-    record.trace = Some(path);
     cluster::note_rule(record, &bytes);
-    let Some(lab) = lab else { return Ok(()) };
+    if let Some(lab) = lab {
+        export(slot, lab, record, &bytes, Path::new(&path), folder)?;
+    }
+    record.trace = Some(path);
+    Ok(())
+}
+
+/// Writes the page and the transcript of the trace at `path` in a submission's folder, and names them in the record.
+pub(super) fn export(
+    slot: &Slot,
+    lab: &Path,
+    record: &mut Record,
+    trace: &[u8],
+    path: &Path,
+    folder: &Path,
+) -> Result<()> {
     for (named, format, ending, most) in
         [(&mut record.page, "html", "html", MOST_PAGE), (&mut record.transcript, "text", "txt", MOST_TEXT)]
     {
-        if let Some(bytes) = slot.export(lab, &bytes, format, most)? {
-            let path = format!("traces/{name}.{ending}");
+        if let Some(bytes) = slot.export(lab, trace, format, most)? {
+            let path = path.with_extension(ending);
             fs::write(folder.join(&path), bytes)?;
-            *named = Some(path);
+            *named = Some(path.display().to_string());
         }
     }
     Ok(())

@@ -403,7 +403,10 @@ fn grade_real(
     let _not_there = fs::remove_file(out.join("log.jsonl"));
     let mut command = submissions::handout(&["grade", "--suites", "clientserver", "--jobs", jobs]);
     command.arg(class.path("class")).arg("--source").arg(source).arg("--out").arg(&out);
-    command.env("GRADER_SECRET", "1").args(tests.map(|tests| format!("--tests={tests}")));
+    command
+        .env("GRADER_SECRET", "1")
+        .env_remove("TESTKIT_LINES")
+        .args(tests.map(|tests| format!("--tests={tests}")));
     let output = command.output().unwrap();
     let printed = text(&output);
     assert!(output.status.success(), "{printed}");
@@ -432,6 +435,7 @@ fn real_lab_sample() {
         let nth = |members: Vec<&real::Member>| members[number % members.len()].name.clone();
         let chosen = [
             "reference".to_owned(),
+            "bug-append_replaces".to_owned(),
             nth(members.iter().filter(|member| !member.hostile).filter(bugs).collect()),
             nth(members.iter().filter(|member| member.hostile).collect()),
         ];
@@ -443,6 +447,15 @@ fn real_lab_sample() {
         }
     };
     grade_real(source::unoptimized(&real::repository()).path(), "sample", choose, Some(FEW), "1");
+
+    // Two tests fail for one cause, which is explained once, with lines that ran.
+    let folder = real::repository().join("target/handout-class/sample/submissions/bug-append_replaces");
+    let feedback = fs::read_to_string(folder.join("feedback.txt")).unwrap();
+    assert_eq!(feedback.matches("--> labs/clientserver/src/").count(), 1, "{feedback}");
+    assert!(feedback.contains("most likely the one that is explained under"), "{feedback}");
+    assert!(!feedback.contains("inferred") && !feedback.contains("may set"), "{feedback}");
+    let has_run = |file: fs::DirEntry| fs::read_to_string(file.path()).unwrap().contains(r#""kind":"ran""#);
+    assert!(fs::read_dir(folder.join("traces")).unwrap().map(Result::unwrap).any(has_run));
 }
 
 #[test]

@@ -10,7 +10,8 @@ use crate::common::{copy, fixture};
 /// The program.
 pub(crate) fn handout(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_handout"));
-    command.args(arguments);
+    // Executed lines cost a build for each submission. The tests of a real lab ask for them.
+    command.args(arguments).env("TESTKIT_LINES", "off");
     command
 }
 

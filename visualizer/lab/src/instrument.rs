@@ -1,7 +1,4 @@
 //! Builds the labs with coverage counters, and reads the counters with the program `coverage`.
-//!
-//! `RUSTFLAGS` would compile the engine again. So the labs get a profile setting of their own, under which cargo keeps their builds
-//! apart, and a wrapper of `rustc`, which cargo does not fingerprint, instruments the crates that have that setting.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
@@ -9,6 +6,7 @@ use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
+use portable::counters;
 use shell::ExitCode;
 
 /// A failure, with its exit code.
@@ -18,14 +16,6 @@ pub(crate) type Problem = (ExitCode, String);
 pub(crate) const FOLDER: &str = "target/lab-coverage";
 /// The factor for time limits, since instrumented labs are not optimized.
 pub(crate) const SLOWER: u32 = 20;
-/// The profile setting that marks a crate.
-const MARK: &str = "codegen-units=251";
-/// The flags of LLVM's continuous mode, in which the counters are a mapped file: current at any time, and after a kill.
-const CONTINUOUS: &str = if cfg!(target_os = "macos") {
-    "-Clink-arg=-Wl,-sectalign,__DATA,__llvm_prf_cnts,0x4000,-sectalign,__DATA,__llvm_prf_bits,0x4000,-sectalign,__DATA,__llvm_prf_data,0x4000"
-} else {
-    "-Cllvm-args=-runtime-counter-relocation"
-};
 
 /// A region of a lab's source.
 pub(crate) struct Region {
@@ -48,9 +38,7 @@ pub(crate) fn build(
     whole: bool,
 ) -> Result<(PathBuf, PathBuf), Problem> {
     let wrapper = root.join(FOLDER).join("rustc");
-    let script = format!(
-        "#!/bin/sh\ncase \" $* \" in *\" {MARK} \"*) exec \"$@\" -Cinstrument-coverage {CONTINUOUS};; esac\nexec \"$@\"\n"
-    );
+    let script = counters::wrapper();
     // Another command may be running it.
     if fs::read_to_string(&wrapper).ok().as_ref() != Some(&script) {
         fs::create_dir_all(root.join(FOLDER))
@@ -60,10 +48,8 @@ pub(crate) fn build(
     }
     let mut cargo = cargo_build(root);
     cargo.env("RUSTC_WRAPPER", wrapper).arg(format!("--{kind}={name}")).args(whole.then_some("--workspace"));
-    for package in crate::origin::packages(&root.join("labs"), 3) {
-        let settings = [MARK, "opt-level=0", "debug=false"];
-        cargo.args(settings.map(|setting| format!("--config=profile.dev.package.{package}.{setting}")));
-    }
+    let packages = crate::origin::packages(&root.join("labs"), 3);
+    cargo.args(packages.iter().flat_map(|package| counters::arguments(package)));
     artifact(cargo, name)
 }
 
@@ -94,16 +80,21 @@ fn artifact(mut cargo: Command, name: &str) -> Result<(PathBuf, PathBuf), Proble
     })
 }
 
+/// Builds the reader of coverage data, and returns its program.
+pub(crate) fn reader(root: &Path) -> Result<PathBuf, Problem> {
+    let mut cargo = cargo_build(root);
+    cargo.args(["--package", "coverage"]);
+    Ok(artifact(cargo, "coverage")?.0)
+}
+
 /// Returns the regions of the labs' sources; `mode` and `profiles` are the reader's arguments.
 pub(crate) fn read(
     root: &Path,
+    reader: &Path,
     mode: &str,
     program: &Path,
     profiles: &[PathBuf],
 ) -> Result<Vec<Region>, Problem> {
-    let mut cargo = cargo_build(root);
-    cargo.args(["--package", "coverage"]);
-    let (reader, _) = artifact(cargo, "coverage")?;
     let output = Command::new(reader).arg(mode).arg(program).args(profiles).output();
     let output = output.map_err(internal("start the reader of coverage data"))?;
     if !output.status.success() {
@@ -168,8 +159,8 @@ fn normal(path: &Path) -> String {
 pub(crate) struct Scratch(pub(crate) PathBuf);
 
 impl Scratch {
-    pub(crate) fn new(root: &Path) -> Result<Self, Problem> {
-        let scratch = Self(root.join(FOLDER).join(std::process::id().to_string()));
+    pub(crate) fn within(folder: &Path) -> Result<Self, Problem> {
+        let scratch = Self(folder.join(std::process::id().to_string()));
         let _not_there = fs::remove_dir_all(&scratch.0);
         fs::create_dir_all(&scratch.0).map_err(internal("create a folder for the coverage data"))?;
         Ok(scratch)

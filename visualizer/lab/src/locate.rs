@@ -10,19 +10,40 @@ use clap::{Arg, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode, Workspace};
 use trace::code::{self, Executed};
 use trace::file::{SiteKind, Sites};
+use trace::model::line::Line;
 use trace::question::{Counting, DEBUG, Job};
-use trace::{Model, TraceFile, text};
+use trace::text::{self, Explanation};
+use trace::{Model, TraceFile};
 
-use crate::instrument::{self, Problem, Scratch, internal};
+use crate::instrument::{self, FOLDER, Problem, Scratch, internal};
 use crate::origin;
 
 /// The number of events at the end of a trace whose lines are recorded, beside the suspect ones.
 const LAST_EVENTS: usize = 30;
 /// The time after which a replay is given up.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
+/// The columns of a line in the block of a graded test.
+const BLOCK_WIDTH: usize = 98;
 
 /// What an event did, by the names of its effects.
 type Effects = BTreeMap<String, String>;
+
+/// The programs that find the executed lines of a trace.
+pub(crate) struct Tools {
+    /// The suite or driver that saved the trace, with coverage counters.
+    program: PathBuf,
+    reader: PathBuf,
+    /// The folder in which their files may be written.
+    folder: PathBuf,
+}
+
+impl Tools {
+    fn build(trace: &TraceFile, root: &Path) -> Result<Self, Problem> {
+        let (kind, name) = origin::target(trace)?;
+        let (program, _) = instrument::build(root, (kind, &name), trace.origin.lab == "etcd")?;
+        Ok(Self { program, reader: instrument::reader(root)?, folder: root.join(FOLDER) })
+    }
+}
 
 pub(crate) fn definition() -> Command {
     let file = Arg::new("file").value_name("FILE").value_parser(value_parser!(PathBuf)).required(true);
@@ -34,6 +55,8 @@ pub(crate) fn definition() -> Command {
         .arg(against.help(
             "Also find the first event at which another build of its suite or driver behaves differently",
         ))
+        // The grader compiles in one sandbox and replays in another, where only the trace's folder is writable.
+        .arg(Arg::new("built").long("built").num_args(2).value_parser(value_parser!(PathBuf)).hide(true))
 }
 
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, Problem> {
@@ -44,7 +67,16 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         return Err(usage("the trace is not of a lab's system, so it cannot be run again"));
     }
     let root = Workspace::find(&console.here).map_err(|error| usage(&error.to_string()))?.root;
-    let effects = store(&mut trace, &path, &root)?;
+    if let [program, reader] = Vec::from_iter(matches.get_many::<PathBuf>("built").into_iter().flatten())[..]
+    {
+        let tools =
+            Tools { program: program.clone(), reader: reader.clone(), folder: path.with_file_name("") };
+        store(&mut trace, &path, &root, Some(tools))?;
+        let explanation = Explanation::of(&Model::whole(trace)).unwrap_or_default().with_source(&root);
+        let written = console.print(&Vec::from_iter(explanation.source(BLOCK_WIDTH).iter().map(Line::text)));
+        return Ok(console.written(written, ExitCode::Success));
+    }
+    let effects = store(&mut trace, &path, &root, None)?;
     let model = Model::new(trace);
     let mut lines = vec!["Where:".to_owned()];
     for (number, site) in code::suspects(&model) {
@@ -54,7 +86,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
         lines.extend(line.map(|line| text::fit(&format!("      {}", line.trim()), console.width)));
     }
     if let Some(other) = matches.get_one::<PathBuf>("against") {
-        let scratch = Scratch::new(&root)?;
+        let scratch = Scratch::within(&root.join(FOLDER))?;
         let theirs = replay(
             &console.here.join(other),
             &root,
@@ -72,14 +104,21 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
     Ok(console.written(written, ExitCode::Success))
 }
 
-/// Adds the lines that ran to a trace, and saves it at `path`. Returns the effects of its events.
-pub(crate) fn store(trace: &mut TraceFile, path: &Path, root: &Path) -> Result<Vec<Effects>, Problem> {
+/// Adds the lines that ran to a trace, and saves it at `path`. Returns the effects of its events. The tools are built
+/// unless they are given.
+pub(crate) fn store(
+    trace: &mut TraceFile,
+    path: &Path,
+    root: &Path,
+    tools: Option<Tools>,
+) -> Result<Vec<Effects>, Problem> {
     let suspects = Model::new(trace.clone()).suspect_events();
     if suspects.is_empty() {
         let problem = "no event of this trace is to blame, or its failure already has an exact location";
         return Err((ExitCode::Usage, problem.to_owned()));
     }
-    let (executed, effects) = executed(trace, &suspects, root)?;
+    let tools = tools.map_or_else(|| Tools::build(trace, root), Ok)?;
+    let (executed, effects) = executed(trace, &suspects, root, &tools)?;
     code::add_executed(trace, &executed, root);
     trace.save(path).map_err(|error| (ExitCode::Internal, error.to_string()))?;
     Ok(effects)
@@ -131,10 +170,9 @@ fn executed(
     trace: &TraceFile,
     suspects: &[usize],
     root: &Path,
+    Tools { program, reader, folder }: &Tools,
 ) -> Result<(BTreeMap<usize, Executed>, Vec<Effects>), Problem> {
-    let (kind, name) = origin::target(trace)?;
-    let (program, _) = instrument::build(root, (kind, &name), trace.origin.lab == "etcd")?;
-    let scratch = Scratch::new(root)?;
+    let scratch = Scratch::within(folder)?;
     let events: BTreeSet<usize> =
         (1..=returned(trace)).rev().take(LAST_EVENTS).chain(suspects.iter().copied()).collect();
     let mut counting = Counting::new(scratch.0.clone(), events.into_iter().collect());
@@ -145,7 +183,7 @@ fn executed(
     let is_saved =
         suspects[0] <= trace.history.len() || trace.sites().get(suspects[0] - 1).is_some_and(persists);
     counting.restart_after = (reason.contains("restart") && is_saved).then_some(suspects[0]);
-    let effects = replay(&program, root, trace, &counting)?;
+    let effects = replay(program, root, trace, &counting)?;
     let counted = counting.events.iter().copied().chain([Counting::RESTART]);
     let counted: Vec<usize> = counted.filter(|number| counting.snapshots(*number)[1].exists()).collect();
     if !counted.contains(&suspects[0]) {
@@ -155,7 +193,7 @@ fn executed(
     let profiles: Vec<PathBuf> = counted.iter().flat_map(|number| counting.snapshots(*number)).collect();
     let mut executed: BTreeMap<usize, Executed> =
         counted.iter().map(|number| (*number, Executed::new())).collect();
-    for region in instrument::read(root, "differences", &program, &profiles)? {
+    for region in instrument::read(root, reader, "differences", program, &profiles)? {
         if let Some(files) =
             counted.get(region.pair).filter(|_| region.count > 0).and_then(|n| executed.get_mut(n))
         {

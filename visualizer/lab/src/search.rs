@@ -34,7 +34,7 @@ pub(crate) fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -
         let _nobody_reads =
             writeln!(console.err, "finding the lines that ran (the first time, this compiles)");
     }
-    if let Err((_, problem)) = locate::store(&mut trace, &path, &workspace.root) {
+    if let Err((_, problem)) = locate::store(&mut trace, &path, &workspace.root, None) {
         let _nobody_reads =
             writeln!(console.err, "note: the locations are only inferred: {}", text::one_line(&problem));
     }

@@ -116,11 +116,16 @@ impl Slot {
     /// since only then do the dependencies get the features that tests ask for.
     pub(crate) fn build_lab(&self, suite: &Suite, to: &Path, budget: &mut Budget) -> Result<()> {
         let ended = self.compile(&["build", "--bin", "viewer", "--test", &suite.name], budget)?;
+        self.keep_program("viewer", &ended, to)
+    }
+
+    /// Copies the program of this name that a compilation has built.
+    pub(super) fn keep_program(&self, name: &str, ended: &Ended, to: &Path) -> Result<()> {
         let program = cargo::artifacts(&ended.stdout)
             .into_iter()
-            .find_map(|artifact| artifact.executable.filter(|_| artifact.name == "viewer"));
+            .find_map(|artifact| artifact.executable.filter(|_| artifact.name == name));
         let Some(program) = program.filter(|_| ended.end == End::Exited(0)) else {
-            bail!("the viewer does not compile:\n{}", why(&ended));
+            bail!("`{name}` does not compile:\n{}", why(ended));
         };
         let host = self.on_host(&program);
         fs::copy(&host, to).with_context(|| format!("cannot copy `{}`", host.display()))?;
@@ -164,12 +169,19 @@ impl Slot {
         remove_files(&debug, &uplifted)
     }
 
-    /// Runs cargo in the sandbox.
+    /// Runs cargo in the sandbox, on the selected packages.
     fn compile(&self, arguments: &[&str], budget: &mut Budget) -> Result<Ended> {
+        let mut job = self.cargo(arguments, budget);
+        job.arguments.extend(self.settings.selection.iter().cloned());
+        self.run_compiler(job, budget)
+    }
+
+    /// Prepares a command of cargo.
+    pub(super) fn cargo(&self, arguments: &[&str], budget: &Budget) -> Job {
         let words = arguments.iter().chain(&["--locked", cargo::MESSAGES]).map(|word| (*word).to_owned());
-        let mut job = Job {
+        Job {
             program: self.settings.tools.sysroot.join("bin/cargo"),
-            arguments: words.chain(self.settings.selection.iter().cloned()).collect(),
+            arguments: words.collect(),
             folder: self.seen("work"),
             variables: self.compiler_variables(),
             mounts: self.compiler_mounts(),
@@ -190,7 +202,10 @@ impl Slot {
             channel: false,
             deadline: budget.deadline.0,
             shows_progress: self.shows_progress,
-        };
+        }
+    }
+
+    pub(super) fn run_compiler(&self, mut job: Job, budget: &mut Budget) -> Result<Ended> {
         let mut ended = self.sandbox.run(&job, &mut || true)?;
         budget.spend(ended.spent);
         // A busy machine is not the submission's fault: once more.

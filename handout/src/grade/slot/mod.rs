@@ -3,6 +3,7 @@
 
 mod compile;
 mod folder_limit;
+mod lines;
 mod run;
 
 use std::fs;
@@ -17,6 +18,7 @@ use crate::sandbox::{Backend, Sandbox};
 use crate::tree::Tree;
 
 pub(crate) use compile::{Built, Refusal, Tools};
+pub(crate) use lines::Locator;
 pub(crate) use run::Run;
 
 /// See the module.

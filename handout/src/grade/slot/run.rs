@@ -119,9 +119,24 @@ impl Slot {
         trace: &[u8],
         options: &[&str],
     ) -> Result<Ended> {
-        self.empty("tmp")?;
-        let mut job = self.viewer(lab, trace, "replay")?;
+        let mut job = self.viewer_with_suite(lab, trace, "replay", suite, program)?;
         job.arguments.extend(options.iter().map(|word| (*word).to_owned()));
+        let folder = self.folder.join("page");
+        let mut limit = FolderLimit::new(&folder, job.limits.file_mib << 20);
+        self.sandbox.run(&job, &mut || limit.holds())
+    }
+
+    /// Prepares a command of the viewer that starts a suite's program.
+    pub(super) fn viewer_with_suite(
+        &self,
+        lab: &Path,
+        trace: &[u8],
+        command: &str,
+        suite: &Suite,
+        program: &Path,
+    ) -> Result<Job> {
+        self.empty("tmp")?;
+        let mut job = self.viewer(lab, trace, command)?;
         job.mounts.push(Mount {
             from: self.on_host(program),
             to: program.to_owned(),
@@ -131,9 +146,7 @@ impl Slot {
         job.variables = self.test_variables(suite);
         job.variables.retain(|(name, _)| !matches!(name.as_str(), "TESTKIT_OUT" | "TESTKIT_CHANNEL"));
         job.variables.push(("LAB_DRIVER".to_owned(), program.display().to_string()));
-        let folder = self.folder.join("page");
-        let mut limit = FolderLimit::new(&folder, job.limits.file_mib << 20);
-        self.sandbox.run(&job, &mut || limit.holds())
+        Ok(job)
     }
 
     /// Prepares a command of the viewer on a trace. It runs in the workspace, where it finds the sources that the trace refers to.
@@ -163,7 +176,7 @@ impl Slot {
 }
 
 /// Returns a file in a folder that untrusted code writes, if it is a plain one of at most `most` bytes.
-fn plain_file(folder: &Path, path: &str, most: u64) -> Option<Vec<u8>> {
+pub(super) fn plain_file(folder: &Path, path: &str, most: u64) -> Option<Vec<u8>> {
     let path = manifest::normal(path)?;
     let mut place = folder.to_owned();
     for piece in path.split('/') {
