@@ -3,7 +3,7 @@
 
 use libtest_mimic::{Failed, Trial};
 
-use crate::judge::{Only, run};
+use crate::judge::{Only, run, run_printing};
 
 /// The designs with the mistakes, each with a test that fails because of it.
 const MISTAKES: [(&str, &str, &str); 15] = [
@@ -25,7 +25,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 4] = [
+const EXPLAINED: [(&str, &str, &str, &str); 5] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -34,6 +34,8 @@ const EXPLAINED: [(&str, &str, &str, &str); 4] = [
         "The path to a wrong step:",
     ),
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
+    // The run goes on for long, but the trace keeps the state before the wrong step.
+    ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "before event"),
     (
         "naive+WaitsBriefly",
         "part9",
@@ -55,11 +57,25 @@ pub(crate) fn trials() -> Vec<(&'static str, Trial)> {
             }),
         )
     };
-    let explained = EXPLAINED.map(|(design, part, test, words)| {
+    let explained = EXPLAINED.into_iter().zip(1..).map(|((design, part, test, words), number)| {
         let check = move || designs::explains(&run(design, part, Only::Test(test))?, words);
-        ("blocks", Trial::test(format!("blocks::{design}::{part}::explained"), check))
+        ("blocks", Trial::test(format!("blocks::{design}::{part}::explained{number}"), check))
     });
-    MISTAKES.into_iter().map(trial).chain(explained).collect()
+    let screen = ("blocks", Trial::test("blocks::one_bug_takes_one_screen", one_bug_takes_one_screen));
+    MISTAKES.into_iter().map(trial).chain(explained).chain([screen]).collect()
+}
+
+/// The README's bug fails several tests, and is explained once, at the end.
+fn one_bug_takes_one_screen() -> Result<(), Failed> {
+    let (records, printed) = run_printing("batching+ComparesLengths", "part3", Only::All)?;
+    let rows = |text: &str| text.lines().map(|line| line.chars().count().div_ceil(100).max(1)).sum::<usize>();
+    let (_, explanation) = printed.split_once("\nerror: ").ok_or_else(|| printed.clone())?;
+    assert!(records.iter().filter(|record| record.trace.is_some()).count() > 1, "{printed}");
+    assert!(
+        !explanation.contains("\nerror: ") && rows(explanation) <= 50 && rows(&printed) <= 130,
+        "{printed}"
+    );
+    Ok(())
 }
 
 fn compare(name: &str, design: &str, part: &str, test: &str) -> Result<(), Failed> {

@@ -46,6 +46,15 @@ pub(crate) enum Only<'t> {
 
 /// Runs the suite of a part on a design.
 pub(crate) fn run(design: &str, part: &str, only: Only<'_>) -> Result<Vec<TestRecord>, Failed> {
+    Ok(run_printing(design, part, only)?.0)
+}
+
+/// The same, and returns what the suite printed, too.
+pub(crate) fn run_printing(
+    design: &str,
+    part: &str,
+    only: Only<'_>,
+) -> Result<(Vec<TestRecord>, String), Failed> {
     let what = match only {
         Only::All => "all".to_owned(),
         Only::Test(test) => test.to_owned(),
@@ -82,7 +91,7 @@ pub(crate) fn run(design: &str, part: &str, only: Only<'_>) -> Result<Vec<TestRe
         format!("the suite left no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
     })?;
     let records = results.lines().skip(1).map(serde_json::from_str);
-    Ok(records.collect::<Result<_, _>>()?)
+    Ok((records.collect::<Result<_, _>>()?, String::from_utf8(output.stdout)?))
 }
 
 /// Checks that a correct design gets all points and passes all tests.

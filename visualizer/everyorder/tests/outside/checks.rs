@@ -1,6 +1,7 @@
 //! The verdicts and messages of checks in plain tests.
 
 use everyorder::foreign::{Foreign, Identity, Outputs};
+use everyorder::testing::picture::{Picture, Row};
 use everyorder::trace::TraceFile;
 use everyorder::{Address, Check, Context, Links, Model, Node, Options, Predicate, StepPredicate};
 use serde::{Deserialize, Serialize};
@@ -40,6 +41,14 @@ fn lock() -> Check {
 #[should_panic = "receives Release"]
 fn a_failure_shows_the_counterexample() {
     lock().assert_ok();
+}
+
+#[test]
+fn a_failure_shows_the_picture_of_the_model() {
+    let picture = Picture::of(|node: &Counter| Row::new().text("tally", "|".repeat(node.0 as usize)));
+    let model = counter().picture(picture).invariant(count("few", |copies| copies < 3));
+    let report = Check::new(model).run().to_string();
+    assert!(report.contains("before event 3  tally\n  > server1       ||\n"), "{report}");
 }
 
 #[test]
