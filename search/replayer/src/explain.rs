@@ -11,8 +11,11 @@ use supervisor::{Activity, Supervision};
 use trace::TraceFile;
 use trace::file::WrongStep;
 
-/// The largest number of events that are judged: rules look back, so their time is quadratic.
-const EVENTS_MAX: usize = 4_000;
+/// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
+const FIRST_EVENTS: usize = 4_000;
+const LAST_EVENTS: usize = 500;
+/// The largest number of events that are followed.
+const EVENTS_MAX: usize = 10_000;
 /// The largest number of steps that are judged around a missed goal.
 const EXPLORED_MAX: usize = 3_000;
 /// The description of the rules for a supervisor.
@@ -35,7 +38,7 @@ pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision:
             rules.iter().find(|rule| rule.is_of_verdict() && kind == "violated" && rule.name() == name)?;
         let mut wrong = WrongStep::new(returned, name, reason);
         rule.keywords().clone_into(&mut wrong.keywords);
-        Some(wrong).filter(|_| (1..=EVENTS_MAX).contains(&returned))
+        Some(wrong).filter(|_| (1..=FIRST_EVENTS).contains(&returned))
     });
     file.set_wrong_step(wrong.as_ref());
 }
@@ -49,7 +52,12 @@ pub fn first_wrong_step(
     supervision: &'static Supervision,
 ) -> Option<WrongStep> {
     let path = can_judge(rules, supervision).then(|| Path::along(initial, events))?;
-    path.judge(1..=path.events.len(), &mut rules.iter().collect(), supervision)
+    let (last, mut rules) = (path.events.len(), rules.iter().collect());
+    path.judge(1..=last.min(FIRST_EVENTS), &mut rules, supervision).or_else(|| {
+        let from = FIRST_EVENTS.max(last.saturating_sub(LAST_EVENTS));
+        // A rule that is broken at once may have been broken in the events that were skipped.
+        path.judge(from..=last, &mut rules, supervision).filter(|wrong| wrong.event != from)
+    })
 }
 
 /// Returns a way to a wrong step near `nearest`, the way to the state that came nearest to a missed goal. `None` if that way has a wrong
