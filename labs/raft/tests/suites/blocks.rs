@@ -34,7 +34,7 @@ const EXPLAINED: [(&str, &str, &str, &str); 5] = [
         "The path to a wrong step:",
     ),
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
-    // The run goes on for long, but the trace keeps the state before the wrong step.
+    // The run continues for long, but the trace keeps the state before the wrong step.
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "before event"),
     (
         "naive+WaitsBriefly",
