@@ -20,11 +20,6 @@ use crate::results::Record;
 /// The largest number of lines that three locations take.
 const LINES_MAX: usize = 12;
 
-/// Whether executed lines are wanted. The variable is the one that turns them off in a student's run.
-pub(super) fn are_wanted() -> bool {
-    std::env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off")
-}
-
 /// Finds the executed lines of the failures that the feedback on a suite explains: one for each cause.
 pub(super) fn add(
     grader: &Grader<'_>,

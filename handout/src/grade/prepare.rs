@@ -12,7 +12,6 @@ use crate::console::note;
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
 use crate::grade::grades::Worth;
-use crate::grade::lines;
 use crate::grade::options::Options;
 use crate::grade::slot::{Built, Refusal, Settings, Slot, Tools};
 use crate::grade::time::{Budget, Deadline};
@@ -89,14 +88,16 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
             tests
         }
     };
-    if lines::are_wanted() && lab.exists() && !reader.exists() {
+    // The same variable turns executed lines off in a student's run.
+    let wants_lines = std::env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
+    if wants_lines && lab.exists() && !reader.exists() {
         let first = slots.first().context("a grading needs a job")?.alone();
         first.set(&exam.tree)?;
         if let Err(error) = first.build_reader(&reader, &mut budget()) {
             note(format!("feedback will have only inferred source locations: {error:#}"));
         }
     }
-    let reader = reader.canonicalize().ok().filter(|_| lines::are_wanted());
+    let reader = reader.canonicalize().ok().filter(|_| wants_lines);
     Ok(Prepared { slots, tests, lab: lab.canonicalize().ok(), reader })
 }
 

@@ -122,7 +122,7 @@ fn ranges(lines: &[usize]) -> String {
     runs.collect::<Vec<_>>().join(",")
 }
 
-/// What an event's failure is [about](Evidence::about): as the broken rule says, or else the fields that the verdict blames.
+/// The [effects and state](Evidence::about) of an event: those of the broken rule, or else the fields that the verdict blames.
 fn about(model: &Model, number: usize) -> String {
     let verdict = &model.file().verdict;
     let fields = verdict.blame.iter().filter_map(|blame| blame.field.split(['.', '[']).next());

@@ -62,7 +62,7 @@ pub(super) fn slice(program: &Program<'_>, ran: &[bool], anchors: &[(Id, f64)]) 
     relevance
 }
 
-/// What one event did in a program.
+/// The statements, writes and calls of one event.
 struct Execution<'e, 'a> {
     program: &'e Program<'a>,
     ran: &'e [bool],
