@@ -25,7 +25,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 5] = [
+const EXPLAINED: [(&str, &str, &str, &str); 6] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -34,6 +34,8 @@ const EXPLAINED: [(&str, &str, &str, &str); 5] = [
         "The path to a wrong step:",
     ),
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
+    // The event that violates an invariant about durability is the wrong one.
+    ("streaming+LosesSnapshot", "part5", "t15_search_crash_alone", "violates `snapshots are persisted`"),
     // The run continues for long, but the trace keeps the state before the wrong step.
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "before event"),
     (
