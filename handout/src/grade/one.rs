@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use format::{Judgement, LastRun};
 
+use crate::console::note;
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
 use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, Worth, cause, total};
@@ -81,7 +82,13 @@ impl Grader<'_> {
         report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
         let mut budget = Budget::seconds(options.compile_seconds, deadline);
         for grade in &mut graded.suites {
-            lines::add(self, &work, grade, &mut budget)?;
+            // The points are known, and must not be lost for a hint.
+            if let Err(error) = lines::add(self, &work, grade, &mut budget) {
+                note(format!(
+                    "{name}: the feedback on {} has only inferred locations: {error:#}",
+                    grade.suite
+                ));
+            }
         }
         Ok(graded.complete(grading))
     }
