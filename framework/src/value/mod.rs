@@ -62,6 +62,26 @@ impl Value {
             .unwrap_or_else(|e| Self::Text(format!("<not serializable: {e}>")))
     }
 
+    /// The value and all its parts, the outer ones first, each with the name of the innermost field that it is in.
+    pub fn parts(&self) -> Vec<(&str, &Value)> {
+        let (mut parts, mut at) = (vec![("", self)], 0);
+        while let Some(&(name, value)) = parts.get(at) {
+            match value {
+                Self::Some(inner) => parts.push((name, inner)),
+                Self::List(items) | Self::Tuple(items) => parts.extend(items.iter().map(|item| (name, item))),
+                Self::Map(pairs) => {
+                    parts.extend(pairs.iter().flat_map(|(key, item)| [(name, key), (name, item)]));
+                }
+                Self::Record { fields, .. } => {
+                    parts.extend(fields.iter().map(|(name, item)| (&**name, item)))
+                }
+                _ => {}
+            }
+            at += 1;
+        }
+        parts
+    }
+
     /// The path and the length of the longest list or map in the tree, if there is one.
     pub fn longest_collection(&self) -> Option<(String, usize)> {
         self.collections().into_iter().reduce(|best, next| if next.1 > best.1 { next } else { best })

@@ -7,24 +7,6 @@ use framework::testing::Value;
 const GRANTING: [&str; 4] = ["grant", "success", "accept", "match"];
 const REFUSING: [&str; 3] = ["reject", "refus", "deni"];
 
-/// All parts of a value, the outer ones first, each with the name of the field that it is in.
-fn parts(value: &Value) -> Vec<(&str, &Value)> {
-    let (mut parts, mut at) = (vec![("", value)], 0);
-    while let Some(&(name, value)) = parts.get(at) {
-        match value {
-            Value::Some(inner) => parts.push((name, inner)),
-            Value::List(items) | Value::Tuple(items) => parts.extend(items.iter().map(|item| (name, item))),
-            Value::Map(pairs) => {
-                parts.extend(pairs.iter().flat_map(|(key, item)| [(name, key), (name, item)]))
-            }
-            Value::Record { fields, .. } => parts.extend(fields.iter().map(|(name, item)| (&**name, item))),
-            _ => {}
-        }
-        at += 1;
-    }
-    parts
-}
-
 fn is(value: &Value, address: Address) -> bool {
     matches!(value, Value::Address(text) if *text == address.to_string())
 }
@@ -35,14 +17,14 @@ fn number(value: &Value) -> Option<u64> {
 
 /// Whether a message has all these numbers, each in a place of its own.
 pub(super) fn has_numbers(message: &Value, wanted: &[u64]) -> bool {
-    let all: Vec<u64> = parts(message).into_iter().filter_map(|(_, part)| number(part)).collect();
+    let all: Vec<u64> = message.parts().into_iter().filter_map(|(_, part)| number(part)).collect();
     let count = |numbers: &[u64], number: u64| numbers.iter().filter(|other| **other == number).count();
     wanted.iter().all(|number| count(&all, *number) >= count(wanted, *number))
 }
 
 /// Whether a reply says yes.
 pub(super) fn grants(reply: &Value) -> Option<bool> {
-    parts(reply).into_iter().find_map(|(name, part)| {
+    reply.parts().into_iter().find_map(|(name, part)| {
         let Value::Bool(flag) = *part else { return None };
         let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
         has(&REFUSING).then_some(!flag).or_else(|| has(&GRANTING).then_some(flag))
@@ -51,25 +33,26 @@ pub(super) fn grants(reply: &Value) -> Option<bool> {
 
 /// The first number in a field whose name has one of these parts.
 pub(super) fn named(message: &Value, words: &[&str]) -> Option<u64> {
-    parts(message)
+    message
+        .parts()
         .into_iter()
         .find_map(|(name, part)| number(part).filter(|_| words.iter().any(|word| name.contains(word))))
 }
 
 /// Whether a reply acknowledges an index, by that number or as a "next index" by the following one.
 pub(super) fn acknowledges(reply: &Value, index: u64) -> bool {
-    let mut numbers = parts(reply).into_iter().filter(|(name, _)| !name.contains("term"));
+    let mut numbers = reply.parts().into_iter().filter(|(name, _)| !name.contains("term"));
     numbers.any(|(name, part)| number(part) == Some(index + u64::from(name.contains("next"))))
 }
 
 /// Whether a value contains a struct with this name.
 pub(super) fn has_record(value: &Value, wanted: &str) -> bool {
-    parts(value).into_iter().any(|(_, part)| matches!(part, Value::Record { name, .. } if name == wanted))
+    value.parts().into_iter().any(|(_, part)| matches!(part, Value::Record { name, .. } if name == wanted))
 }
 
 /// Whether a server keeps `Options` in which this one is on.
 pub(super) fn has_option(server: &Value, option: &str) -> bool {
-    parts(server).into_iter().any(|(_, part)| {
+    server.parts().into_iter().any(|(_, part)| {
         matches!(part, Value::Record { name, fields } if name == "Options"
             && fields.iter().any(|(name, flag)| name == option && *flag == Value::Bool(true)))
     })
@@ -77,7 +60,7 @@ pub(super) fn has_option(server: &Value, option: &str) -> bool {
 
 /// Whether a candidate has a server in its set of votes.
 pub(super) fn counts_vote(candidate: &Value, voter: Address) -> bool {
-    parts(candidate).into_iter().any(|(name, part)| {
+    candidate.parts().into_iter().any(|(name, part)| {
         (name == "votes" || name.contains("granted"))
             && matches!(part, Value::List(items) if items.iter().any(|item| is(item, voter)))
     })
@@ -86,7 +69,7 @@ pub(super) fn counts_vote(candidate: &Value, voter: Address) -> bool {
 /// A leader's `matchIndex` of a follower, from a map of indexes or from a map of records.
 pub(super) fn match_index(leader: &Value, follower: Address) -> Option<u64> {
     let is_named = |name: &str| matches!(name, "match_index" | "match_indexes" | "match_indices" | "matched");
-    parts(leader).into_iter().find_map(|(name, part)| {
+    leader.parts().into_iter().find_map(|(name, part)| {
         let Value::Map(pairs) = part else { return None };
         match &pairs.iter().find(|(key, _)| is(key, follower))?.1 {
             Value::Record { fields, .. } => number(&fields.iter().find(|(name, _)| is_named(name))?.1),
@@ -99,8 +82,8 @@ pub(super) fn match_index(leader: &Value, follower: Address) -> Option<u64> {
 pub(super) fn has_session(value: &Value, client: Address) -> Option<bool> {
     let is_application =
         |part: &&Value| matches!(part, Value::Record { name, .. } if name == "AmoApplication");
-    let application = parts(value).into_iter().map(|(_, part)| part).find(is_application)?;
-    Some(parts(application).into_iter().any(|(_, part)| is(part, client)))
+    let application = value.parts().into_iter().map(|(_, part)| part).find(is_application)?;
+    Some(application.parts().into_iter().any(|(_, part)| is(part, client)))
 }
 
 #[cfg(test)]
