@@ -27,104 +27,136 @@
 //! }
 //! ```
 //!
-//! By default one correct design and one trivial solution run, chosen by [`sample`], and all tables and explanations are compared.
+//! By default one case of each slow kind runs, chosen by [`sample`], and all tables and explanations are compared.
 //! `-- --include-ignored` runs everything, `DESIGNS_SEED=7` with another seed.
 
+mod judge;
+mod run;
 mod table;
 
 use std::env;
-use std::fs;
+use std::mem::discriminant;
 use std::process::{Command, ExitCode};
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use testkit::{Judgement, Part, TestRecord};
+use testkit::{Part, TestRecord};
 
-/// The variable with the number of the case that a process runs.
-const CASE: &str = "DESIGNS_CASE";
+pub use run::Ran;
+use run::{CASE, Suite};
 
 /// A suite with a design, and the expected result.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Case {
-    name: &'static str,
+    name: String,
     part: fn() -> Part,
     expected: Expected,
+    variables: Vec<(&'static str, &'static str)>,
+    is_long: bool,
 }
 
 /// The expected result of a case.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 enum Expected {
     /// Every test passes.
     AllPoints,
+    /// The tests with one of these words in their names pass with this many seeds.
+    AnySeed(&'static [&'static str], u64),
     /// The solution earns this, and no more.
     Points(u32),
-    /// The page called like the case has the table of the tests.
-    Table,
+    /// This test fails because of this property or goal.
+    Detected(&'static str, &'static str),
     /// This test fails, and its block has these words.
     Explained(&'static str, &'static str),
+    /// The function accepts the result of this test, or of all.
+    Judged(Option<&'static str>, Judge),
+    /// The page called like the case has the table of the tests.
+    Table,
 }
 
+/// Judges what a suite did in the case with this name.
+pub type Judge = fn(&str, &Ran) -> Result<(), Failed>;
+
 impl Case {
+    fn new(name: &str, part: fn() -> Part, expected: Expected) -> Self {
+        Self { name: name.to_owned(), part, expected, variables: Vec::new(), is_long: false }
+    }
+
     /// A correct design, which has to pass every test. The name is that of the design and of the suite.
-    pub const fn right(name: &'static str, part: fn() -> Part) -> Self {
-        Self { name, part, expected: Expected::AllPoints }
+    pub fn right(name: &str, part: fn() -> Part) -> Self {
+        Self::new(name, part, Expected::AllPoints)
+    }
+
+    /// A correct design, which has to pass the tests with one of these words in their names with `count` other seeds. A test that
+    /// fails for one seed in a hundred fails one correct student in a hundred.
+    pub fn seeds(name: &str, part: fn() -> Part, words: &'static [&'static str], count: u64) -> Self {
+        Self::new(name, part, Expected::AnySeed(words, count))
     }
 
     /// A worthless solution, which gets exactly these points.
-    pub const fn worthless(name: &'static str, part: fn() -> Part, deserves: u32) -> Self {
-        Self { name, part, expected: Expected::Points(deserves) }
+    pub fn worthless(name: &str, part: fn() -> Part, deserves: u32) -> Self {
+        Self::new(name, part, Expected::Points(deserves))
+    }
+
+    /// A design with a mistake, for which a test violates this property or misses this goal.
+    pub fn detected(name: &str, part: fn() -> Part, test: &'static str, detector: &'static str) -> Self {
+        Self::new(name, part, Expected::Detected(test, detector))
     }
 
     /// A design with a mistake, for which a test fails with these words of an explaining rule.
-    pub const fn explained(
-        name: &'static str,
-        part: fn() -> Part,
-        test: &'static str,
-        words: &'static str,
-    ) -> Self {
-        Self { name, part, expected: Expected::Explained(test, words) }
+    pub fn explained(name: &str, part: fn() -> Part, test: &'static str, words: &'static str) -> Self {
+        Self::new(name, part, Expected::Explained(test, words))
     }
 
-    fn is_sampled(self) -> bool {
-        matches!(self.expected, Expected::AllPoints | Expected::Points(_))
+    /// A design on which one test, or the whole suite, runs for a judge of the lab's own.
+    pub fn judged(name: &str, part: fn() -> Part, test: Option<&'static str>, judge: Judge) -> Self {
+        Self::new(name, part, Expected::Judged(test, judge))
     }
 
     /// The page of a suite, in the folder of the lab, with a table of its tests.
-    pub const fn table(page: &'static str, part: fn() -> Part) -> Self {
-        Self { name: page, part, expected: Expected::Table }
+    pub fn table(page: &str, part: fn() -> Part) -> Self {
+        Self::new(page, part, Expected::Table)
+    }
+
+    /// Sets a variable for the suite's process. A type that reads it stands for many designs, and the suite is compiled once for them.
+    #[must_use]
+    pub fn with(mut self, variable: &'static str, value: &'static str) -> Self {
+        self.variables.push((variable, value));
+        self
+    }
+
+    /// Leaves the case out of every sample.
+    #[must_use]
+    pub fn long(self) -> Self {
+        Self { is_long: true, ..self }
+    }
+
+    /// Whether it runs by default: a sample has one case of each slow kind.
+    fn is_sampled(&self, number: usize, all: &[Self], sample: usize) -> bool {
+        if matches!(self.expected, Expected::Explained(..) | Expected::Judged(..) | Expected::Table) {
+            return !self.is_long;
+        }
+        let is_alike =
+            |other: &Self| !other.is_long && discriminant(&other.expected) == discriminant(&self.expected);
+        let alike: Vec<usize> = (0..all.len()).filter(|other| is_alike(&all[*other])).collect();
+        !self.is_long && alike[sample % alike.len()] == number
     }
 
     /// Runs the suite in a process of its own and judges the result, or compares the table.
-    fn check(self, number: usize) -> Result<(), Failed> {
-        if let Expected::Explained(test, words) = self.expected {
-            return explains(&run(number, false, Some(test))?, words);
-        }
-        let part = (self.part)();
-        if self.expected == Expected::Table {
-            return table::compare(self.name, &part);
-        }
-        let (records, all) = (run(number, self.expected == Expected::AllPoints, None)?, part.points());
-        let earned: u32 = records.iter().map(|test| test.earned).sum();
-        if records.is_empty() {
-            return Err("the suite has no tests".into());
-        }
+    fn check(&self, number: usize, sample: usize) -> Result<(), Failed> {
+        let suite = Suite { number, variables: &self.variables };
         match self.expected {
-            Expected::Points(points) if points != earned => {
-                let earning = records.iter().filter(|test| test.earned > 0);
-                let with: Vec<String> =
-                    earning.map(|test| format!("{} for {}", test.earned, test.test)).collect();
-                let with = with.join(", ");
-                Err(format!(
-                    "a worthless solution earns {earned} of {all} points instead of {points}: {with}"
-                )
-                .into())
+            Expected::AllPoints => judge::passes(&suite.run_correct(&[], None)?),
+            Expected::AnySeed(words, count) => {
+                // No test has such a small number as its own seed.
+                let first = sample as u64 * 1000;
+                (first..first + count)
+                    .try_for_each(|seed| judge::passes(&suite.run_correct(words, Some(seed))?))
             }
-            Expected::AllPoints if records.iter().any(|test| test.verdict != Judgement::Pass) => {
-                let failed = records.iter().filter(|test| test.verdict != Judgement::Pass);
-                let failed: Vec<String> = failed.map(|test| test.block.join("\n")).collect();
-                let failed = failed.join("\n");
-                Err(format!("a correct design does not pass, so the suite is wrong\n{failed}").into())
-            }
-            _ => Ok(()),
+            Expected::Points(points) => judge::earns(&suite.run(None)?, points),
+            Expected::Detected(test, detector) => judge::detects(&suite.run(Some(test))?, detector),
+            Expected::Explained(test, words) => explains(&suite.run(Some(test))?.records, words),
+            Expected::Judged(test, judge) => judge(&self.name, &suite.run(test)?),
+            Expected::Table => table::compare(&self.name, &(self.part)()),
         }
     }
 }
@@ -135,18 +167,10 @@ pub fn main(cases: &[Case]) -> ExitCode {
     if let Some(case) = number.and_then(|number| cases.get(number)) {
         return testkit::main((case.part)());
     }
-    let (right, others): (Vec<_>, Vec<_>) = cases
-        .iter()
-        .copied()
-        .enumerate()
-        .filter(|(_, case)| case.is_sampled())
-        .partition(|(_, case)| case.expected == Expected::AllPoints);
     let sample = sample();
-    let chosen =
-        [right, others].map(|cases| cases.get(sample % cases.len().max(1)).map(|(number, _)| *number));
-    let trials = cases.iter().copied().enumerate().map(|(number, case)| {
-        let runs = !case.is_sampled() || chosen.contains(&Some(number));
-        Trial::test(case.name, move || case.check(number)).with_ignored_flag(!runs)
+    let trials = cases.iter().cloned().enumerate().map(|(number, case)| {
+        let runs = case.is_sampled(number, cases, sample);
+        Trial::test(case.name.clone(), move || case.check(number, sample)).with_ignored_flag(!runs)
     });
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }
@@ -163,27 +187,6 @@ pub fn explains(records: &[TestRecord], words: &str) -> Result<(), Failed> {
         return Ok(());
     }
     Err(format!("no failure says `{words}`\n{}", lines.join("\n")).into())
-}
-
-/// Runs the suite of a case, or one test of it, in a process of its own. On a correct design, no explaining rule may fire.
-fn run(number: usize, is_correct: bool, test: Option<&str>) -> Result<Vec<TestRecord>, Failed> {
-    let out = env::temp_dir().join(format!("designs-{}-{number}", std::process::id()));
-    let mut command = Command::new(env::current_exe()?);
-    command.env(CASE, number.to_string()).env("TESTKIT_OUT", &out).env("TESTKIT_FAILURES", "off");
-    command.args(test).envs(is_correct.then_some(("TESTKIT_AUDIT", "1")));
-    // Failures as on a terminal.
-    command.env("COLUMNS", "100");
-    if let Ok(seed) = env::var("DESIGNS_SEED") {
-        command.env("TESTKIT_SEED", seed);
-    }
-    let output = command.output()?;
-    let results = fs::read_to_string(out.join("results.jsonl"));
-    fs::remove_dir_all(&out)?;
-    let results = results.map_err(|error| {
-        format!("the suite left no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
-    })?;
-    let records = results.lines().skip(1).map(serde_json::from_str);
-    Ok(records.collect::<Result<_, _>>()?)
 }
 
 /// Returns the number that selects the default sample of cases, and prints how to repeat it.

@@ -19,16 +19,13 @@ pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
             return Outcome::holds();
         }
         let name = |configuration: Option<&Configuration>| {
-            configuration.map_or("the one it was created with".to_owned(), Configuration::to_string)
+            let name = configuration.map_or("that it was created with".to_owned(), Configuration::to_string);
+            format!("the configuration {name}")
         };
         let place = newest.map_or(String::new(), |(index, _)| format!(", at index {index}"));
-        Outcome::fails(format!(
-            "{server} uses the configuration {}, but the newest in its log is {}{place}",
-            name(used),
-            name(in_log)
-        ))
-        .blaming(server, "configuration")
-        .blaming(server, "log")
+        Outcome::fails(format!("{server} uses {}, but its log calls for {}{place}", name(used), name(in_log)))
+            .blaming(server, "configuration")
+            .blaming(server, "log")
     })
 }
 

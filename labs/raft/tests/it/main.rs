@@ -1,15 +1,12 @@
 // INSTRUCTOR ONLY
-//! Tests of the lab itself: the reference, the predicates, other correct designs, and worthless solutions.
+//! Tests of the lab itself: the reference, the predicates, and other designs.
 #![cfg(test)]
 
 mod confchange;
 mod configurations;
-mod flaws;
 mod members;
-mod nulls;
 mod predicates;
 mod published;
 mod reference;
-mod right;
 mod support;
-mod worthless;
+mod variants;

@@ -1,9 +1,11 @@
 // INSTRUCTOR ONLY
 //! The texts that students read after typical mistakes. Read each aloud before you accept a change.
 
-use libtest_mimic::{Failed, Trial};
+use designs::{Case, Ran};
+use libtest_mimic::Failed;
 
-use crate::judge::{Only, run, run_printing};
+use crate::chosen::DESIGN;
+use crate::suite;
 
 /// The designs with the mistakes, each with a test that fails because of it.
 const MISTAKES: [(&str, &str, &str); 15] = [
@@ -25,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 6] = [
+const EXPLAINED: [(&str, &str, &str, &str); 9] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -34,6 +36,20 @@ const EXPLAINED: [(&str, &str, &str, &str); 6] = [
         "The path to a wrong step:",
     ),
     ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
+    // The voter did what the request allowed.
+    (
+        "batching+OverstatesLog",
+        "part7",
+        "t07_search_prevote_keeps_term",
+        "its request for pre-votes says otherwise",
+    ),
+    ("naive+NeverDoubts", "part7", "t11_search_check_quorum", "it would never step down"),
+    (
+        "batching+CommitsAtRestart",
+        "part4",
+        "t12_search_crash_at_any_moment",
+        "as committed, which no leader had committed",
+    ),
     // The event that violates an invariant about durability is the wrong one.
     ("streaming+LosesSnapshot", "part5", "t15_search_crash_alone", "violates `snapshots are persisted`"),
     // The run continues for long, but the trace keeps the state before the wrong step.
@@ -47,42 +63,36 @@ const EXPLAINED: [(&str, &str, &str, &str); 6] = [
     ("naive+WaitsInVain", "part9", "t06_search_guided_clocks", "held; its own wait, set in event"),
 ];
 
-/// A trial for each mistake.
-pub(crate) fn trials() -> Vec<(&'static str, Trial)> {
-    let trial = |(design, part, test): (&'static str, &'static str, &'static str)| {
-        let short = test.split('_').next().unwrap_or(test);
-        let name = format!("{design}::{part}::{short}");
-        (
-            "blocks",
-            Trial::test(format!("blocks::{name}"), move || {
-                compare(&name.replace("::", "-"), design, part, test)
-            }),
-        )
-    };
-    let explained = EXPLAINED.into_iter().zip(1..).map(|((design, part, test, words), number)| {
-        let check = move || designs::explains(&run(design, part, Only::Test(test))?, words);
-        ("blocks", Trial::test(format!("blocks::{design}::{part}::explained{number}"), check))
+/// A case for each mistake.
+pub(crate) fn cases() -> Vec<Case> {
+    let compared = MISTAKES.map(|(design, part, test)| {
+        let name = format!("blocks::{design}::{part}::{}", &test[..3]);
+        Case::judged(&name, suite(design, part), Some(test), compare).with(DESIGN, design)
     });
-    let screen = ("blocks", Trial::test("blocks::one_bug_takes_one_screen", one_bug_takes_one_screen));
-    MISTAKES.into_iter().map(trial).chain(explained).chain([screen]).collect()
+    let explained = EXPLAINED.into_iter().zip(1..).map(|((design, part, test, words), number)| {
+        let name = format!("blocks::{design}::{part}::explained{number}");
+        Case::explained(&name, suite(design, part), test, words).with(DESIGN, design)
+    });
+    let design = "batching+ComparesLengths";
+    let screen =
+        Case::judged("blocks::one_bug_takes_one_screen", suite(design, "part3"), None, takes_one_screen);
+    compared.into_iter().chain(explained).chain([screen.with(DESIGN, design)]).collect()
 }
 
 /// The README's bug fails several tests, and is explained once, at the end.
-fn one_bug_takes_one_screen() -> Result<(), Failed> {
-    let (records, printed) = run_printing("batching+ComparesLengths", "part3", Only::All)?;
+fn takes_one_screen(_: &str, Ran { records, printed, .. }: &Ran) -> Result<(), Failed> {
     let rows = |text: &str| text.lines().map(|line| line.chars().count().div_ceil(100).max(1)).sum::<usize>();
     let (_, explanation) = printed.split_once("\nerror: ").ok_or_else(|| printed.clone())?;
     assert!(records.iter().filter(|record| record.trace.is_some()).count() > 1, "{printed}");
     assert!(
-        !explanation.contains("\nerror: ") && rows(explanation) <= 50 && rows(&printed) <= 130,
+        !explanation.contains("\nerror: ") && rows(explanation) <= 50 && rows(printed) <= 130,
         "{printed}"
     );
     Ok(())
 }
 
-fn compare(name: &str, design: &str, part: &str, test: &str) -> Result<(), Failed> {
-    let records = run(design, part, Only::Test(test))?;
-    let record = records.first().ok_or_else(|| format!("unknown test `{test}`"))?;
+fn compare(case: &str, ran: &Ran) -> Result<(), Failed> {
+    let (name, record) = (case.trim_start_matches("blocks::").replace("::", "-"), &ran.records[0]);
     // Line numbers change with every edit of a design.
     let masked = |line: &String| {
         let rest = line.trim_start().trim_start_matches(char::is_numeric).trim_start();

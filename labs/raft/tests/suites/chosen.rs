@@ -54,12 +54,6 @@ pub(crate) fn worthless_in(part: &'static str) -> impl Iterator<Item = &'static 
     WORTHLESS.into_iter().filter(move |_| part != "part9").chain(here.map(|(name, _)| name))
 }
 
-/// All designs, by name.
-pub(crate) fn all() -> impl Iterator<Item = &'static str> {
-    let names = right().map(|(name, _)| name).chain(WORTHLESS);
-    names.chain(WORTHLESS_HERE.into_iter().map(|(name, _)| name))
-}
-
 /// Whether a design is one of those that are worthless in every part.
 pub(crate) fn is_worthless(design: &str) -> bool {
     WORTHLESS.contains(&design)

@@ -6,6 +6,7 @@ use framework::Address;
 use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
+use super::elections::false_request;
 use super::{Change, Sender, Servers, is_voter, log_end, names, values};
 use crate::inspect::{Inspect, Role};
 use crate::predicates::quorum::is_quorum;
@@ -91,6 +92,9 @@ pub(super) fn successor_has_the_log(servers: &Servers<'_, '_>, number: usize) ->
     is_early.then(|| Breach::at(sender.number, reason))
 }
 
+/// The objection that rests on what a request says about its sender's log.
+const IS_AHEAD: &str = "its log is more up to date";
+
 /// The reason for which a server had to refuse a pre-vote.
 fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect) -> Option<&'static str> {
     let (path, voter) = (servers.path, answer.state?);
@@ -101,7 +105,7 @@ fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect
     };
     let mut since_timeout = path.events_at(answer.address, answer.number).rev().take_while(is_quiet);
     if log_end(asker)? < log_end(voter)? {
-        Some("its log is more up to date")
+        Some(IS_AHEAD)
     } else if voter.role() == Role::Leader {
         Some("it leads")
     } else {
@@ -145,7 +149,13 @@ pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Opti
         Some(_) if answer.grants() == Some(false) => {
             (at, format!("{server} counted a refusal of {from} as a pre-vote"))
         }
-        Some(why) => (answer.number, format!("{from} granted {server} a pre-vote although {why}")),
+        Some(why) => {
+            let request = servers.sender(answer.number).filter(|_| why == IS_AHEAD);
+            if let Some(breach) = request.and_then(|request| false_request(servers, &request)) {
+                return Some(breach);
+            }
+            (answer.number, format!("{from} granted {server} a pre-vote although {why}"))
+        }
     };
     Some(Breach::at(at, format!("{reason} (dissertation §9.6)")))
 }

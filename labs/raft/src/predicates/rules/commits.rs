@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use framework::Address;
+use framework::testing::Event;
 use framework::testing::Value;
 use framework::testing::predicate::Breach;
 
@@ -160,6 +161,22 @@ pub(super) fn commit_has_majority(servers: &Servers<'_, '_>, number: usize) -> O
         names(holders)
     );
     Some(Breach::at(number, reason).or_sender(others.last().map_or(0, |(_, sender)| sender.number)))
+}
+
+/// A server that is the only voter may commit its own log as soon as it is back.
+pub(super) fn restart_commits_nothing(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Event::Restart { node: server, .. } = *servers.path.event(number) else { return None };
+    let after = servers.at(number, server)?;
+    let index = after.commit_index();
+    // A handler that crashed may have saved a commit index that no state shows.
+    let is_interrupted = |at| matches!(servers.path.event(at), Event::Crash { during: Some(_), .. });
+    let is_new = index > 0
+        && servers.past(number).skip(1).all(|other| other.commit_index() < index)
+        && !servers.path.events_at(server, number).any(is_interrupted)
+        && !is_quorum(servers.configuration(after), |voter| voter == server);
+    let reason =
+        format!("{server} restarted with index {index} as committed, which no leader had committed (§5.3)");
+    is_new.then(|| Breach::at(number, reason))
 }
 
 /// Only a leader decides that an entry is committed; others learn it.

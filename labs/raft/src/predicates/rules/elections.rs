@@ -28,22 +28,27 @@ pub(super) fn vote_is_of_term(servers: &Servers<'_, '_>, number: usize) -> Optio
     (term != theirs).then(|| Breach::at(number, reason))
 }
 
-/// If the request of this event misstates its candidate's log: the first request that does.
-fn false_request(servers: &Servers<'_, '_>, request: &Sender<'_>) -> Option<Breach> {
+/// If a request for votes or pre-votes misstates its sender's log: the first request that does.
+pub(super) fn false_request(servers: &Servers<'_, '_>, request: &Sender<'_>) -> Option<Breach> {
     let misstates = |number: usize| {
         let Change { server, before, after, .. } = servers.change(number)?;
         let (term, (last_term, index)) = (after.current_term(), log_end(after)?);
-        let starts = after.role() == Role::Candidate && before.current_term() < term;
-        let sent = starts.then(|| servers.sent(number))?;
+        // A pre-vote may carry the present term, the next one, or none.
+        let (terms, votes) = match after.role() {
+            Role::Candidate if before.current_term() < term => (vec![term, last_term], "votes"),
+            Role::PreCandidate if servers.path.received(number).is_none() => (vec![last_term], "pre-votes"),
+            _ => return None,
+        };
+        let sent = servers.sent(number);
         let message =
             sent.iter().find(|sent| sent.message.kind() == request.envelope.message.kind())?.message.value();
         // A log with an artificial first entry may send its length.
         let is_true = [index, index + 1]
             .iter()
-            .any(|end| values::has_numbers(&message, &[term, last_term, *end]))
+            .any(|end| values::has_numbers(&message, &[&terms[..], &[*end]].concat()))
             && values::named(&message, &["last_log_term", "last_term"]).is_none_or(|said| said == last_term);
         let reason = format!(
-            "the log of {server} ends at index {index} with term {last_term}, but its request for votes says otherwise (§5.4.1)"
+            "the log of {server} ends at index {index} with term {last_term}, but its request for {votes} says otherwise (§5.4.1)"
         );
         (!is_true).then(|| Breach::at(number, reason))
     };

@@ -235,6 +235,8 @@ impl<N: Node + Inspect> Group<N> {
             rule("a commit has a majority", commits::commit_has_majority).about("commit_index: len"),
             rule("followers commit what leaders did", commits::follower_commits)
                 .about("commit_index send: commit_index"),
+            rule("a restart commits nothing", commits::restart_commits_nothing)
+                .about("recover commit_index:"),
             states(p::indexes_in_order::<N>()).about("commit_index last_applied: commit_index last_applied"),
             steps(p::last_applied_never_decreases::<N>()).about("last_applied: last_applied commit_index"),
             steps(p::snapshots_never_get_older::<N>()).about("snapshot: snapshot commit_index"),
@@ -271,6 +273,8 @@ impl<N: Node + Inspect> Group<N> {
             rule("leaders reach all members", progress::leaders_reach_members)
                 .about("send set_timer: servers voters learners"),
             rule("leaders take commands", requests::leaders_take_commands).about("last_index:"),
+            rule("a leader without answers steps down", progress::lonely_leaders_step_down)
+                .about("role set_timer: len"),
             rule("changes are finished", progress::changes_are_finished)
                 .about("last_index role: commit_index outgoing"),
             Rule::of_verdict("term, vote and log are persisted"),

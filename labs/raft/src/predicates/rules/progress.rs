@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use framework::Address;
+use framework::testing::Event;
 use framework::testing::predicate::Breach;
 
 use super::{Change, Sender, Servers, is_voter, names};
@@ -116,6 +117,22 @@ pub(super) fn leaders_reach_members(servers: &Servers<'_, '_>, number: usize) ->
         "after this step {server} leads, but none of its timers sends {member} anything (§5.2, §5.3)"
     );
     Some(Breach::at(number, reason))
+}
+
+/// Blames the leader's longest timeout, at which it is likely to count who has answered.
+pub(super) fn lonely_leaders_step_down(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Event::Fire { timer, .. } = servers.path.event(number) else { return None };
+    let Change { server, before, after, .. } = servers.change(number)?;
+    let pending = servers.path.after(number).timers(server);
+    let is_judged = (before.role(), after.role()) == (Role::Leader, Role::Leader)
+        && pending.iter().all(|other| other.length.at_most() <= timer.length.at_most())
+        && !is_quorum(servers.configuration(after), |voter| voter == server)
+        && servers.has_option(number, "check_quorum");
+    let reason = format!(
+        "{server} leads with check-quorum, but after this timeout it would never step down, even if no server answered (dissertation §6.2)"
+    );
+    (is_judged && servers.never(number, &|later, _| later.role() != Role::Leader))
+        .then(|| Breach::at(number, reason))
 }
 
 pub(super) fn changes_are_finished(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {

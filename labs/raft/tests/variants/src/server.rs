@@ -346,6 +346,9 @@ impl Node for VariantServer {
             }
             self.load_snapshot();
             self.commit = self.saved.commit.max(self.applied);
+            if self.has(Flaw::CommitsAtRestart) {
+                self.commit = self.last();
+            }
             // The clients have their answers, or send their requests again.
             self.apply(&mut Vec::new());
             self.remember_changes();

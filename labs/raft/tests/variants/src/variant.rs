@@ -324,4 +324,8 @@ pub enum Flaw {
     WaitsBriefly,
     /// Part 9: a new leader commits while it waits.
     WaitsInVain,
+    /// Part 4: a restarted server takes its whole log as committed.
+    CommitsAtRestart,
+    /// Part 7: a request for a pre-vote has the next term as that of the last entry.
+    OverstatesLog,
 }

@@ -47,9 +47,11 @@ impl VariantServer {
     }
 
     fn ask_for_votes(&self, term: u64, ballot: Ballot, out: &mut Out) {
+        let overstates = ballot == Ballot::Question && self.has(Flaw::OverstatesLog);
+        let last = if overstates { (term, self.last()) } else { self.end() };
         for voter in self.voters() {
             if voter != self.own {
-                out.push((voter, Message::Vote { term, last: self.end(), ballot }));
+                out.push((voter, Message::Vote { term, last, ballot }));
             }
         }
     }

@@ -1,0 +1,39 @@
+//! Compares the result of a suite with the expected one.
+
+use libtest_mimic::Failed;
+use testkit::Judgement;
+
+use crate::run::Ran;
+
+/// Checks that every test passes.
+pub(crate) fn passes(ran: &Ran) -> Result<(), Failed> {
+    let failed = ran.records.iter().filter(|test| test.verdict != Judgement::Pass);
+    let blocks: Vec<String> =
+        failed.map(|test| format!("{}:\n{}", test.test, test.block.join("\n"))).collect();
+    if blocks.is_empty() {
+        return Ok(());
+    }
+    Err(format!("a correct design does not pass, so the suite is wrong\n{}", blocks.join("\n")).into())
+}
+
+/// Checks that a worthless solution earns exactly these points.
+pub(crate) fn earns(ran: &Ran, points: u32) -> Result<(), Failed> {
+    let earned: u32 = ran.records.iter().map(|test| test.earned).sum();
+    if earned == points {
+        return Ok(());
+    }
+    let earning = ran.records.iter().filter(|test| test.earned > 0);
+    let with: Vec<String> = earning.map(|test| format!("{} for {}", test.earned, test.test)).collect();
+    Err(format!("a worthless solution earns {earned} points instead of {points}: {}", with.join(", ")).into())
+}
+
+/// Checks that the only test violates this property, or misses this goal.
+pub(crate) fn detects(ran: &Ran, detector: &str) -> Result<(), Failed> {
+    let test = &ran.records[0];
+    let is_of_property = matches!(test.cause.as_deref(), Some("violated" | "goal-not-found"));
+    if is_of_property && test.detector.as_deref() == Some(detector) {
+        return Ok(());
+    }
+    let found = (test.word(), test.detector.as_deref().unwrap_or_default());
+    Err(format!("`{}` ends with {found:?} instead of with `{detector}`", test.test).into())
+}

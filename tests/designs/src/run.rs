@@ -1,0 +1,62 @@
+//! Runs the suite of a case in a process of its own, which is the same program again.
+
+use std::process::{self, Command};
+use std::{env, fs};
+
+use libtest_mimic::Failed;
+use testkit::TestRecord;
+
+/// The variable with the number of the case that a process runs.
+pub(crate) const CASE: &str = "DESIGNS_CASE";
+
+/// The result of a suite.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Ran {
+    /// The results of the tests that ran, at least one.
+    pub records: Vec<TestRecord>,
+    /// Its standard output, for a terminal of 100 columns.
+    pub printed: String,
+}
+
+/// The suite of one case.
+pub(crate) struct Suite<'a> {
+    pub(crate) number: usize,
+    pub(crate) variables: &'a [(&'static str, &'static str)],
+}
+
+impl Suite<'_> {
+    /// Runs one test, or all.
+    pub(crate) fn run(&self, test: Option<&str>) -> Result<Ran, Failed> {
+        self.finish(self.command()?.args(test))
+    }
+
+    /// Runs the tests with one of these words in their names, or all. They fail if an explaining rule fires.
+    pub(crate) fn run_correct(&self, words: &[&str], seed: Option<u64>) -> Result<Ran, Failed> {
+        let seed = seed.map(|seed| ("TESTKIT_SEED", seed.to_string()));
+        self.finish(self.command()?.args(words).env("TESTKIT_AUDIT", "1").envs(seed))
+    }
+
+    fn command(&self) -> Result<Command, Failed> {
+        let mut command = Command::new(env::current_exe()?);
+        command.env(CASE, self.number.to_string()).envs(self.variables.iter().copied());
+        command.env("TESTKIT_FAILURES", "off").env("COLUMNS", "100");
+        command.envs(env::var_os("DESIGNS_SEED").map(|seed| ("TESTKIT_SEED", seed)));
+        Ok(command)
+    }
+
+    fn finish(&self, command: &mut Command) -> Result<Ran, Failed> {
+        let out = env::temp_dir().join(format!("designs-{}-{}", process::id(), self.number));
+        let output = command.env("TESTKIT_OUT", &out).output()?;
+        let results = fs::read_to_string(out.join("results.jsonl")).map_err(|error| {
+            format!("the suite left no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
+        })?;
+        fs::remove_dir_all(&out)?;
+        let records: Vec<TestRecord> =
+            results.lines().skip(1).map(serde_json::from_str).collect::<Result<_, _>>()?;
+        if records.is_empty() {
+            return Err("no test of the suite ran".into());
+        }
+        Ok(Ran { records, printed: String::from_utf8(output.stdout)? })
+    }
+}
