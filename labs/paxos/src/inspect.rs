@@ -54,7 +54,7 @@ pub trait Inspect {
         None
     }
 
-    /// Returns the number of the latest ballot that the server knows. Optional: only `--max-ballot` asks for it.
+    /// Returns the number of the latest ballot that the server knows. Optional: `--max-ballot` and the explanations of failures use it.
     fn ballot_number(&self) -> u64 {
         0
     }

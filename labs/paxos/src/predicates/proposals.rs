@@ -30,30 +30,17 @@ fn is_filled(server: &impl Inspect, slot: u64) -> bool {
     matches!(server.status(slot), SlotStatus::Accepted | SlotStatus::Chosen)
 }
 
-/// Whether a value or a part of it passes a test.
-fn any_part(value: &Value, test: &dyn Fn(&Value) -> bool) -> bool {
-    test(value)
-        || match value {
-            Value::Some(inner) => any_part(inner, test),
-            Value::List(items) | Value::Tuple(items) => items.iter().any(|item| any_part(item, test)),
-            Value::Map(pairs) => pairs.iter().any(|(key, item)| any_part(key, test) || any_part(item, test)),
-            Value::Record { fields, .. } => fields.iter().any(|(_, item)| any_part(item, test)),
-            _ => false,
-        }
-}
-
 /// Whether a message may have the content of a server's slot. A no-op has no form of its own, so it is missed only in a map of slots.
 fn reports(message: &Value, server: &impl Inspect, slot: u64) -> bool {
+    let parts = message.parts();
     if let Some(command) = server.command(slot).map(Value::of) {
-        return any_part(message, &|part| *part == command);
+        return parts.iter().any(|(_, part)| **part == command);
     }
-    let has_key = |is: &dyn Fn(i128) -> bool| {
-        any_part(
-            message,
-            &|part| matches!(part, Value::Map(pairs) if pairs.iter().any(|(key, _)| matches!(key, Value::Int(key) if is(*key)))),
-        )
-    };
-    !has_key(&|_| true) || has_key(&|key| key == i128::from(slot))
+    let maps =
+        parts.iter().filter_map(|(_, part)| if let Value::Map(pairs) = part { Some(pairs) } else { None });
+    let keys: Vec<&Value> =
+        maps.flatten().map(|(key, _)| key).filter(|key| matches!(key, Value::Int(_))).collect();
+    keys.is_empty() || keys.contains(&&Value::Int(slot.into()))
 }
 
 impl<N: Node + Inspect> Group<N> {
@@ -72,6 +59,33 @@ impl<N: Node + Inspect> Group<N> {
     fn elected(path: &Execution<'_>, server: Address, number: usize) -> Option<usize> {
         let leads = |at: &usize| path.after(*at).node::<N>(server).is_some_and(N::leads);
         path.events_at(server, number).rev().take_while(leads).last()
+    }
+
+    /// Blames the first election up to an event that was won by an answer to a request which its winner had replaced. That is no rule by
+    /// itself, since a request may change under one ballot, but it explains why other servers then break one.
+    pub(super) fn old_answer(path: &Execution<'_>, number: usize) -> Option<Breach> {
+        (1..=number).find_map(|at| Self::won_by_old_answer(path, at))
+    }
+
+    fn won_by_old_answer(path: &Execution<'_>, elected: usize) -> Option<Breach> {
+        let (leader, ..) =
+            Self::change(path, elected).filter(|(_, before, after)| after.leads() && !before.leads())?;
+        let (answer, promised) = path.received(elected)?;
+        let (request, asked) = path.received(promised).filter(|(request, _)| request.from == leader)?;
+        let asks_anew = |at: &usize| {
+            path.after(*at).any_envelope(|other| {
+                (other.from, other.to, other.message.kind()) == (leader, request.to, request.message.kind())
+                    && other != request
+                    && !path.after(at - 1).any_envelope(|old| old == other)
+            })
+        };
+        let again = path.events_at(leader, elected - 1).filter(|at| *at > asked).rfind(asks_anew)?;
+        let reason = format!(
+            "{leader} began to lead on what {} had answered to its request of event {asked}, although it had made another in \
+             event {again} (§2.2)",
+            answer.from
+        );
+        Some(Breach::at(elected, reason))
     }
 
     fn choice<'a>(&self, path: &Execution<'a>, last: usize, slot: u64) -> Option<Choice<'a, N>> {

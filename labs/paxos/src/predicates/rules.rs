@@ -76,8 +76,33 @@ impl<N: Node + Inspect> Group<N> {
                 }) == Some(false)
                 && path.after(number).nodes::<N>().any(|(_, node)| knows(node))
         })?;
+        if let Some(breach) = Self::old_answer(path, number) {
+            return Some(breach);
+        }
+        // An acceptor has to follow a later ballot.
+        let (sender, sent) =
+            path.received(number).map_or((server, number), |(message, sent)| (message.from, sent));
+        let has_it = |at: &usize| {
+            path.after(*at).node::<N>(server).is_some_and(|own| own.command(slot) == before.command(slot))
+        };
+        let accepted = path.events_at(server, number - 1).rev().take_while(has_it).last();
+        let ballot = |at: usize, node: Address| Some(path.after(at).node::<N>(node)?.ballot_number());
+        if sender != server && accepted.is_some_and(|at| ballot(sent, sender) > ballot(at, server)) {
+            let reason = format!(
+                "{sender} proposed {} in slot {slot} under a later ballot than {}, which is chosen there (P2b)",
+                describe(after, slot),
+                describe(before, slot)
+            );
+            return Some(Breach::at(sent, reason));
+        }
+        // Without ballots, either of the two may be at fault.
+        let origin = if sender == server {
+            String::new()
+        } else {
+            format!(", as {sender} told it to in event {sent}")
+        };
         let reason = format!(
-            "{server} replaced {} in slot {slot}, which was chosen, by {} (P2)",
+            "{server} replaced {} in slot {slot}, which was chosen, by {}{origin} (P2)",
             describe(before, slot),
             describe(after, slot)
         );
@@ -101,6 +126,9 @@ impl<N: Node + Inspect> Group<N> {
                 |other| path.events_at(other, number).any(|at| path.after(at).node(other).is_none_or(has));
             self.is_majority(after, had) == Some(false)
         })?;
+        if let Some(breach) = Self::old_answer(path, number) {
+            return Some(breach);
+        }
         let reason = format!(
             "{server} took {} as chosen in slot {slot}, which no majority had accepted (§2.3)",
             describe(after, slot)

@@ -30,7 +30,7 @@ use designs::Case;
 use faulty::Mistake;
 use nulls::{Idle, Lone, Secretive};
 use one_value::{AsksOne, Hasty, Refusing, Silent, Telling};
-use server::{Eager, Forwarding, Headstrong, Insistent, Prompt, Reticent, Stepwise};
+use server::{Eager, Forwarding, Gullible, Headstrong, Insistent, Prompt, Reticent, Stepwise};
 
 fn main() -> ExitCode {
     designs::main(&[
@@ -100,6 +100,13 @@ fn main() -> ExitCode {
             "t22",
             "ended phase 1 and then proposed",
         ),
+        Case::explained(
+            "gullible::paxos",
+            paxos_suite::part::<Gullible>,
+            "t26",
+            "although it had made another in event",
+        )
+        .with("TESTKIT_SEED", "1"),
         Case::table("docs/synod.md", synod_suite::part::<paxos::synod::Handout>),
         Case::worthless("idle::members", members_suite::part::<Idle>, 0),
         Case::worthless("lone::members", members_suite::part::<Lone>, 0),

@@ -38,6 +38,8 @@ pub(crate) struct Choices {
     hides_accepted: bool,
     /// Wrong: a new leader looks only at its own log.
     ignores_promises: bool,
+    /// Wrong: a candidate counts the promises for its earlier ballots.
+    counts_old_promises: bool,
 }
 
 type Command = AmoCommand<KvCommand>;
@@ -350,7 +352,8 @@ impl Server {
                 }
             }
             Message::Promise(ballot, log) => {
-                if let (true, Mode::Asks(promises)) = (ballot == self.saved.ballot, &mut self.mode) {
+                let counts = ballot == self.saved.ballot || self.choices.counts_old_promises;
+                if let (true, Mode::Asks(promises)) = (counts, &mut self.mode) {
                     promises.insert(from, if self.choices.ignores_promises { Entries::new() } else { log });
                     self.lead_if_promised(out);
                 }
@@ -550,6 +553,10 @@ design! {
 design! {
     /// Wrong: the commands in promises do not count.
     Headstrong { ignores_promises }
+}
+design! {
+    /// Wrong: a promise for any ballot counts.
+    Gullible { counts_old_promises }
 }
 design! {
     /// One command after the other.
