@@ -3,6 +3,7 @@
 mod transfers;
 
 use clientserver::{KvCommand, KvResponse, KvStore};
+use framework::testing::Value;
 use framework::testing::predicate::{Breach, Execution, Rule};
 use framework::{Application, Node};
 
@@ -19,7 +20,8 @@ pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule
         Rule::new("views never go back", view_never_goes_back::<S>).about("view: number"),
         Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>)
             .about("store: number primary"),
-        Rule::new("the backup has what the primary answers", backup_has_answer::<S>).about("Reply: backup"),
+        Rule::new("the backup has what the primary answers", backup_has_answer::<S>)
+            .about("Reply store: backup"),
         Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>)
             .about("send: store backup"),
         Rule::new("a backup keeps its values", backup_keeps_values::<S>).about("store: view"),
@@ -77,7 +79,7 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
     let (reply, sent) = path.received(number)?;
     let (done, client) =
         (path.after(number - 1).worker(reply.to)?.result_count(), path.after(number).worker(reply.to)?);
-    let (KvCommand::Append { key, .. }, KvResponse::AppendResult { value }) =
+    let (KvCommand::Append { key, value: suffix }, KvResponse::AppendResult { value }) =
         (client.command(done)?, client.results::<KvResponse>()?.get(done)?)
     else {
         return None;
@@ -90,6 +92,31 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
     // Otherwise the result is wrong, or was overwritten since.
     let backup = primary.view().backup.filter(|_| has(primary.store()))?;
     let had = |at| path.after(at).node::<S>(backup).is_none_or(|backup| has(backup.store()));
-    let reason = format!("{server} answered an append of {} before its backup {backup} had it", reply.to);
-    (!path.events_at(backup, sent).any(had)).then(|| Breach::at(sent, reason))
+    if path.events_at(backup, sent).any(had) {
+        return None;
+    }
+    let client = reply.to;
+    let had_at = |at: usize| path.after(at).node::<S>(server).is_some_and(|own| has(own.store()));
+    let stored = |at: usize| framework::testing::encode(path.after(at).node::<S>(backup)?.store()).ok();
+    let answers = path.events_at(server, sent).filter_map(|at| path.received(at));
+    // A backup that takes this append, or a later change, and answers, must have the result. One that stays unchanged may be refusing.
+    let taken = answers.filter(|(answer, _)| answer.from == backup).find_map(|(_, answered)| {
+        let (forward, asked) = path.received(answered).filter(|(forward, _)| forward.from == server)?;
+        let takes_it = has_text(&forward.message.value(), &suffix) && path.changed(answered);
+        (takes_it || had_at(asked) && stored(answered - 1) != stored(answered)).then_some((answered, asked))
+    });
+    if let Some((answered, asked)) = taken {
+        let reason = format!(
+            "{backup} took an update from {server} and answered, but does not have `{value}`, the result of an append of {client}"
+        );
+        return Some(Breach::at(answered, reason).or_sender(asked));
+    }
+    let answer = path.received(sent).filter(|(answer, _)| answer.from == backup);
+    let reason = format!("{server} answered an append of {client} before its backup {backup} had it");
+    Some(Breach::at(sent, reason).or_sender(answer.map_or(0, |(_, answered)| answered)))
+}
+
+/// Whether some text in a message ends with this one: a design may send the command, or the value that it leads to.
+fn has_text(message: &Value, wanted: &str) -> bool {
+    message.parts().iter().any(|(_, part)| matches!(part, Value::Text(text) if text.ends_with(wanted)))
 }

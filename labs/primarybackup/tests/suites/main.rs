@@ -60,6 +60,18 @@ fn main() -> ExitCode {
             "t19",
             "went back from",
         ),
+        Case::explained(
+            "skips-commands::primarybackup",
+            store::part::<SkipsCommands>,
+            "t18",
+            "server2 took an update",
+        ),
+        Case::explained(
+            "jumps-gaps::primarybackup",
+            store::part::<JumpsGaps>,
+            "t20",
+            "server2 took an update",
+        ),
     ])
 }
 
@@ -123,6 +135,14 @@ design!(
 design!(
     /// A state that arrives again sets a backup back.
     TakesOldState: Fair, TakesOldState, Primary
+);
+design!(
+    /// A backup confirms commands that it does not execute.
+    SkipsCommands: Fair, SkipsCommands, Primary
+);
+design!(
+    /// A backup executes commands out of order.
+    JumpsGaps: Fair, JumpsGaps, Primary
 );
 design!(
     /// No node does anything.

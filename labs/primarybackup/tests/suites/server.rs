@@ -26,6 +26,10 @@ pub(crate) enum Style {
     LosesState,
     /// As `Numbers`, but a backup takes every state that arrives.
     TakesOldState,
+    /// As `Numbers`, but a backup confirms a command without executing it.
+    SkipsCommands,
+    /// As `Numbers`, but a backup executes a command although it lacks an earlier one.
+    JumpsGaps,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -158,8 +162,10 @@ impl Server {
             }
             Message::Entry { view, position, command } if view == self.view.number && !self.leads(own) => {
                 let Some(known) = self.position else { return };
-                if position == known + 1 {
-                    self.application.execute(&command);
+                if position == known + 1 || position > known && self.style == Style::JumpsGaps {
+                    if self.style != Style::SkipsCommands {
+                        self.application.execute(&command);
+                    }
                     self.position = Some(position);
                 }
                 out.push((from, Message::Have { view, position: self.position.unwrap_or_default() }));
