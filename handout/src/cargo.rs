@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitStatus, Stdio};
 
 use anyhow::{Context, Result};
+use cargo_metadata::{Artifact, Message};
 
 use crate::manifest::Suite;
 
@@ -21,35 +22,17 @@ pub(crate) fn selection<'a>(suites: impl IntoIterator<Item = &'a Suite>, others:
     packages.into_iter().map(|package| format!("--package={package}")).collect()
 }
 
-/// A file that cargo built, or found built already.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Artifact {
-    /// The target: a library, a suite.
-    pub(crate) name: String,
-    pub(crate) is_library: bool,
-    /// Its main source file.
-    pub(crate) source: PathBuf,
-    /// The program, if it is one.
-    pub(crate) executable: Option<PathBuf>,
-    /// Whether it was built already.
-    pub(crate) fresh: bool,
+/// Reads the list that cargo prints with [`MESSAGES`]: the files that it built, or found built already.
+pub(crate) fn artifacts(stdout: &[u8]) -> Vec<Artifact> {
+    let artifact =
+        |message| if let Ok(Message::CompilerArtifact(built)) = message { Some(built) } else { None };
+    Message::parse_stream(stdout).filter_map(artifact).collect()
 }
 
-/// Reads the list that cargo prints with [`MESSAGES`].
-pub(crate) fn artifacts(stdout: &str) -> Vec<Artifact> {
-    let messages = stdout.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok());
-    messages
-        .filter(|message| message["reason"] == "compiler-artifact")
-        .map(|message| Artifact {
-            name: message["target"]["name"].as_str().unwrap_or_default().to_owned(),
-            source: PathBuf::from(message["target"]["src_path"].as_str().unwrap_or_default()),
-            is_library: message["target"]["kind"]
-                .as_array()
-                .is_some_and(|kinds| kinds.iter().any(|kind| kind == "lib")),
-            executable: message["executable"].as_str().map(PathBuf::from),
-            fresh: message["fresh"] == true,
-        })
-        .collect()
+/// Returns the program of the target with this name in that list.
+pub(crate) fn program(stdout: &[u8], name: &str) -> Option<PathBuf> {
+    let mut named = artifacts(stdout).into_iter().filter(|built| built.target.name == name);
+    named.find_map(|built| built.executable).map(PathBuf::from)
 }
 
 /// Cargo for one workspace.

@@ -94,9 +94,7 @@ pub(crate) fn build(place: &Place, suite: &Suite) -> Result<Result<PathBuf, Stri
     if !built.success() {
         return Ok(Err(built.stderr_tail(40)));
     }
-    let program = cargo::artifacts(&String::from_utf8_lossy(&built.stdout))
-        .into_iter()
-        .find_map(|artifact| artifact.executable.filter(|_| artifact.name == suite.name));
+    let program = cargo::program(&built.stdout, &suite.name);
     let program = program.with_context(|| format!("cargo built no program for the suite `{}`", suite.name));
     Ok(Ok(program?))
 }

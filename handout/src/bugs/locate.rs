@@ -96,8 +96,7 @@ pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
 /// Builds a target without naming its package, as `cargo lab` does, so that both share the engine.
 fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
     let built = cargo.run(&["build", kind, name, cargo::MESSAGES])?;
-    let artifacts = cargo::artifacts(&String::from_utf8_lossy(&built.stdout));
-    let program = artifacts.into_iter().find_map(|built| built.executable.filter(|_| built.name == name));
+    let program = cargo::program(&built.stdout, name);
     program.ok_or_else(|| anyhow!("`{name}` does not compile:\n{}", built.stderr_tail(20)))
 }
 

@@ -6,8 +6,12 @@ use std::path::{Component, Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{env, fs, io};
 
+use cargo_metadata::Message;
+use cargo_metadata::diagnostic::DiagnosticLevel;
 use portable::counters;
 use shell::ExitCode;
+
+use crate::built::built_program;
 
 /// A failure, with its exit code.
 pub(crate) type Problem = (ExitCode, String);
@@ -62,18 +66,16 @@ fn cargo_build(root: &Path) -> Command {
 /// Runs cargo. Warnings are not shown: the ordinary build has shown them.
 fn artifact(mut cargo: Command, name: &str) -> Result<(PathBuf, PathBuf), Problem> {
     let output = cargo.output().map_err(internal("start cargo"))?;
-    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
-    let messages: Vec<_> = messages.map_while(Result::ok).collect();
-    let built = messages.iter().filter(|message| message["target"]["name"] == name).find_map(|message| {
-        let package = Path::new(message["manifest_path"].as_str()?).parent()?;
-        Some((PathBuf::from(message["executable"].as_str()?), package.to_owned()))
-    });
-    built.ok_or_else(|| {
+    built_program(&output.stdout[..], name).ok_or_else(|| {
         let stderr = String::from_utf8_lossy(&output.stderr);
-        let error =
-            messages.iter().map(|message| &message["message"]).find(|message| message["level"] == "error");
-        let why = error.and_then(|error| error["message"].as_str());
-        let why = why
+        let error = Message::parse_stream(&output.stdout[..]).find_map(|message| match message {
+            Ok(Message::CompilerMessage(said)) if said.message.level == DiagnosticLevel::Error => {
+                Some(said.message.message)
+            }
+            _ => None,
+        });
+        let why = error
+            .as_deref()
             .or_else(|| stderr.lines().find_map(|line| line.strip_prefix("error: ")))
             .unwrap_or("no such program");
         (ExitCode::DoesNotCompile, format!("cannot build `{name}`: {why}"))

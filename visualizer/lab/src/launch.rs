@@ -5,14 +5,14 @@ mod packages;
 
 use std::env;
 use std::ffi::OsString;
-use std::io::{BufRead, BufReader};
+use std::io::BufReader;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use serde::Deserialize;
 use shell::{Console, ExitCode, Standalone, Workspace};
 
+use crate::built::built_program;
 use crate::help;
 use packages::{LabProgram, Packages};
 
@@ -24,12 +24,6 @@ const RELEASE: &[&str] = &["--release"];
 
 /// The path of a driver that replaces the built one, for tests.
 const DRIVER: &str = "LAB_DRIVER";
-
-/// The relevant part of a message from cargo.
-#[derive(Deserialize)]
-struct Message {
-    executable: Option<PathBuf>,
-}
 
 /// Whether the user has named a driver, so that none is built.
 pub(crate) fn is_driver_given() -> bool {
@@ -207,14 +201,9 @@ pub(crate) fn build(
         ExitCode::Internal
     };
     let mut process = command.stdout(Stdio::piped()).spawn().map_err(&mut fail)?;
-    let lines = process.stdout.take().map(|out| BufReader::new(out).lines()).into_iter().flatten();
-    let executables = lines
-        .map_while(Result::ok)
-        .filter_map(|line| serde_json::from_str::<Message>(&line).ok()?.executable);
-    // The last one is the program itself.
-    let program = executables.last();
+    let program = process.stdout.take().and_then(|out| built_program(BufReader::new(out), name));
     match (process.wait().map_err(&mut fail)?.success(), program) {
-        (true, Some(program)) => Ok(program),
+        (true, Some((program, _))) => Ok(program),
         (true, None) => {
             console.error(format_args!("`cargo build` made no program for `{name}`"));
             Err(ExitCode::Internal)

@@ -12,6 +12,7 @@
 //!
 //! `command.rs` lists all commands, `launch.rs` builds programs of the workspace, `supervise.rs` runs them.
 
+mod built;
 mod cluster;
 mod command;
 mod coverage;
@@ -25,6 +26,7 @@ mod progress;
 mod search;
 mod supervise;
 
+pub use built::built_program;
 pub use command::{Viewer, about, command, run};
 pub use launch::{driver_of, viewer};
 pub use origin::program_of;

@@ -8,6 +8,7 @@ use shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 
+use crate::built::built_program;
 use crate::launch;
 
 /// Builds the program of a trace and returns its path. `otherwise` says what can be done if it does not compile.
@@ -62,9 +63,7 @@ pub(crate) fn build(
     }
     let output = cargo.stderr(Stdio::inherit()).output();
     let output = output.map_err(|error| fail(format!("cannot start cargo: {error}"), ExitCode::Internal))?;
-    let messages = serde_json::Deserializer::from_slice(&output.stdout).into_iter::<serde_json::Value>();
-    let mut own = messages.map_while(Result::ok).filter(|message| message["target"]["name"] == name.as_str());
-    let program = own.find_map(|message| message["executable"].as_str().map(PathBuf::from));
+    let program = built_program(&output.stdout[..], &name).map(|(program, _)| program);
     program.ok_or_else(|| {
         fail(format!("`{name}` does not compile; see above{otherwise}"), ExitCode::DoesNotCompile)
     })

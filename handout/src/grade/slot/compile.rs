@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
+use cargo_metadata::Artifact;
 
 use super::{Slot, of_the_machine};
-use crate::cargo::{self, Artifact};
+use crate::cargo;
 use crate::grade::time::Budget;
 use crate::manifest::Suite;
 use crate::sandbox::jail::{Limits, Mount};
@@ -81,9 +82,10 @@ impl Slot {
             return Ok(Built::No(Refusal { why: first.clone(), first, library: false }));
         }
         let ended = self.compile(&["test", "--no-run", "--test", &suite.name], budget)?;
-        let artifacts = cargo::artifacts(&ended.stdout);
+        let artifacts = cargo::artifacts(ended.stdout.as_bytes());
         let labs = self.seen("work").join("labs");
-        let of_labs = |artifact: &&Artifact| artifact.is_library && artifact.source.starts_with(&labs);
+        let of_labs =
+            |artifact: &&Artifact| artifact.target.is_lib() && artifact.target.src_path.starts_with(&labs);
         if ended.end != End::Exited(0) {
             let why = why(&ended);
             let first = match ended.end {
@@ -92,22 +94,19 @@ impl Slot {
                 _ => why.lines().next().unwrap_or_default().to_owned(),
             };
             let own = self.seen("work").join(&suite.folder);
-            let library = !artifacts.iter().filter(of_labs).any(|artifact| artifact.source.starts_with(&own));
+            let library =
+                !artifacts.iter().filter(of_labs).any(|artifact| artifact.target.src_path.starts_with(&own));
             return Ok(Built::No(Refusal { first, why, library }));
         }
         if finished && let Some(artifact) = artifacts.iter().filter(of_labs).find(|artifact| !artifact.fresh)
         {
             let first = format!(
                 "error: `{}` reads a file at compile time that hidden tests replace; sources include no tests",
-                artifact.name
+                artifact.target.name
             );
             return Ok(Built::No(Refusal { why: first.clone(), first, library: true }));
         }
-        let program = artifacts
-            .into_iter()
-            .filter(|artifact| artifact.name == suite.name)
-            .find_map(|found| found.executable);
-        program
+        cargo::program(ended.stdout.as_bytes(), &suite.name)
             .map(Built::Yes)
             .with_context(|| format!("cargo built no program for the suite `{}`", suite.name))
     }
@@ -121,9 +120,7 @@ impl Slot {
 
     /// Copies the program of this name that a compilation has built.
     pub(super) fn keep_program(&self, name: &str, ended: &Ended, to: &Path) -> Result<()> {
-        let program = cargo::artifacts(&ended.stdout)
-            .into_iter()
-            .find_map(|artifact| artifact.executable.filter(|_| artifact.name == name));
+        let program = cargo::program(ended.stdout.as_bytes(), name);
         let Some(program) = program.filter(|_| ended.end == End::Exited(0)) else {
             bail!("`{name}` does not compile:\n{}", why(ended));
         };

@@ -56,11 +56,7 @@ impl Slot {
         job.arguments.extend(packages.iter().flat_map(|package| counters::arguments(package)));
         job.mounts.push(self.mount("rustc", false, true));
         job.variables.push(("RUSTC_WRAPPER".to_owned(), self.seen("rustc").display().to_string()));
-        let built = cargo::artifacts(&self.run_compiler(job, budget)?.stdout);
-        Ok(built
-            .into_iter()
-            .filter(|artifact| artifact.name == suite.name)
-            .find_map(|found| found.executable))
+        Ok(cargo::program(self.run_compiler(job, budget)?.stdout.as_bytes(), &suite.name))
     }
 
     /// Returns a trace with the lines that ran, if it has at most `most` bytes, and the text of its locations.

@@ -7,8 +7,8 @@ use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use cargo_metadata::{DependencyKind, MetadataCommand, Package};
 use clap::{Arg, ArgAction, ArgMatches};
-use serde_json::Value;
 use shell::{Console, ExitCode};
 
 use super::STARTED_AS;
@@ -47,49 +47,46 @@ fn start(build: &ArgMatches, args: &[OsString], here: &Path) -> Result<Infallibl
     let release = build.get_flag("release").then_some("--release");
     let messages =
         cargo(["build", "--message-format=json-render-diagnostics", &target].into_iter().chain(release))?;
-    let program = messages.iter().rev().find_map(|message| message["executable"].as_str());
-    let program = program.ok_or_else(|| (ExitCode::Usage, format!("`{name}` is not a program")))?;
+    let (program, _) = lab::built_program(&messages[..], name)
+        .ok_or_else(|| (ExitCode::Usage, format!("`{name}` is not a program")))?;
     let typed: Vec<String> = release.map(str::to_owned).into_iter().chain(chosen.map(|_| target)).collect();
-    let error = Command::new(program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)).exec();
-    Err((ExitCode::Internal, format!("cannot start `{program}`: {error}")))
+    let error = Command::new(&program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)).exec();
+    Err((ExitCode::Internal, format!("cannot start `{}`: {error}", program.display())))
 }
 
 /// Returns the metadata of the nearest package. The program of an unrelated one must not be run.
-fn package(here: &Path) -> Result<Value, Problem> {
+fn package(here: &Path) -> Result<Package, Problem> {
     let missing = || {
         let problem = "run this in a package that depends on `everyorder`; `everyorder new NAME` creates one";
         (ExitCode::Usage, problem.to_owned())
     };
     let manifest =
         here.ancestors().map(|dir| dir.join("Cargo.toml")).find(|path| path.is_file()).ok_or_else(missing)?;
-    let metadata = cargo(["metadata", "--no-deps", "--format-version=1"])?.pop().unwrap_or_default();
-    let package =
-        items(&metadata["packages"]).find(|package| package["manifest_path"].as_str() == manifest.to_str());
-    let depends =
-        |package: &&Value| items(&package["dependencies"]).any(|other| other["name"] == "everyorder");
-    package.filter(depends).cloned().ok_or_else(missing)
+    let metadata = cargo(["metadata", "--no-deps", "--format-version=1"])?;
+    let metadata = MetadataCommand::parse(String::from_utf8_lossy(&metadata))
+        .map_err(|error| (ExitCode::Internal, error.to_string()))?;
+    let package = metadata.packages.into_iter().find(|package| package.manifest_path == manifest);
+    let depends = |package: &Package| package.dependencies.iter().any(|other| other.name == "everyorder");
+    package.filter(depends).ok_or_else(missing)
 }
 
-fn only_binary(package: &Value) -> Result<&str, Problem> {
-    let binaries: Vec<&Value> =
-        items(&package["targets"]).filter(|target| target["kind"][0] == "bin").collect();
+fn only_binary(package: &Package) -> Result<&str, Problem> {
+    let binaries: Vec<_> = package.targets.iter().filter(|target| target.is_bin()).collect();
     // With a dev-dependency, the binary cannot call `everyorder::main`.
-    let can_call =
-        items(&package["dependencies"]).any(|other| other["name"] == "everyorder" && other["kind"].is_null());
+    let can_call = package
+        .dependencies
+        .iter()
+        .any(|other| other.name == "everyorder" && other.kind == DependencyKind::Normal);
     let name = match binaries[..] {
-        [binary] if can_call => binary["name"].as_str(),
+        [binary] if can_call => Some(binary.name.as_str()),
         _ => None,
     };
     let problem = "name the program that calls `everyorder::main`: put `--bin NAME` or `--example NAME` before the command";
     name.ok_or_else(|| (ExitCode::Usage, problem.to_owned()))
 }
 
-fn items(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
-}
-
-/// Runs cargo, and returns its JSON messages.
-fn cargo<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Vec<Value>, Problem> {
+/// Runs cargo, and returns its standard output.
+fn cargo<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Vec<u8>, Problem> {
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let output = cargo.args(args).stderr(Stdio::inherit()).output();
     let output = output.map_err(|error| {
@@ -98,8 +95,5 @@ fn cargo<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Vec<Value>, Prob
     if !output.status.success() {
         return Err((ExitCode::DoesNotCompile, "the project does not compile; see above".to_owned()));
     }
-    Ok(String::from_utf8_lossy(&output.stdout)
-        .lines()
-        .filter_map(|line| serde_json::from_str(line).ok())
-        .collect())
+    Ok(output.stdout)
 }

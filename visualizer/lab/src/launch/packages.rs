@@ -1,14 +1,10 @@
 //! Finds the programs of labs in their manifests, through `cargo metadata`.
 
-use std::env;
-use std::path::Path;
-use std::process::Command;
-
-use serde_json::Value;
+use cargo_metadata::{Error, Metadata, MetadataCommand, Package};
 use shell::{Console, ExitCode, Workspace};
 
 /// The packages of a workspace.
-pub(super) struct Packages(Value);
+pub(super) struct Packages(Metadata);
 
 /// A program in a lab's folder.
 #[derive(Debug, PartialEq, Eq)]
@@ -23,36 +19,31 @@ pub(crate) struct LabProgram {
 impl Packages {
     /// Asks cargo. The error is the exit code; the reason has been printed.
     pub(super) fn read(workspace: &Workspace, console: &mut Console<'_>) -> Result<Self, ExitCode> {
-        let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        cargo.args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(&workspace.root);
-        let output = cargo.output().map_err(|problem| {
-            console.error(format_args!("cannot start `{}`: {problem}", cargo.get_program().display()));
+        MetadataCommand::new().no_deps().current_dir(&workspace.root).exec().map(Self).map_err(|error| {
+            if let Error::CargoMetadata { stderr } = &error {
+                console.error(stderr.trim().trim_start_matches("error: "));
+                return ExitCode::DoesNotCompile;
+            }
+            console.error(error);
             ExitCode::Internal
-        })?;
-        serde_json::from_slice(&output.stdout).map(Self).map_err(|_| {
-            console.error(String::from_utf8_lossy(&output.stderr).trim().trim_start_matches("error: "));
-            ExitCode::DoesNotCompile
         })
     }
 
-    fn in_folder(&self, folder: &str) -> Option<&Value> {
-        let is_there = |manifest: &str| Path::new(manifest).ends_with(format!("labs/{folder}/Cargo.toml"));
-        self.0["packages"]
-            .as_array()?
-            .iter()
-            .find(|package| package["manifest_path"].as_str().is_some_and(is_there))
+    fn in_folder(&self, folder: &str) -> Option<&Package> {
+        let manifest = format!("labs/{folder}/Cargo.toml");
+        self.0.packages.iter().find(|package| package.manifest_path.ends_with(&manifest))
     }
 
     /// Returns the program of the package in a folder of a lab.
     pub(super) fn program(&self, lab: &str, folder: &str) -> Option<LabProgram> {
         let package = self.in_folder(&format!("{lab}/{folder}"))?;
-        let binaries = package["targets"].as_array()?.iter().filter(|target| target["kind"][0] == "bin");
-        let binary = binaries.max_by_key(|target| target["name"] == package["name"])?;
-        let is_default = self.0["workspace_default_members"].as_array()?.contains(&package["id"]);
+        let binaries = package.targets.iter().filter(|target| target.is_bin());
+        let binary = binaries.max_by_key(|target| package.name == target.name)?;
+        let is_default = self.0.workspace_default_members.contains(&package.id);
         Some(LabProgram {
-            name: binary["name"].as_str()?.to_owned(),
-            package: package["name"].as_str().filter(|_| !is_default).map(str::to_owned),
-            release: self.in_folder(lab).is_some_and(|lab| lab["metadata"]["lab"]["release"] == true),
+            name: binary.name.clone(),
+            package: (!is_default).then(|| package.name.to_string()),
+            release: self.in_folder(lab).is_some_and(|lab| lab.metadata["lab"]["release"] == true),
         })
     }
 }
