@@ -1,27 +1,19 @@
 //! Times as people and course platforms write them. Every unambiguous English spelling is read, and no ambiguous one.
 
 use anyhow::{Context, Result, ensure};
-use jiff::civil::{Date, DateTime, Time};
+use jiff::civil::{Date, DateTime, Time, Weekday};
+use jiff::fmt::strtime;
 use jiff::tz::{Offset, TimeZone};
 use jiff::{SignedDuration, Timestamp, Zoned};
 
 pub(crate) const DAY: i64 = 24 * 3600;
 
-const MONTHS: [&str; 12] = [
-    "january",
-    "february",
-    "march",
-    "april",
-    "may",
-    "june",
-    "july",
-    "august",
-    "september",
-    "october",
-    "november",
-    "december",
-];
-const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
+/// The formats of a time of day, each with the seconds by which the true time may be later.
+const CLOCKS: [(&str, i64); 5] =
+    [("%H:%M:%S", 0), ("%H:%M", 59), ("%I:%M:%S%p", 0), ("%I:%M%p", 59), ("%I%p", 59)];
+
+/// The formats of a date whose parts are joined by `-`, with the name of its month first.
+const DATES: [&str; 5] = ["%d-%m-%Y", "%m-%d-%Y", "%Y-%m-%d", "%b-%d-%Y", "%b-%Y-%d"];
 
 /// Abbreviations with their hours ahead of UTC. Others, such as CST and IST, are read only if the course's zone uses them.
 const ABBREVIATIONS: [(&str, i8); 18] = [
@@ -126,14 +118,11 @@ fn machine_readable(text: &str) -> Option<Written> {
 /// The words of a time, sorted by their meaning.
 #[derive(Default)]
 struct Parts {
-    /// The numbers of the date, in their order.
-    numbers: Vec<String>,
+    /// The numbers of the date in their order, after the month if that is a word.
+    date: Vec<String>,
     has_dots: bool,
-    month: Option<i8>,
-    weekday: Option<i8>,
-    /// Hours, and perhaps minutes and seconds.
-    clock: Vec<i8>,
-    is_pm: Option<bool>,
+    weekday: Option<Weekday>,
+    clock: Option<String>,
     offset: Option<Offset>,
     zone: Option<TimeZone>,
     abbreviation: Option<String>,
@@ -142,15 +131,6 @@ struct Parts {
 /// Fills a part; a second, different value makes the text invalid.
 fn set<T: PartialEq>(part: &mut Option<T>, value: T) -> Option<()> {
     part.as_ref().is_none_or(|old| *old == value).then(|| *part = Some(value))
-}
-
-/// Returns the number of a month or weekday, from 1. Three letters are enough.
-fn position(names: &[&str], word: &str) -> Option<i8> {
-    names
-        .iter()
-        .zip(1..)
-        .find(|(name, _)| word.len() >= 3 && name.starts_with(word))
-        .map(|(_, number)| number)
 }
 
 fn is_digits(text: &str) -> bool {
@@ -194,22 +174,12 @@ impl Parts {
         match word {
             "" | "at" | "of" | "on" | "the" | "-" | "@" => {}
             "noon" => return self.add("12pm"),
-            "am" | "pm" => {
-                if self.clock.is_empty() {
-                    self.clock.push(self.numbers.pop()?.parse().ok()?);
-                }
-                set(&mut self.is_pm, word == "pm")?;
-            }
+            "am" | "pm" => self.clock = Some(self.clock.take().or_else(|| self.date.pop())? + word),
             _ if signed.starts_with(['+', '-']) => set(&mut self.offset, offset(signed)?)?,
             _ if digits.contains(':') || !digits.is_empty() && matches!(rest, "am" | "pm") => {
                 // Only seconds have a fraction.
-                let whole = digits
-                    .split_once('.')
-                    .filter(|_| digits.matches(':').count() == 2)
-                    .map_or(digits, |(whole, _)| whole);
-                let clock: Vec<i8> =
-                    whole.split(':').map(|number| number.parse().ok()).collect::<Option<_>>()?;
-                (self.clock.is_empty() && clock.len() <= 3).then(|| self.clock = clock)?;
+                let fraction = digits.split_once('.').filter(|_| digits.matches(':').count() == 2);
+                set(&mut self.clock, fraction.map_or(digits, |(whole, _)| whole).to_owned())?;
                 return self.add(rest);
             }
             _ => {
@@ -225,54 +195,46 @@ impl Parts {
     fn add_to_date(&mut self, piece: &str) -> Option<()> {
         let number =
             ["st", "nd", "rd", "th"].iter().find_map(|ending| piece.strip_suffix(ending)).unwrap_or(piece);
+        // The first three letters of a month or a weekday are enough, but the rest must be English too.
+        let name = |short, long| {
+            let named = strtime::parse(short, piece.get(..3)?).ok()?;
+            named.to_string(long).ok()?.to_lowercase().starts_with(piece).then_some(named)
+        };
         if is_digits(number) {
-            self.numbers.push(number.to_owned());
-        } else if let Some(month) = position(&MONTHS, piece) {
-            set(&mut self.month, month)?;
-        } else if let Some(weekday) = position(&WEEKDAYS, piece) {
-            set(&mut self.weekday, weekday)?;
+            self.date.push(number.to_owned());
+        } else if name("%b", "%B").is_some() {
+            self.date.insert(0, piece[..3].to_owned());
+        } else if let Some(day) = name("%a", "%A") {
+            set(&mut self.weekday, day.weekday()?)?;
         } else {
             let is_zone = piece.len() <= 4
-                && !self.clock.is_empty()
+                && self.clock.is_some()
                 && piece.bytes().all(|byte| byte.is_ascii_alphabetic());
             is_zone.then(|| set(&mut self.abbreviation, piece.to_owned()))??;
         }
         Some(())
     }
 
+    /// Returns the only date that the parts can mean. With dots between them, the day precedes the month.
     fn date(&self) -> Option<Date> {
-        let date = |year: &str, month: i8, day: &str| {
-            let date =
-                Date::new(year.parse().ok().filter(|_| year.len() == 4)?, month, day.parse().ok()?).ok()?;
-            self.weekday
-                .is_none_or(|weekday| weekday == date.weekday().to_monday_one_offset())
-                .then_some(date)
-        };
-        let numeric = |year, month: &str, day| date(year, month.parse().ok()?, day);
-        match (&Vec::from_iter(self.numbers.iter().map(String::as_str))[..], self.month) {
-            (&[a, b], Some(month)) => date(a, month, b).or_else(|| date(b, month, a)),
-            (&[year, month, day], None) if year.len() == 4 => numeric(year, month, day),
-            (&[day, month, year], None) if self.has_dots => numeric(year, month, day),
-            // Day and month come in either order, so only one reading may be a date.
-            (&[a, b, year], None) => match (numeric(year, a, b), numeric(year, b, a)) {
-                (Some(one), Some(other)) => (one == other).then_some(one),
-                (one, other) => one.or(other),
-            },
-            _ => None,
-        }
+        let text = self.date.join("-");
+        let formats = DATES.iter().filter(|format| !(self.has_dots && format.starts_with("%m")));
+        let mut dates = formats.filter_map(|format| Date::strptime(format, &text).ok()).filter(|date| {
+            date.year() >= 1000 && self.weekday.is_none_or(|weekday| weekday == date.weekday())
+        });
+        dates.next().filter(|date| dates.all(|other| other == *date))
     }
 
     fn finish(self, text: &str) -> Option<Written> {
-        let [hour, minute, second] = [0, 1, 2].map(|at| self.clock.get(at).copied().unwrap_or(0));
-        let (date, hour) = match self.is_pm {
-            Some(is_pm) => {
-                (self.date()?, (1..=12).contains(&hour).then(|| hour % 12 + 12 * i8::from(is_pm))?)
-            }
-            None if [hour, minute, second] == [24, 0, 0] => (self.date()?.tomorrow().ok()?, 0),
-            None => (self.date()?, hour),
+        let (date, clock) = (self.date()?, self.clock.as_deref());
+        let (civil, slack) = match clock {
+            None => (date.into(), DAY - 1),
+            Some("24:00") => (date.tomorrow().ok()?.into(), 59),
+            Some("24:00:00") => (date.tomorrow().ok()?.into(), 0),
+            Some(clock) => CLOCKS.iter().find_map(|(format, slack)| {
+                Some((date.to_datetime(Time::strptime(format, clock).ok()?), *slack))
+            })?,
         };
-        let civil = date.to_datetime(Time::new(hour, minute, second, 0).ok()?);
-        let slack = [DAY - 1, 59, 59, 0][self.clock.len()];
         let Self { offset, zone, abbreviation, .. } = self;
         Some(Written { text: text.to_owned(), civil, slack, offset, zone, abbreviation })
     }
@@ -359,6 +321,7 @@ mod tests {
             "2024-03-01 10:00 Mars/Olympus",
             "Monday, 13 March 2024, 9:00 PM",
             "2024-03-01 midnight",
+            "3 marraskuuta 2024 10:00",
         ] {
             assert!(range(text).is_err(), "{text}");
         }
