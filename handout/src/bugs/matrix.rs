@@ -177,8 +177,16 @@ impl Matrix {
     pub(crate) fn write(&self, folder: &Path, existing: &[Bug]) -> Result<String> {
         let page = self.markdown(existing);
         fs::write(folder.join(format!("{}.md", self.suite)), &page)?;
-        fs::write(folder.join(format!("{}.json", self.suite)), serde_json::to_string_pretty(self)? + "\n")?;
+        fs::write(folder.join(format!("{}.json", self.suite)), self.json()?)?;
         Ok(page)
+    }
+
+    /// Returns the data with one line for each bug, so that a run changes only the lines of its bugs.
+    fn json(&self) -> Result<String> {
+        let Self { schema, suite, tests, bugs } = self;
+        let (suite, tests) = (serde_json::to_string(suite)?, serde_json::to_string(tests)?);
+        let bugs = bugs.iter().map(serde_json::to_string).collect::<Result<Vec<_>, _>>()?.join(",\n");
+        Ok(format!("{{\"schema\":{schema},\"suite\":{suite},\"tests\":{tests},\"bugs\":[\n{bugs}\n]}}\n"))
     }
 
     fn markdown(&self, existing: &[Bug]) -> String {
@@ -312,6 +320,9 @@ mod tests_of_the_matrix {
         let existing: Vec<Bug> = kills[..2].iter().map(|kill| kill.bug.clone()).collect();
         let old = Matrix::new("part2", &kills.iter().collect::<Vec<_>>(), &Origin::default(), true);
         old.write(folder.path(), &existing).unwrap();
+
+        let data = std::fs::read_to_string(folder.path().join("part2.json")).unwrap();
+        assert_eq!(data.lines().count(), kills.len() + 2, "{data}");
 
         let mut new = Matrix::new("part2", &[&kill("b", &["t01_a", "t02_b"])], &origin(), true);
         new.keep(Matrix::read(folder.path(), "part2").unwrap().unwrap(), &existing);
