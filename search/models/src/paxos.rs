@@ -290,3 +290,15 @@ impl Node for Acceptor {
 
     fn on_timer(&mut self, _: Timer, _: &mut Context<Message, Timer>) {}
 }
+
+/// Returns the search of the demo: its introduction, its system, and its invariant, prune and goal. Without the prune the states have no
+/// end, since a proposer may try again and again with higher numbers.
+pub fn demo() -> (&'static str, System, [Predicate; 3]) {
+    let introduction = "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower numbers than \
+                        it promised. Searched: all orders of events in which no proposer tries twice.";
+    (
+        introduction,
+        buggy_system(&["A", "B"], 3, Mistake::ForgetsPromise),
+        [agreement(), second_try(), decided()],
+    )
+}

@@ -20,6 +20,7 @@ use crate::channel::Channel;
 use crate::child;
 use crate::console;
 use crate::console::{Console, ProgressLine};
+use crate::context::locked;
 use crate::corpus;
 use crate::diagnosis::{Diagnoser, Diagnosis};
 use crate::failed::{Failure, WIDTH};
@@ -403,10 +404,6 @@ fn run_id() -> String {
 /// A file that records the present stage of a test.
 fn live_file(test: &str) -> Option<PathBuf> {
     Some(env::temp_dir().join(format!("testkit-{}-{test}.json", run_id())))
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }
 
 #[cfg(test)]

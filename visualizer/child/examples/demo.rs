@@ -9,16 +9,6 @@ mod paxos;
 use serde as _;
 
 fn main() -> std::process::ExitCode {
-    let demo = child::Demo {
-        name: "paxos demo",
-        command: "cargo lab demo",
-        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower \
-                       numbers than it promised. Searched: all orders of events in which no proposer tries twice.",
-        system: paxos::buggy_system(&["A", "B"], 3, paxos::Mistake::ForgetsPromise),
-        // Without the prune the states have no end: a proposer may try again and again with higher numbers.
-        settings: search::Settings::default().invariant(paxos::agreement()).prune(paxos::second_try()),
-        goals: vec![paxos::decided()],
-        next: &["cargo lab search pingpong --clients 2 --pings 2"],
-    };
-    demo.main()
+    let next = &["cargo lab search pingpong --clients 2 --pings 2"];
+    child::Demo::of_paxos("cargo lab demo", next, paxos::demo()).main()
 }

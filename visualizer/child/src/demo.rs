@@ -36,6 +36,16 @@ pub struct Demo {
 }
 
 impl Demo {
+    /// The demo of Paxos, from the result of `models::paxos::demo`. This crate does not depend on that one, which is slow to compile.
+    pub fn of_paxos(
+        command: &'static str,
+        next: &'static [&'static str],
+        (introduction, system, [invariant, prune, goal]): (&'static str, System, [Predicate; 3]),
+    ) -> Self {
+        let settings = Settings::default().invariant(invariant).prune(prune);
+        Self { name: "paxos demo", command, introduction, system, settings, goals: vec![goal], next }
+    }
+
     /// The `main` of the demo's driver.
     pub fn main(self) -> ProcessExitCode {
         supervised(|child| {

@@ -4,12 +4,13 @@ use std::path::Path;
 
 use framework::Address;
 use framework::testing::HandlerFault;
-use models::paxos::{self, Mistake};
+use models::paxos;
 use models::register::{all_done, system, texts_are_kept};
 use search::record::record;
 use search::{Coverage, Results, Settings, State, Stats, Trace, Verdict};
 use trace::TraceFile;
 use trace::file::{Happening, NodeState, Options, Origin, Step};
+use trace::sample::Random;
 
 use crate::Demo;
 
@@ -122,23 +123,6 @@ fn crashed() -> TraceFile {
     file
 }
 
-/// Pseudorandom numbers from a seed. Steele, Lea and Flood: SplitMix.
-struct Random(u64);
-
-impl Random {
-    fn new(seed: u64) -> Self {
-        Self(seed)
-    }
-
-    fn below(&mut self, count: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        usize::try_from((mixed ^ (mixed >> 31)) % count as u64).unwrap()
-    }
-}
-
 /// A trace of random events of three clients and a server.
 fn random(seed: u64, steps: usize) -> TraceFile {
     let mut random = Random::new(seed);
@@ -166,16 +150,7 @@ fn random(seed: u64, steps: usize) -> TraceFile {
 }
 
 fn demo() -> TraceFile {
-    let demo = Demo {
-        name: "paxos demo",
-        command: "cargo lab demo",
-        introduction: "",
-        system: paxos::buggy_system(&["A", "B"], 3, Mistake::ForgetsPromise),
-        settings: Settings::default().invariant(paxos::agreement()).prune(paxos::second_try()),
-        goals: vec![paxos::decided()],
-        next: &[],
-    };
-    demo.find().unwrap().1.unwrap()
+    Demo::of_paxos("cargo lab demo", &[], paxos::demo()).find().unwrap().1.unwrap()
 }
 
 /// Compares the sample traces with newly recorded ones; with `UPDATE_SAMPLES=1`, writes them.

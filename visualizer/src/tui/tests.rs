@@ -393,26 +393,13 @@ fn every_size_can_be_drawn() {
     }
 }
 
-/// SplitMix, so that a failing walk can be walked again by its seed.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, count: usize) -> usize {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        usize::try_from((mixed ^ (mixed >> 31)) % u64::try_from(count).unwrap()).unwrap()
-    }
-}
-
 #[test]
 fn ten_thousand_random_keys_break_nothing() {
     let keys: Vec<&str> = TABLE.iter().flat_map(|entry| entry.keys).copied().collect();
     let texts =
         ["", "type:Accept", "max(a*.prepared)", "9", "acceptor2", "zzz", "/(/", "server1.text", "go 3", "-1"];
     for (seed, file) in sampled(samples().into_iter().enumerate()) {
-        let mut random = Random(u64::try_from(seed).unwrap());
+        let mut random = trace::sample::Random::new(u64::try_from(seed).unwrap());
         let mut app = app(file.clone(), PLAIN);
         let (mut width, mut height) = (80, 24);
         for step in 0..10_000 / samples().len() + 1 {

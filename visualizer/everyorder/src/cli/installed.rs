@@ -88,14 +88,5 @@ fn completions(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
 }
 
 fn demo() -> driver::Demo {
-    driver::Demo {
-        name: "paxos demo",
-        command: "everyorder demo",
-        introduction: "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower \
-                       numbers than it promised. Searched: all orders of events in which no proposer tries twice.",
-        system: paxos::buggy_system(&["A", "B"], 3, paxos::Mistake::ForgetsPromise),
-        settings: search::Settings::default().invariant(paxos::agreement()).prune(paxos::second_try()),
-        goals: vec![paxos::decided()],
-        next: &["everyorder new lock"],
-    }
+    driver::Demo::of_paxos("everyorder demo", &["everyorder new lock"], paxos::demo())
 }
