@@ -92,7 +92,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
             Test::search(
                 6,
                 "guided_clocks",
-                "Leases are safe under any drift within the bound, any pause and any delay",
+                "Leases are safe in random systems with clock drift, pauses and delays",
                 |search| guided::<D>(search, Faults::Clocks),
             )
             .points(7)

@@ -35,7 +35,7 @@ pub(crate) fn definition() -> Command {
                 .long("step")
                 .value_name("NUMBER")
                 .value_parser(value_parser!(usize))
-                .help("The event to debug; by default the failing one"),
+                .help("The event to debug; by default the first wrong step, or else the failing one"),
         )
         .arg(
             Arg::new("debugger")
