@@ -33,7 +33,7 @@ const ROOT: [&str; 7] = [
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
 /// Prefixes of the paths that serve only readers and protocols outside the course.
-const OUTSIDE: [&str; 10] = [
+const OUTSIDE: [&str; 9] = [
     "search/asynchronous/",
     "search/foreign/",
     "search/studies/",
@@ -42,7 +42,6 @@ const OUTSIDE: [&str; 10] = [
     "docs/async",
     "docs/foreign.md",
     "docs/library.md",
-    "docs/studies.md",
     "docs/tutorial.md",
 ];
 

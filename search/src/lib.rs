@@ -92,7 +92,7 @@ pub mod guide {
     /// Crashes and restarts are described in the manual, `docs/model.md`, and allowed by [`Faults`](crate::Faults).
     pub mod faults {}
     /// A [`Monitor`](framework::linearizability::Monitor) checks linearizability during a search; see
-    /// `docs/linearizability.md`.
+    /// `docs/predicates.md`.
     pub mod linearizability {}
 }
 

@@ -22,11 +22,8 @@ mod own_tests {}
 #[doc = include_str!("../../../docs/predicates.md")]
 mod predicates {}
 
-#[doc = include_str!("../../../docs/linearizability.md")]
-mod linearizability {}
-
 #[doc = include_str!("../../../docs/liveness.md")]
 mod liveness {}
 
-#[doc = include_str!("../../../docs/stages.md")]
-mod stages {}
+#[doc = include_str!("../../../README.md")]
+mod readme {}
