@@ -61,7 +61,7 @@ impl<N: Node + Inspect> Group<N> {
         path.events_at(server, number).rev().take_while(leads).last()
     }
 
-    /// Blames the first election up to an event that was won by an answer to a request which its winner had replaced. That is no rule by
+    /// Blames the first election up to an event that was won by an answer to a request which its winner had replaced. That cannot be a rule by
     /// itself, since a request may change under one ballot, but it explains why other servers then break one.
     pub(super) fn old_answer(path: &Execution<'_>, number: usize) -> Option<Breach> {
         (1..=number).find_map(|at| Self::won_by_old_answer(path, at))
