@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::Model;
 use crate::file::{Happening, MessageId, WrongStep};
-use crate::values::Entry;
+use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
 const SHORT: usize = 60;
@@ -56,8 +56,13 @@ impl Model {
         if file.verdict.is_absence() || last == 0 {
             return None;
         }
-        let at_client = self.acting(last).is_some_and(|node| self.is_client(node));
-        Some(match self.sender_of(self.number(last)).filter(|_| at_client) {
+        let client = self.acting(last).filter(|node| self.is_client(*node));
+        // A reply from before the client's command cannot be the answer, so it is the client that should have ignored it.
+        let may_answer = |sender: &usize| {
+            let commands = |step| client.and_then(|node| self.commands_sent(node, step));
+            client.is_some() && commands(self.step_called(*sender)) == commands(last - 1)
+        };
+        Some(match self.sender_of(self.number(last)).filter(may_answer) {
             Some(sender) => Culprit::Reply(sender),
             None => Culprit::Last(self.number(last)),
         })
@@ -116,9 +121,66 @@ impl Model {
         matches!(fields, Some(Entry::Record(name, _)) if name == "ClientWorker" || name == "InteractiveClient")
     }
 
+    /// The number of commands that a client has sent after a step, as a value of the pool.
+    fn commands_sent(&self, client: usize, step: usize) -> Option<ValueId> {
+        let Entry::Record(_, fields) = self.pool().entry(self.state(client, step).fields)? else {
+            return None;
+        };
+        fields.iter().find(|(name, _)| name == "sent").map(|(_, count)| *count)
+    }
+
     /// The event that first sent the message of an event, if the trace has its effects.
     fn sender_of(&self, number: usize) -> Option<usize> {
         let message = self.step(self.step_called(number))?.event.message()?;
         self.first_sent[message as usize].filter(|step| *step > 0).map(|step| self.number(step))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::Value;
+
+    use super::*;
+    use crate::file::{Message, NodeInfo, NodeState, Step, TraceFile};
+
+    /// A server answers a request, and the client fails when it gets the reply for the last of several times.
+    fn culprit(deliveries: i128) -> Option<Culprit> {
+        let mut file = TraceFile::default();
+        let mut state = |name: &str, sent| {
+            let fields = vec![("sent".to_owned(), Value::Int(sent))];
+            let fields = file.pool.add(&Value::Record { name: name.to_owned(), fields });
+            NodeState { fields, timers: Vec::new(), durable: None, up: true }
+        };
+        let (server, clients) = (
+            state("Server", 0),
+            Vec::from_iter((1..=deliveries + 1).map(|sent| state("ClientWorker", sent))),
+        );
+        let node = |name: &str| NodeInfo { address: name.to_owned(), type_name: name.to_owned() };
+        let message = |from: &str, to: &str| Message {
+            from: from.to_owned(),
+            to: to.to_owned(),
+            kind: from.to_owned(),
+            value: server.fields,
+        };
+        file.nodes = vec![node("client"), node("server")];
+        file.messages = vec![message("client", "server"), message("server", "client")];
+        file.start.nodes = vec![clients[0].clone(), server.clone()];
+        file.steps.push(Step {
+            sent: vec![1],
+            after: Some(server),
+            ..Step::of(Happening::Deliver { message: 0 })
+        });
+        let gets_reply = |after: &NodeState| Step {
+            after: Some(after.clone()),
+            ..Step::of(Happening::Deliver { message: 1 })
+        };
+        file.steps.extend(clients[1..].iter().map(gets_reply));
+        file.verdict.kind = "violated".to_owned();
+        Model::new(file).culprit()
+    }
+
+    #[test]
+    fn a_wrong_reply_is_the_servers_fault_and_an_old_one_the_clients() {
+        assert_eq!([culprit(1), culprit(2)], [Some(Culprit::Reply(1)), Some(Culprit::Last(3))]);
     }
 }

@@ -189,7 +189,7 @@ fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
         _ => format!("the result: {}", verdict(file)),
     };
     let sender = wrong.sender.map(|sender| {
-        format!("the bug is in event {}, or in event {sender}, which sent its message", wrong.event)
+        format!("the wrong step is event {}, or event {sender}, which sent its message", wrong.event)
     });
     sender.into_iter().chain([result]).collect()
 }
@@ -201,6 +201,10 @@ fn stalled(model: &Model, stall: &Stall) -> String {
     let sent = stall.sent.map_or("earlier".to_owned(), |event| format!("in event {event}"));
     match stall.ignored {
         Some(event) => format!("ignored: in event {event}, {to} ignores what {from} sent {sent}: {text}"),
+        // An exhaustive search also leaves out a message that arrives without any effect.
+        None if model.file().verdict.kind == "stuck" || model.file().search.strategy == "bfs" => {
+            format!("lost or ignored: what {from} sent {to} {sent} never has an effect: {text}")
+        }
         None => format!("lost: {to} never gets what {from} sent {sent}: {text}"),
     }
 }

@@ -95,14 +95,8 @@ impl<N: Node + Inspect> Group<N> {
             );
             return Some(Breach::at(sent, reason));
         }
-        // Without ballots, either of the two may be at fault.
-        let origin = if sender == server {
-            String::new()
-        } else {
-            format!(", as {sender} told it to in event {sent}")
-        };
         let reason = format!(
-            "{server} replaced {} in slot {slot}, which was chosen, by {}{origin} (P2)",
+            "{server} replaced {} in slot {slot}, which was chosen, by {} (P2)",
             describe(before, slot),
             describe(after, slot)
         );
