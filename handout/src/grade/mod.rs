@@ -233,7 +233,7 @@ pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
         say(line);
     }
     let changed = published.class.graded.iter().filter(|graded| graded.is_marked()).count();
-    say(format!("{} with other points than the run gave", count(changed, "submission")));
+    say(format!("the marks change the points of {}", count(changed, "submission")));
     for problem in &published.marks.problems {
         say(format!("FAIL  {problem}"));
     }

@@ -138,8 +138,9 @@ fn other_points(suite: &SuiteGrade, grading: &Grading, claimed: &[LastRun]) -> O
     let (points, earned) = (total(public().map(|test| test.points)), total(public().map(|test| test.earned)));
     let here =
         if grading.shown.of(false) == Visibility::Visible { earned.to_string() } else { "others".to_owned() };
+    let when = if claimed.stale { " before later edits" } else { "" };
     let note =
-        format!("its author had {} of {points} points in {}, here {here}", claimed.earned, suite.suite);
+        format!("its author had {} of {points} points in {}{when}, here {here}", claimed.earned, suite.suite);
     let differs = points > 0.0 && claimed.points == points && claimed.earned != earned;
     differs.then_some((note, claimed.earned > earned && !claimed.stale))
 }

@@ -93,7 +93,7 @@ fn a_small_class_gets_what_it_earns() {
     fs::write(&file, &filled).unwrap();
     let (code, printed) = mark();
     assert!(code == Some(0) && printed.contains("outsider echo t02_run_echo: 0 → 10"), "{printed}");
-    assert!(printed.contains("1 submission with other points than the run gave"), "{printed}");
+    assert!(printed.contains("the marks change the points of 1 submission"), "{printed}");
     assert_eq!(class.outcomes("out")["outsider"], "31 [pass, panicked, panicked, pass]");
     let read = |path: &str| fs::read_to_string(class.path("out").join(path)).unwrap();
     assert!(read("index.html").contains("class=\"other\" title=\"echo t02_run_echo: panicked, waived\""));
