@@ -16,7 +16,7 @@ pub(crate) fn passes(ran: &Ran) -> Result<(), Failed> {
     Err(format!("a correct design does not pass, so the suite is wrong\n{}", blocks.join("\n")).into())
 }
 
-/// Checks that a worthless solution earns exactly these points.
+/// Checks that a trivial solution earns exactly these points.
 pub(crate) fn earns(ran: &Ran, points: u32) -> Result<(), Failed> {
     let earned: u32 = ran.records.iter().map(|test| test.earned).sum();
     if earned == points {
@@ -24,7 +24,7 @@ pub(crate) fn earns(ran: &Ran, points: u32) -> Result<(), Failed> {
     }
     let earning = ran.records.iter().filter(|test| test.earned > 0);
     let with: Vec<String> = earning.map(|test| format!("{} for {}", test.earned, test.test)).collect();
-    Err(format!("a worthless solution earns {earned} points instead of {points}: {}", with.join(", ")).into())
+    Err(format!("a trivial solution earns {earned} points instead of {points}: {}", with.join(", ")).into())
 }
 
 /// Checks that the only test violates this property, or misses this goal.

@@ -45,12 +45,12 @@ pub use run::Ran;
 use run::{CASE, Suite};
 
 /// A suite with a design, and the expected result.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Case {
-    name: String,
+    name: &'static str,
     part: fn() -> Part,
     expected: Expected,
-    variables: Vec<(&'static str, &'static str)>,
+    variable: Option<(&'static str, &'static str)>,
     is_long: bool,
 }
 
@@ -77,56 +77,75 @@ enum Expected {
 pub type Judge = fn(&str, &Ran) -> Result<(), Failed>;
 
 impl Case {
-    fn new(name: &str, part: fn() -> Part, expected: Expected) -> Self {
-        Self { name: name.to_owned(), part, expected, variables: Vec::new(), is_long: false }
+    const fn new(name: &'static str, part: fn() -> Part, expected: Expected) -> Self {
+        Self { name, part, expected, variable: None, is_long: false }
     }
 
     /// A correct design, which has to pass every test. The name is that of the design and of the suite.
-    pub fn right(name: &str, part: fn() -> Part) -> Self {
+    pub const fn right(name: &'static str, part: fn() -> Part) -> Self {
         Self::new(name, part, Expected::AllPoints)
     }
 
     /// A correct design, which has to pass the tests with one of these words in their names with `count` other seeds. A test that
     /// fails for one seed in a hundred fails one correct student in a hundred.
-    pub fn seeds(name: &str, part: fn() -> Part, words: &'static [&'static str], count: u64) -> Self {
+    pub const fn seeds(
+        name: &'static str,
+        part: fn() -> Part,
+        words: &'static [&'static str],
+        count: u64,
+    ) -> Self {
         Self::new(name, part, Expected::AnySeed(words, count))
     }
 
     /// A worthless solution, which gets exactly these points.
-    pub fn worthless(name: &str, part: fn() -> Part, deserves: u32) -> Self {
+    pub const fn worthless(name: &'static str, part: fn() -> Part, deserves: u32) -> Self {
         Self::new(name, part, Expected::Points(deserves))
     }
 
     /// A design with a mistake, for which a test violates this property or misses this goal.
-    pub fn detected(name: &str, part: fn() -> Part, test: &'static str, detector: &'static str) -> Self {
+    pub const fn detected(
+        name: &'static str,
+        part: fn() -> Part,
+        test: &'static str,
+        detector: &'static str,
+    ) -> Self {
         Self::new(name, part, Expected::Detected(test, detector))
     }
 
     /// A design with a mistake, for which a test fails with these words of an explaining rule.
-    pub fn explained(name: &str, part: fn() -> Part, test: &'static str, words: &'static str) -> Self {
+    pub const fn explained(
+        name: &'static str,
+        part: fn() -> Part,
+        test: &'static str,
+        words: &'static str,
+    ) -> Self {
         Self::new(name, part, Expected::Explained(test, words))
     }
 
     /// A design on which one test, or the whole suite, runs for a judge of the lab's own.
-    pub fn judged(name: &str, part: fn() -> Part, test: Option<&'static str>, judge: Judge) -> Self {
+    pub const fn judged(
+        name: &'static str,
+        part: fn() -> Part,
+        test: Option<&'static str>,
+        judge: Judge,
+    ) -> Self {
         Self::new(name, part, Expected::Judged(test, judge))
     }
 
     /// The page of a suite, in the folder of the lab, with a table of its tests.
-    pub fn table(page: &str, part: fn() -> Part) -> Self {
+    pub const fn table(page: &'static str, part: fn() -> Part) -> Self {
         Self::new(page, part, Expected::Table)
     }
 
-    /// Sets a variable for the suite's process. A type that reads it stands for many designs, and the suite is compiled once for them.
+    /// Sets one variable for the suite's process. A type that reads it stands for many designs, and the suite is compiled once for them.
     #[must_use]
-    pub fn with(mut self, variable: &'static str, value: &'static str) -> Self {
-        self.variables.push((variable, value));
-        self
+    pub const fn with(self, variable: &'static str, value: &'static str) -> Self {
+        Self { variable: Some((variable, value)), ..self }
     }
 
     /// Leaves the case out of every sample.
     #[must_use]
-    pub fn long(self) -> Self {
+    pub const fn long(self) -> Self {
         Self { is_long: true, ..self }
     }
 
@@ -143,7 +162,7 @@ impl Case {
 
     /// Runs the suite in a process of its own and judges the result, or compares the table.
     fn check(&self, number: usize, sample: usize) -> Result<(), Failed> {
-        let suite = Suite { number, variables: &self.variables };
+        let suite = Suite { number, variable: self.variable };
         match self.expected {
             Expected::AllPoints => judge::passes(&suite.run_correct(&[], None)?),
             Expected::AnySeed(words, count) => {
@@ -155,8 +174,8 @@ impl Case {
             Expected::Points(points) => judge::earns(&suite.run(None)?, points),
             Expected::Detected(test, detector) => judge::detects(&suite.run(Some(test))?, detector),
             Expected::Explained(test, words) => explains(&suite.run(Some(test))?.records, words),
-            Expected::Judged(test, judge) => judge(&self.name, &suite.run(test)?),
-            Expected::Table => table::compare(&self.name, &(self.part)()),
+            Expected::Judged(test, judge) => judge(self.name, &suite.run(test)?),
+            Expected::Table => table::compare(self.name, &(self.part)()),
         }
     }
 }
@@ -168,9 +187,9 @@ pub fn main(cases: &[Case]) -> ExitCode {
         return testkit::main((case.part)());
     }
     let sample = sample();
-    let trials = cases.iter().cloned().enumerate().map(|(number, case)| {
+    let trials = cases.iter().copied().enumerate().map(|(number, case)| {
         let runs = case.is_sampled(number, cases, sample);
-        Trial::test(case.name.clone(), move || case.check(number, sample)).with_ignored_flag(!runs)
+        Trial::test(case.name, move || case.check(number, sample)).with_ignored_flag(!runs)
     });
     libtest_mimic::run(&Arguments::from_args(), trials.collect()).exit_code()
 }

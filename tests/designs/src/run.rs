@@ -20,12 +20,12 @@ pub struct Ran {
 }
 
 /// The suite of one case.
-pub(crate) struct Suite<'a> {
+pub(crate) struct Suite {
     pub(crate) number: usize,
-    pub(crate) variables: &'a [(&'static str, &'static str)],
+    pub(crate) variable: Option<(&'static str, &'static str)>,
 }
 
-impl Suite<'_> {
+impl Suite {
     /// Runs one test, or all.
     pub(crate) fn run(&self, test: Option<&str>) -> Result<Ran, Failed> {
         self.finish(self.command()?.args(test))
@@ -39,7 +39,7 @@ impl Suite<'_> {
 
     fn command(&self) -> Result<Command, Failed> {
         let mut command = Command::new(env::current_exe()?);
-        command.env(CASE, self.number.to_string()).envs(self.variables.iter().copied());
+        command.env(CASE, self.number.to_string()).envs(self.variable);
         command.env("TESTKIT_FAILURES", "off").env("COLUMNS", "100");
         command.envs(env::var_os("DESIGNS_SEED").map(|seed| ("TESTKIT_SEED", seed)));
         Ok(command)
