@@ -54,7 +54,8 @@ pub trait Inspect {
         None
     }
 
-    /// Returns the number of the latest ballot that the server knows. Optional: `--max-ballot` and the explanations of failures use it.
+    /// Returns the number of the latest ballot that the server knows. Optional: `--max-ballot` and the explanations of failures use it,
+    /// and so do the stages that rule out another election.
     fn ballot_number(&self) -> u64 {
         0
     }

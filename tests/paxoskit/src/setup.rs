@@ -137,11 +137,15 @@ impl<D: Reconfigurable + Default> Setup<D> {
     }
 }
 
-/// The states in which a server has begun or ceased to lead since `start`.
+/// The states in which a server has begun or ceased to lead since `start`, or has taken a ballot of its own. Such a ballot deposes
+/// the leader, whose next phase 1 repairs whatever it had forgotten to send.
 fn disturbs<D: Design>(start: &State, server: Address) -> Option<Predicate> {
-    let led = start.view().node::<D::Server>(server)?.leads();
+    let (led, ballot) =
+        start.view().node::<D::Server>(server).map(|node| (node.leads(), node.ballot_number()))?;
     Some(Predicate::holds(format!("a timer of {server} has changed its role"), move |view| {
-        view.node::<D::Server>(server).is_some_and(|node| node.leads() != led)
+        let others = view.nodes::<D::Server>().filter(|(other, _)| *other != server);
+        let known = others.map(|(_, node)| node.ballot_number()).fold(ballot, u64::max);
+        view.node::<D::Server>(server).is_some_and(|node| node.leads() != led || node.ballot_number() > known)
     }))
 }
 
