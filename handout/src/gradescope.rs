@@ -145,6 +145,7 @@ fn tool(source: &Tree) -> Result<Tree> {
                 || path == "handout/Cargo.toml"
                 || path.starts_with("handout/src/")
                 || path.starts_with("framework/portable/")
+                || path.starts_with("framework/relocation/")
                 || path.starts_with("handout/format/");
         if wanted {
             tool.0.insert(path.clone(), file.clone());

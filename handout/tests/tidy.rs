@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use cargo_metadata::{DependencyKind, MetadataCommand, Package};
+
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().to_owned()
 }
@@ -53,7 +55,7 @@ fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // A lab may consist of several packages.
     let name = |text: &String| text.split("name = \"").nth(1).unwrap().split('"').next().unwrap().to_owned();
     let labs: Vec<String> = manifests.iter().map(|(_, text)| name(text)).collect();
-    let allowed = ["framework", "serde", "im", "tracing"];
+    let allowed = ["framework", "relocation", "serde", "im", "tracing"];
     for (path, text) in manifests {
         let dependencies = text.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
         for line in dependencies.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
@@ -61,6 +63,62 @@ fn labs_depend_on_the_framework_and_on_other_labs_only() {
             let known = allowed.contains(&name) || labs.iter().any(|lab| lab == name);
             assert!(known, "{} depends on {name}", path.display());
         }
+    }
+}
+
+fn packages() -> Vec<Package> {
+    MetadataCommand::new().current_dir(root()).no_deps().exec().unwrap().packages
+}
+
+/// Whether a package depends on `relocation`, directly or not. Only `for_tests` do its development dependencies count.
+fn follows_copies(packages: &[Package], name: &str, for_tests: bool) -> bool {
+    let Some(package) = packages.iter().find(|package| package.name == name) else { return false };
+    let mut used =
+        package.dependencies.iter().filter(|used| for_tests || used.kind == DependencyKind::Normal);
+    name == "relocation" || used.any(|used| follows_copies(packages, &used.name, false))
+}
+
+/// The existing files that a source names in `#[path]` or includes with a macro.
+fn included(source: &Path, text: &str) -> Vec<PathBuf> {
+    let openings = ["#[path = \"", "include!(\"", "include_str!(\"", "include_bytes!(\""];
+    let rests = openings.iter().flat_map(|opening| text.split(opening).skip(1));
+    rests.filter_map(|rest| source.parent()?.join(rest.split('"').next()?).canonicalize().ok()).collect()
+}
+
+#[test]
+fn packages_with_sources_outside_their_folder_depend_on_relocation() {
+    let packages = packages();
+    let folder = |package: &Package| package.manifest_path.parent().unwrap().canonicalize().unwrap();
+    let mut stale = BTreeSet::new();
+    let mut check = |package: &Package, source: PathBuf, for_tests: bool| {
+        if !source.starts_with(folder(package)) && !follows_copies(&packages, &package.name, for_tests) {
+            stale.insert(format!("{}: {}", package.name, source.display()));
+        }
+    };
+    for package in &packages {
+        for target in &package.targets {
+            check(package, target.src_path.canonicalize().unwrap(), !target.is_lib() && !target.is_bin());
+        }
+    }
+    for (path, text) in all(".rs") {
+        for source in included(&path, &text) {
+            let around = packages.iter().filter(|package| path.starts_with(folder(package)));
+            // A file in no package's folder belongs to one of the targets above.
+            if let Some(package) = around.max_by_key(|package| folder(package)) {
+                let is_in_src = path.starts_with(folder(package).join("src"));
+                // Doctests are compiled anew in every run.
+                check(package, source, !is_in_src || text.contains("cfg(doctest)"));
+            }
+        }
+    }
+    assert!(stale.is_empty(), "a copy of the workspace would ignore edits of these files: {stale:#?}");
+}
+
+#[test]
+fn a_copy_compiles_the_commands_again_but_not_the_engine() {
+    let packages = packages();
+    for (name, follows) in [("shell", true), ("handout", true), ("search", false), ("testkit", false)] {
+        assert_eq!(follows_copies(&packages, name, false), follows, "{name}");
     }
 }
 

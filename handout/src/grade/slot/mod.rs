@@ -104,7 +104,7 @@ impl Slot {
         Self { processors: Vec::new(), shows_progress: true, ..self.clone() }
     }
 
-    /// Copies what was built in another slot. It fits, as both sandboxes see the same paths.
+    /// Copies what was built in another slot. Isolating sandboxes see the same paths; in others, cargo compiles the labs again.
     pub(crate) fn copy_from(&self, other: &Self) -> Result<()> {
         for name in ["work", "target"] {
             let to = self.folder.join(name);

@@ -23,7 +23,7 @@ jobs:
           --exclude search --exclude models --exclude supervisor --exclude visualizer --exclude driver --exclude lab
           --exclude shell --exclude testkit --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude format
           --exclude dataflow --exclude etcd --exclude etcd-api --exclude etcd-bench --exclude etcd-driver --exclude etcd-raft
-          --exclude etcd-store --exclude portable --exclude replayer --exclude child --exclude coverage
+          --exclude etcd-store --exclude portable --exclude relocation --exclude replayer --exclude child --exclude coverage
       - name: points
         if: always()
         run: |
