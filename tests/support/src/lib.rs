@@ -41,6 +41,7 @@
 //!
 //! - [`Part`] and [`Test`]: the list. [`SearchTest`] and [`Stage`], [`RunTest`], [`UnitTest`]: the contexts of tests.
 //! - [`Script`]: events chosen one by one, for students' own tests.
+//! - [`sequences`]: a state machine checked against a model.
 //! - [`Failed`]: the failure of a test. [`TestRecord`]: its record.
 //! - [`main`]: the command line, the environment, the files.
 
@@ -70,6 +71,7 @@ mod results;
 mod run_test;
 mod script;
 mod search_test;
+pub mod sequences;
 mod stage;
 mod supervise;
 mod text;
