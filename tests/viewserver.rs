@@ -2,14 +2,22 @@
 //!
 //! Source: DSLabs `ViewServerTest`.
 
-use std::collections::VecDeque;
+#[path = "viewserver/host.rs"]
+mod host;
+#[path = "viewserver/rules.rs"]
+mod rules;
+#[path = "viewserver/sequences.rs"]
+mod sequences;
+
 use std::process::ExitCode;
 
-use framework::testing::Effect;
-use framework::{Address, Context, Node};
-use primarybackup::{Design, Handout, InspectViewServer, MessageOf, VIEW_SERVER, View};
+use framework::Address;
+use primarybackup::{Design, Handout, InspectViewServer, MessageOf, View};
 use storekit::{C1, S1, S2, S3};
 use testkit::{Failed, Part, Test, UnitTest, check};
+
+use self::host::Host;
+use self::sequences::{t13, t14};
 
 fn main() -> ExitCode {
     testkit::main(part::<Handout>())
@@ -23,68 +31,44 @@ pub(crate) fn part<D: Design>() -> Part {
         .section("The first views")
         .test(unit(1, "startup", "Until the first ping the view has no primary; GetView does not count as a ping", t01::<D>, 2))
         .test(unit(2, "first_primary", "The first server that pings becomes and remains primary", t02::<D>, 3))
-        .test(unit(3, "first_backup", "The second server that pings becomes and remains backup", t03::<D>, 5))
+        .test(unit(3, "first_backup", "The second server that pings becomes and remains backup", t03::<D>, 4))
         .test(unit(
             4,
             "backup_pings_first",
             "A server that pings before the primary has acknowledged its view becomes backup right after that",
             t04::<D>,
-            5,
+            4,
         ))
         .section("Servers fail")
-        .test(unit(5, "backup_takes_over", "The backup takes over when the primary has not pinged between two checks", t05::<D>, 5))
-        .test(unit(6, "old_primary_returns", "A primary that was replaced becomes backup when it is back", t06::<D>, 5))
-        .test(unit(7, "idle_server_steps_in", "The view in which the backup takes over has an idle server as backup", t07::<D>, 5))
+        .test(unit(5, "backup_takes_over", "The backup takes over when the primary has not pinged between two checks", t05::<D>, 4))
+        .test(unit(6, "old_primary_returns", "A primary that was replaced becomes backup when it is back", t06::<D>, 4))
+        .test(unit(7, "idle_server_steps_in", "The view in which the backup takes over has an idle server as backup", t07::<D>, 4))
         .test(unit(
             8,
             "waits_for_the_primary",
             "No view ends before its primary has acknowledged it, even if the primary is dead",
             t08::<D>,
-            8,
+            7,
         ))
-        .test(unit(9, "dead_backup", "A dead backup is removed", t09::<D>, 5))
-        .test(unit(10, "new_backup_has_no_state", "A server that may not have the state does not take over", t10::<D>, 6))
-        .test(unit(11, "dead_idle_server", "A dead server does not become backup", t11::<D>, 6))
-        .test(unit(12, "views_differ", "A view is not followed by one with the same servers", t12::<D>, 5))
+        .test(unit(9, "dead_backup", "A dead backup is removed", t09::<D>, 4))
+        .test(unit(10, "new_backup_has_no_state", "A server that may not have the state does not take over", t10::<D>, 5))
+        .test(unit(11, "dead_idle_server", "A dead server does not become backup", t11::<D>, 5))
+        .test(unit(12, "views_differ", "A view is not followed by one with the same servers", t12::<D>, 4))
+        .section("All rules at once")
+        .test(unit(13, "short_sequences", "The rules hold in all sequences of up to seven pings and checks, with three servers", t13::<D>, 5))
+        .test(unit(14, "long_sequences", "The rules hold in long random sequences, with four servers", t14::<D>, 5))
 }
 
 /// A view server, and what has happened to it.
 struct Scenario<D: Design> {
     design: D,
-    server: D::ViewServer,
-    timers: VecDeque<<D::ViewServer as Node>::Timer>,
+    host: Host<D>,
     events: Vec<String>,
 }
 
 impl<D: Design> Scenario<D> {
     fn new() -> Self {
-        let design = D::default();
-        let server = design.view_server();
-        let mut scenario = Self { design, server, timers: VecDeque::new(), events: Vec::new() };
-        let mut ctx = Context::new(VIEW_SERVER);
-        scenario.server.init(&mut ctx);
-        scenario.keep(ctx);
-        scenario
-    }
-
-    /// Keeps the timers that a handler has set; returns its messages.
-    fn keep(
-        &mut self,
-        ctx: Context<MessageOf<D>, <D::ViewServer as Node>::Timer>,
-    ) -> Vec<(Address, MessageOf<D>)> {
-        let mut sent = Vec::new();
-        for effect in ctx.into_effects() {
-            match effect {
-                Effect::Send { to, message } => sent.push((to, message)),
-                Effect::SetTimer { timer, length } if length.is_cancel() => {
-                    let bytes = |timer: &_| framework::testing::encode(timer).ok();
-                    self.timers.retain(|pending| bytes(pending) != bytes(&timer));
-                }
-                Effect::SetTimer { timer, .. } => self.timers.push_back(timer),
-                Effect::Persist(_) => {}
-            }
-        }
-        sent
+        Self { design: D::default(), host: Host::new(), events: Vec::new() }
     }
 
     fn so_far(&self) -> String {
@@ -97,17 +81,8 @@ impl<D: Design> Scenario<D> {
 
     /// Sends a message, and returns the view in the reply.
     fn ask(&mut self, from: Address, message: MessageOf<D>, what: &str) -> Result<View, Failed> {
-        let mut ctx = Context::new(VIEW_SERVER);
-        self.server.on_message(from, message, &mut ctx);
-        let sent = self.keep(ctx);
-        let reply =
-            sent.iter().find_map(|(to, message)| self.design.view_in(message).filter(|_| *to == from));
-        reply.ok_or_else(|| {
-            Failed::because(format!(
-                "{}: {what}, and the view server does not reply with a view",
-                self.so_far()
-            ))
-        })
+        let reply = self.host.ask(from, message);
+        reply.map_err(|problem| Failed::because(format!("{}: {what}, and {problem}", self.so_far())))
     }
 
     /// A server pings; `view` is the latest view in which it is at work.
@@ -121,15 +96,9 @@ impl<D: Design> Scenario<D> {
 
     /// The time comes to check who has pinged.
     fn check_pings(&mut self) -> Result<(), Failed> {
-        let Some(timer) = self.timers.pop_front() else {
-            return Err(Failed::because(format!(
-                "{}: the view server has no timer, so it will never notice that a server is dead",
-                self.so_far()
-            )));
-        };
-        let mut ctx = Context::new(VIEW_SERVER);
-        self.server.on_timer(timer, &mut ctx);
-        self.keep(ctx);
+        self.host
+            .check_pings()
+            .map_err(|problem| Failed::because(format!("{}: {problem}", self.so_far())))?;
         self.events.push("a check".to_owned());
         Ok(())
     }
@@ -157,7 +126,7 @@ impl<D: Design> Scenario<D> {
         let get_view = self.design.get_view();
         let current = self.ask(C1, get_view, "client1 asks for the view")?;
         check!(current == expected, "{}: the reply is {current}, expected {expected}: {why}", self.so_far());
-        let told = self.server.view();
+        let told = self.host.server.view();
         check!(told == current, "{}: the reply is {current}, but `view()` returns {told}", self.so_far());
         Ok(())
     }
