@@ -2,12 +2,19 @@
 //!
 //! Source: DSLabs `ShardMasterTest`.
 
-use std::collections::{BTreeMap, BTreeSet};
+#[path = "shardmaster/rules.rs"]
+mod rules;
+#[path = "shardmaster/sequences.rs"]
+mod sequences;
+
+use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use framework::Address;
 use shardmaster::{Configuration, Master, MasterCommand, MasterResponse, SHARDS, ShardMaster};
 use testkit::{Failed, Part, Test, UnitTest, check};
+
+use self::sequences::{t09, t10};
 
 fn main() -> ExitCode {
     testkit::main(part::<ShardMaster>())
@@ -24,27 +31,42 @@ pub(crate) fn part<M: Master>() -> Part {
             "commands",
             "Each command that is accepted creates the next configuration",
             t01::<M>,
-            5,
+            4,
         ))
-        .test(unit(2, "nothing_yet", "There is no configuration before the first group joins", t02::<M>, 5))
-        .test(unit(3, "refused", "Invalid commands are refused and change nothing", t03::<M>, 5))
-        .test(unit(4, "first_group", "The first group is responsible for all shards", t04::<M>, 5))
+        .test(unit(2, "nothing_yet", "There is no configuration before the first group joins", t02::<M>, 4))
+        .test(unit(3, "refused", "Invalid commands are refused and change nothing", t03::<M>, 4))
+        .test(unit(4, "first_group", "The first group is responsible for all shards", t04::<M>, 4))
         .section("Shards move")
         .test(unit(5, "join_and_leave", "Shards are balanced, and none moves needlessly", t05::<M>, 5))
-        .test(unit(6, "history", "Earlier configurations can still be read, and never change", t06::<M>, 5))
+        .test(unit(6, "history", "Earlier configurations can still be read, and never change", t06::<M>, 4))
         .test(unit(
             7,
             "move",
             "A single shard moves when asked to, and the next group that joins restores the balance",
             t07::<M>,
-            5,
+            4,
         ))
         .test(unit(
             8,
             "deterministic",
             "Two replicas produce the same configurations from the same commands",
             t08::<M>,
+            8,
+        ))
+        .section("All rules at once")
+        .test(unit(
+            9,
+            "short_sequences",
+            "The rules hold in all sequences of up to five commands, with three groups and one or two shards",
+            t09::<M>,
+            4,
+        ))
+        .test(unit(
             10,
+            "long_sequences",
+            "The rules hold in long random sequences, with up to 12 groups and 17 shards",
+            t10::<M>,
+            4,
         ))
 }
 
@@ -136,61 +158,10 @@ impl<M: Master> Scenario<M> {
             MasterResponse::Configuration(configuration) => configuration,
             _ => Configuration::default(),
         };
-        let mut groups: BTreeSet<u16> = before.groups.keys().copied().collect();
-        match &command {
-            MasterCommand::Join { group, .. } => drop(groups.insert(*group)),
-            MasterCommand::Leave { group } => drop(groups.remove(group)),
-            _ => {}
-        }
-        let now = self.change(command)?;
-        self.check_complete(&now, &groups)?;
-        let sizes: BTreeMap<u16, usize> =
-            groups.iter().map(|group| (*group, now.shards_of(*group).count())).collect();
-        let (least, most) = (
-            sizes.values().min().copied().unwrap_or_default(),
-            sizes.values().max().copied().unwrap_or_default(),
-        );
-        check!(
-            most <= least + 1,
-            "{}: one group has {most} shards and another one {least}: {now}",
-            self.so_far()
-        );
-        let moved =
-            now.shards.iter().filter(|(shard, owner)| before.shards.get(shard) != Some(owner)).count();
-        let needed = fewest_moves(&before, &groups, usize::from(self.shard_count));
-        check!(
-            before.number == 0 || moved == needed,
-            "{}: {moved} shards have moved, and {needed} would have been enough: {before} was followed by {now}",
-            self.so_far()
-        );
+        let now = self.change(command.clone())?;
+        rules::check_transition(&before, &command, &now, self.shard_count)
+            .map_err(|failed| Failed::because(format!("{}: {}", self.so_far(), failed.message())))?;
         Ok(now)
-    }
-
-    /// Checks that exactly these groups are there with their servers, and that each shard has one of them.
-    fn check_complete(&self, now: &Configuration, groups: &BTreeSet<u16>) -> Result<(), Failed> {
-        let expected: BTreeMap<u16, Vec<Address>> =
-            groups.iter().map(|group| (*group, servers(*group))).collect();
-        check!(
-            now.groups == expected,
-            "{}: the groups are {:?}, expected {expected:?}",
-            self.so_far(),
-            now.groups
-        );
-        let shards: Vec<u16> = now.shards.keys().copied().collect();
-        check!(
-            shards == (1..=self.shard_count).collect::<Vec<_>>(),
-            "{}: the configuration has the shards {shards:?}, expected 1 to {}",
-            self.so_far(),
-            self.shard_count
-        );
-        let homeless = now.shards.iter().find(|(_, owner)| !groups.contains(owner));
-        if let Some((shard, owner)) = homeless {
-            return Err(Failed::because(format!(
-                "{}: shard {shard} belongs to group {owner}, which does not take part: {now}",
-                self.so_far()
-            )));
-        }
-        Ok(())
     }
 
     /// Executes a command that has to be refused and must not change anything.
@@ -216,16 +187,6 @@ fn said(command: &MasterCommand) -> String {
         MasterCommand::Move { shard, group } => format!("shard {shard} moved to group {group}"),
         MasterCommand::Get { number } => format!("configuration {number:?} was read"),
     }
-}
-
-/// The least number of shards that have to move so that these groups have equally many, give or take one.
-fn fewest_moves(before: &Configuration, groups: &BTreeSet<u16>, shard_count: usize) -> usize {
-    let mut sizes: Vec<usize> = groups.iter().map(|group| before.shards_of(*group).count()).collect();
-    // The largest groups keep one more, if the number of shards does not divide evenly.
-    sizes.sort_unstable_by(|a, b| b.cmp(a));
-    let (each, rest) = (shard_count / groups.len(), shard_count % groups.len());
-    let keeps = |(position, size): (usize, &usize)| (*size).min(each + usize::from(position < rest));
-    shard_count - sizes.iter().enumerate().map(keeps).sum::<usize>()
 }
 
 fn t01<M: Master>(_: &mut UnitTest) -> Result<(), Failed> {
