@@ -218,6 +218,7 @@ pub trait Lab: Send + Sync {
     /// Draws the options of one of the systems that `--strategy auto` searches, by name and without dashes: the lab's own, and common
     /// ones such as `servers` and `crashes`. `number` counts the systems, and `below(n)` returns a random number below `n`. Options
     /// that the user gave override these. By default there are none, and the user's system is the only one.
+    /// [`Draw`](crate::testing::Draw) makes the first systems cover every pair of options.
     fn vary(
         &self,
         given: &LabOptions,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use format::{Judgement, StageRecord};
 use framework::Address;
-use framework::testing::{Guidance, Predicate};
+use framework::testing::{Draw, Guidance, Predicate};
 use rustix::time::{ClockId, clock_gettime};
 use search::{Faults, Query, Random, Report, Settings, State, Strategy, Unsearched};
 
@@ -21,6 +21,11 @@ const HUNT: &str = "TESTKIT_HUNT";
 
 /// The number of systems that a test draws at most to reach the stage of a trace.
 const REPLAYED_MAX: usize = 2_000;
+
+/// The steps for a required system that the budget did not reach.
+const REQUIRED_STEPS: u64 = 4_000;
+
+type DrawSystem<'a> = &'a mut dyn FnMut(&mut SearchTest, &mut Random, usize) -> Result<Drawn, Failed>;
 
 /// One system of a [guided](SearchTest::guided) test.
 #[derive(Clone, Debug)]
@@ -87,6 +92,27 @@ impl SearchTest {
         &mut self,
         mut draw: impl FnMut(&mut Self, &mut Random, usize) -> Result<Drawn, Failed>,
     ) -> Result<Reached, Failed> {
+        self.search_systems(0, &mut draw)
+    }
+
+    /// Does the same for the systems of a [family](Draw), which `build` creates from their plans. Those that cover the family are all
+    /// searched, even if that exceeds the budget.
+    ///
+    /// # Errors
+    ///
+    /// As [`guided`](Self::guided).
+    pub fn covering<P>(
+        &mut self,
+        family: impl Fn(&mut Draw<'_>) -> P,
+        build: impl Fn(&mut Self, &P) -> Result<Drawn, Failed>,
+    ) -> Result<Reached, Failed> {
+        self.search_systems(Draw::covering(&family), &mut |test, random, number| {
+            build(test, &Draw::nth(&family, number, &mut |limit| random.below(limit)))
+        })
+    }
+
+    /// Searches drawn systems, at least the first `required`.
+    fn search_systems(&mut self, required: usize, draw: DrawSystem<'_>) -> Result<Reached, Failed> {
         let hunt = Hunt::of_environment()?;
         let common = self.common.clone();
         // The generator as each system finds it.
@@ -113,12 +139,14 @@ impl SearchTest {
         } else {
             let steps = if hunt.is_some() { u64::MAX } else { self.context.states };
             let all = Query::new(Settings::default().max_states(steps));
+            let mut searched = 0;
             // Each search is judged as a stage, so their sum decides nothing.
             let _sum = all.run_drawn(None, &mut |turn, adapt| {
                 if hunt.is_some_and(|hunt| cpu_time() >= hunt.until) {
                     return Err(Unsearched::Absent);
                 }
                 let (drawn, mut query) = prepare(self, turn.system).map_err(Unsearched::Error)?;
+                searched = searched.max(turn.system + 1);
                 adapt(&mut query);
                 query.settings.max_states = Some(turn.states.min(drawn.steps));
                 if let Some(hunt) = hunt {
@@ -135,6 +163,12 @@ impl SearchTest {
                 }));
                 Ok(report)
             })?;
+            for system in (searched..required).filter(|_| hunt.is_none()) {
+                let (drawn, mut query) = prepare(self, system)?;
+                query.strategy = Strategy::Guided;
+                query.settings.max_states = Some(REQUIRED_STEPS.min(drawn.steps));
+                self.guided_stage(system, &drawn, &query, false)?;
+            }
         }
         let reason = "not decided: no healing run had anything to do, so progress was never checked";
         reached.ok_or_else(|| Failure::new(Judgement::Inconclusive, "not-decided", reason.to_owned()).into())

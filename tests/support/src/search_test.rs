@@ -87,6 +87,12 @@ impl SearchTest {
         self
     }
 
+    /// Notes beside the test's result that it cannot decide whether a goal is always possible for this solution.
+    pub fn leave_undecided(&mut self, goal: &str) -> &mut Self {
+        self.context.note_undecided(goal);
+        self
+    }
+
     /// Makes a stage: a search with an aim. The name describes the stage in words that a student understands.
     pub fn stage(&mut self, name: &str) -> Stage<'_, Aimless> {
         Stage::new(self, name)
