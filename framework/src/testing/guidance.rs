@@ -17,13 +17,14 @@ use crate::value::Value;
 pub struct Shape {
     facts: u64,
     counters: Vec<u64>,
+    watched: u64,
+    is_dangerous: bool,
 }
 
 impl Shape {
     /// Adds a value that is compared exactly, such as a role or the length of a log.
     pub fn fact(&mut self, fact: impl Into<u64>) -> &mut Self {
-        self.facts =
-            (self.facts.rotate_left(23) ^ fact.into()).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+        self.facts = extended(self.facts, fact.into());
         self
     }
 
@@ -31,6 +32,36 @@ impl Shape {
     pub fn counter(&mut self, counter: u64) -> &mut Self {
         self.counters.push(counter);
         self
+    }
+
+    /// Makes the search look ahead whenever this value changes, such as a role or a configuration. It is no part of the abstraction.
+    ///
+    /// To look ahead, the search tries every old message on the node. Then it cuts the node off from its group, and lets timeouts and
+    /// old messages drive the others while the node's leases last.
+    pub fn watch(&mut self, value: impl Into<u64>) -> &mut Self {
+        self.watched = extended(self.watched, value.into());
+        self
+    }
+
+    /// Adds a fact, such as a lease, and makes the search [look ahead](Self::watch) for as long as it holds.
+    pub fn danger(&mut self, holds: bool) -> &mut Self {
+        self.is_dangerous |= holds;
+        self.fact(holds)
+    }
+
+    /// Returns a hash of the watched values.
+    pub fn watched(&self) -> u64 {
+        self.watched
+    }
+
+    /// Returns whether a [danger](Self::danger) holds.
+    pub fn is_dangerous(&self) -> bool {
+        self.is_dangerous
+    }
+
+    /// Returns whether two shapes have the same facts and counters.
+    pub fn resembles(&self, other: &Self) -> bool {
+        self.facts == other.facts && self.counters == other.counters
     }
 
     /// Returns a hash of the facts, which is the same on every machine.
@@ -64,6 +95,10 @@ impl Shape {
     }
 }
 
+fn extended(hash: u64, value: u64) -> u64 {
+    (hash.rotate_left(23) ^ value).wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15)
+}
+
 type Abstraction = dyn Fn(&dyn AnyNode) -> Option<Shape> + Send + Sync;
 type OfConnected<T> = dyn Fn(&View<'_>, &[Address]) -> T + Send + Sync;
 
@@ -72,6 +107,7 @@ type OfConnected<T> = dyn Fn(&View<'_>, &[Address]) -> T + Send + Sync;
 pub struct Guidance {
     abstractions: Vec<Arc<Abstraction>>,
     healing: Option<Healing>,
+    groups: Vec<Vec<Address>>,
 }
 
 impl Guidance {
@@ -91,6 +127,19 @@ impl Guidance {
     pub fn with_healing(mut self, healing: Healing) -> Self {
         self.healing = Some(healing);
         self
+    }
+
+    /// Names the groups of servers that each need a majority of their own. Partitions then divide each group, and leave servers outside
+    /// of all groups connected. By default all servers are one group.
+    #[must_use]
+    pub fn with_groups(mut self, groups: impl IntoIterator<Item = Vec<Address>>) -> Self {
+        self.groups = groups.into_iter().collect();
+        self
+    }
+
+    /// Returns the groups that [`with_groups`](Self::with_groups) has named.
+    pub fn groups(&self) -> &[Vec<Address>] {
+        &self.groups
     }
 
     /// Returns the liveness property, if there is one.
@@ -123,6 +172,7 @@ impl fmt::Debug for Guidance {
 pub struct Healing {
     name: String,
     is_enough: Arc<OfConnected<bool>>,
+    excuse: Arc<OfConnected<bool>>,
     goal: Arc<OfConnected<Outcome>>,
     patience: Duration,
     stability: Option<Stability>,
@@ -144,6 +194,7 @@ impl Healing {
             is_enough: Arc::new(|view, connected| {
                 view.addresses().all(|node| connected.contains(&node) || view.worker(node).is_some())
             }),
+            excuse: Arc::new(|_, _| false),
             goal: Arc::new(|_, _| Outcome::holds()),
             patience: Duration::from_secs(30),
             stability: None,
@@ -155,6 +206,14 @@ impl Healing {
     #[must_use]
     pub fn when(mut self, is_enough: impl Fn(&View<'_>, &[Address]) -> bool + Send + Sync + 'static) -> Self {
         self.is_enough = Arc::new(is_enough);
+        self
+    }
+
+    /// Sets the states in which a correct protocol may be stuck. Unlike [`when`](Self::when), this is asked only of a run that is
+    /// late, so it may also hold in states that every run passes through.
+    #[must_use]
+    pub fn unless(mut self, excuse: impl Fn(&View<'_>, &[Address]) -> bool + Send + Sync + 'static) -> Self {
+        self.excuse = Arc::new(excuse);
         self
     }
 
@@ -209,6 +268,11 @@ impl Healing {
     /// Returns whether progress is demanded of these nodes.
     pub fn applies(&self, view: &View<'_>, connected: &[Address]) -> bool {
         (self.is_enough)(view, connected)
+    }
+
+    /// Evaluates the excuse that [`unless`](Self::unless) has set.
+    pub fn excuses(&self, view: &View<'_>, connected: &[Address]) -> bool {
+        (self.excuse)(view, connected)
     }
 
     /// Evaluates the goal that [`until`](Self::until) has set.

@@ -74,7 +74,9 @@ impl Variation {
         let mut of_system: Vec<DrawnOption> = Vec::new();
         let mut of_search = Vec::new();
         for (name, value) in drawn {
-            if is_given(name) || of_system.iter().chain(&of_search).any(|earlier| earlier.name == name) {
+            let is_repeated = of_system.iter().chain(&of_search).any(|earlier| earlier.name == name);
+            // `crash` is drawn once for each node that it spares.
+            if is_given(name) || is_repeated && name != "crash" {
                 continue;
             }
             let option = DrawnOption { name, value };

@@ -18,6 +18,7 @@ mod histories;
 mod keep_going;
 mod limits;
 mod links;
+mod lookahead;
 mod memory;
 mod monitors;
 mod on_disk;

@@ -37,6 +37,8 @@ pub(super) enum Level {
     Small,
     /// The shapes of all nodes, and what some of them have [lost](losses).
     Loss,
+    /// The shapes of all nodes, in a state from which the guidance wants to look ahead.
+    Danger,
 }
 
 /// The measures by which simple states are preferred.
@@ -71,7 +73,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 6],
+    shelves: [BTreeMap<usize, Shelf<T>>; 7],
     cells: usize,
 }
 
@@ -115,6 +117,10 @@ impl<T> Archive<T> {
         false
     }
 
+    pub(super) fn has(&self, level: Level) -> bool {
+        !self.shelves[level as usize].is_empty()
+    }
+
     /// Drops the costlier half of the states.
     pub(super) fn evict(&mut self) {
         for Shelf { cells, places } in self.shelves.iter_mut().flat_map(BTreeMap::values_mut) {
@@ -130,7 +136,7 @@ impl<T> Archive<T> {
         let shelves = &mut self.shelves[level as usize];
         let larger = match level {
             Level::Small => 30,
-            Level::Loss => 50,
+            Level::Loss | Level::Danger => 50,
             _ => 80,
         };
         let rank = (1..)

@@ -6,7 +6,7 @@ use framework::testing::{Guidance, Healing};
 
 use super::archive::{Archive, Level};
 use super::cursor::{CONFINED_SERVERS, Cursor};
-use super::{healing, phase};
+use super::{healing, lookahead, phase};
 use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::walked::{End, Walked};
 use crate::strategy::walk::walker::{Stop, Walker};
@@ -16,6 +16,12 @@ const BARREN_MAX: u32 = 1_000;
 
 /// The share of events that goes to healing runs.
 const HEALING_PERCENT: u64 = 25;
+
+/// The share of events that goes to lookaheads.
+const LOOKAHEAD_PERCENT: u64 = 25;
+
+/// The most lookaheads after one walk.
+const LOOKAHEADS_MAX: u32 = 4;
 
 /// The share of healing runs that go on to check stability, which takes several times as many events as progress.
 const LINGER_PERCENT: usize = 30;
@@ -52,7 +58,7 @@ pub(super) fn run(walker: Walker<'_>, guidance: &Guidance, steps: u64) -> Walked
 fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
     let plan = cursor.walker.plan;
     let property = healing::property(cursor.guidance, &plan.rules);
-    let (mut barren, mut healing_calls) = (0, 0);
+    let (mut barren, mut healing_calls, mut lookahead_calls) = (0, 0, 0);
     while !cursor.is_spent() && barren < BARREN_MAX && !plan.sizes.is_empty() {
         if cursor.walker.collect_garbage() {
             cursor.archive = Archive::new();
@@ -69,9 +75,28 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
             return Err(end);
         }
         cursor.walker.check_invariants()?;
+        look_ahead(cursor, property, &mut lookahead_calls)?;
         let steps = cursor.walker.walked.states - before;
         plan.steps.fetch_add(steps, Ordering::Relaxed);
         barren = if steps == 0 { barren + 1 } else { 0 };
+    }
+    Ok(())
+}
+
+/// Looks ahead from archived dangerous states, while lookaheads are within their share of the calls.
+fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &mut u64) -> Result<(), End> {
+    for _ in 0..LOOKAHEADS_MAX {
+        let calls = cursor.walker.walked.calls;
+        if 100 * *spent > LOOKAHEAD_PERCENT * calls || !cursor.archive.has(Level::Danger) {
+            break;
+        }
+        let Some(saved) = cursor.archive.draw(Level::Danger, &mut cursor.walker.random) else { break };
+        cursor.restore(&saved);
+        if let Err(Stop::Search(end)) = lookahead::run(cursor, property) {
+            return Err(end);
+        }
+        cursor.walker.check_invariants()?;
+        *spent += cursor.walker.walked.calls - calls;
     }
     Ok(())
 }

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
+use framework::Address;
 use framework::testing::{AnyNode, Guidance, Shape};
 
 use super::archive::{self, Archive, Extent, Level, feature};
@@ -60,6 +61,8 @@ struct Shapes {
     peaks: Vec<Rc<Shape>>,
     /// For each node, whether it is a server that has left its initial shape.
     involved: Vec<bool>,
+    /// The node for which to look ahead, as of the latest change of a shape.
+    suspect: Option<usize>,
 }
 
 impl Saved {
@@ -84,6 +87,8 @@ pub(super) struct Cursor<'c, 'p> {
     initial: Vec<Rc<Shape>>,
     /// The nodes that are not clients.
     pub(super) servers: Vec<usize>,
+    /// The sets of servers that partitions divide.
+    pub(super) groups: Vec<Vec<usize>>,
     clients: Vec<bool>,
     /// Whether a node is replayed after every jump and preview, which then cost as much as dozens of steps.
     pub(super) is_replayed: bool,
@@ -101,6 +106,15 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let (in_flight, shapes, initial, previews, ranks) = Default::default();
         let clients: Vec<bool> =
             walker.plan.start.locals.iter().map(|local| local.node.as_worker().is_some()).collect();
+        let servers: Vec<usize> = (0..clients.len()).filter(|node| !clients[*node]).collect();
+        let addresses = &walker.plan.rules.addresses;
+        let members = |group: &Vec<Address>| {
+            servers.iter().copied().filter(|server| group.contains(&addresses[*server])).collect()
+        };
+        let groups = match guidance.groups() {
+            [] => vec![servers.clone()],
+            groups => groups.iter().map(members).collect(),
+        };
         Self {
             is_replayed: walker.plan.start.locals.iter().any(|local| local.node.is_replayed()),
             walker,
@@ -109,7 +123,8 @@ impl<'c, 'p> Cursor<'c, 'p> {
             in_flight,
             shapes,
             initial,
-            servers: (0..clients.len()).filter(|node| !clients[*node]).collect(),
+            servers,
+            groups,
             clients,
             reshaped: 0,
             steps,
@@ -129,6 +144,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
             nodes: self.initial.clone(),
             peaks: self.initial.clone(),
             involved: vec![false; self.initial.len()],
+            suspect: None,
         });
         self.walker.interrupt_inits(self.steps)?;
         self.in_flight.clear();
@@ -157,6 +173,14 @@ impl<'c, 'p> Cursor<'c, 'p> {
 
     pub(super) fn last(&self) -> Option<Move> {
         self.walker.world.path.last().copied()
+    }
+
+    pub(super) fn suspect(&self) -> Option<usize> {
+        self.shapes.suspect
+    }
+
+    pub(super) fn is_dangerous(&self, node: usize) -> bool {
+        self.shapes.nodes[node].is_dangerous()
     }
 
     /// Compares the number of servers that have left their initial shape with a bare majority.
@@ -190,7 +214,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
         if self.previews[place].0 != key || is_exact && self.previews[place].1 == Impact::Unknown {
             let impact = match self.walker.preview(step)? {
                 None => Impact::None,
-                Some(tried) if self.shape(&*tried.after.node)? != *self.shapes.nodes[step.node()] => {
+                Some(tried)
+                    if !self.shape(&*tried.after.node)?.resembles(&self.shapes.nodes[step.node()]) =>
+                {
                     Impact::Reshapes
                 }
                 Some(_) if !is_exact => Impact::Unknown,
@@ -303,15 +329,38 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let shape = self.shape(&*self.walker.world.local(node).node)?;
         if shape != *self.shapes.nodes[node] {
             let shapes = Rc::make_mut(&mut self.shapes);
-            shapes.involved[node] = !self.clients[node] && shape != *self.initial[node];
+            shapes.involved[node] = !self.clients[node] && !shape.resembles(&self.initial[node]);
             let before = std::mem::replace(&mut shapes.nodes[node], Rc::new(shape));
             if shapes.nodes[node].counters().len() >= shapes.peaks[node].counters().len() {
                 shapes.peaks[node] = Rc::clone(&shapes.nodes[node]);
             }
-            self.reshaped += 1;
-            self.record(step, &before)?;
+            let is_dangerous =
+                |node: &usize| shapes.nodes[*node].is_dangerous() && self.walker.world.is_up(*node);
+            let has_turned = shapes.nodes[node].watched() != before.watched();
+            shapes.suspect = (0..shapes.nodes.len()).find(is_dangerous).or(has_turned.then_some(node));
+            if !shapes.nodes[node].resembles(&before) {
+                self.reshaped += 1;
+                self.record(step, &before)?;
+            }
+            self.record_danger();
         }
         Ok(())
+    }
+
+    /// Offers the current state to the lookaheads. Depth does not count against it, since a longer past has left more old messages.
+    /// Large groups have too many such states outside the [small scope](Level::Small).
+    fn record_danger(&mut self) {
+        if self.groups.iter().any(|group| group.len() >= CONFINED_SERVERS) && self.scope().is_gt() {
+            return;
+        }
+        let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
+        let Some(suspect) = shapes.suspect.map(|node| &shapes.nodes[node]) else { return };
+        let whole = feature(shapes.nodes.iter().map(Rc::as_ref), ranks);
+        let extent = Extent { depth: 0, size: suspect.counters().len() };
+        let replaces = walker.random.percent(REPLACE_PERCENT);
+        archive.visit(Level::Danger, mix(whole, suspect.watched()), extent, replaces, || {
+            Rc::new(Saved::of(walker, in_flight, shapes))
+        });
     }
 
     fn shape(&self, node: &dyn AnyNode) -> Result<Shape, End> {

@@ -21,6 +21,15 @@ use crate::strategy::walk::walker::{Stop, Walker};
 /// the deadline by chance.
 const CONFIRMATION: u32 = 10;
 
+/// The number of tries to draw enough connected nodes.
+const DRAWS_MAX: usize = 8;
+
+/// The chance that the latest messages of a disconnected node arrive before a run.
+const LAST_WORDS_PERCENT: usize = 50;
+
+/// The fraction of its deadline after which a run may be [excused](Healing::unless).
+const LATE: u32 = 20;
+
 /// The number of events after which a run ends. It is undecided unless it has missed its deadline by then.
 const EVENTS_MAX: usize = 100_000;
 
@@ -56,13 +65,48 @@ pub(super) fn property<'g>(guidance: &'g Guidance, rules: &Rules) -> Option<&'g 
 
 /// Heals the current state in a drawn way, and checks stability too if it `lingers`. The trace of a finding ends where the healing begins.
 pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing, lingers: bool) -> Result<(), Stop> {
-    let mut connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
-    // The server that has just acted is the likeliest to disturb the others from outside.
-    if let Some(last) = cursor.last().map(Move::node).filter(|last| lingers && !cursor.is_client(*last))
-        && let Some(outsider) = cursor.servers.iter().find(|server| !connected[**server])
-    {
-        connected.swap(last, *outsider);
+    check_drawn(cursor, property, lingers, &|cursor| {
+        let mut connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
+        // The server that has just acted is the likeliest to disturb the others from outside.
+        if let Some(last) = cursor.last().map(Move::node).filter(|last| lingers && !cursor.is_client(*last))
+            && let Some(outsider) = cursor.servers.iter().find(|server| !connected[**server])
+        {
+            connected.swap(last, *outsider);
+        }
+        connected
+    })
+}
+
+/// Heals the current state for all servers but one, which has failed for good.
+pub(super) fn check_without(
+    cursor: &mut Cursor<'_, '_>,
+    property: &Healing,
+    failed: usize,
+) -> Result<(), Stop> {
+    check_drawn(cursor, property, false, &|cursor| {
+        let mut connected = partition(cursor, None, |all| vec![all]);
+        connected[failed] = false;
+        connected
+    })
+}
+
+/// Draws the connected nodes until the property applies to them, and runs them.
+fn check_drawn(
+    cursor: &mut Cursor<'_, '_>,
+    property: &Healing,
+    lingers: bool,
+    draw: &dyn Fn(&mut Cursor<'_, '_>) -> Vec<bool>,
+) -> Result<(), Stop> {
+    let mut connected = draw(cursor);
+    // The last draw is tried in any case, since the property may apply once servers have restarted.
+    for _ in 1..DRAWS_MAX {
+        let addresses = addresses(cursor.walker, &connected);
+        if cursor.walker.ask(property.name(), |view| property.applies(view, &addresses))? {
+            break;
+        }
+        connected = draw(cursor);
     }
+    deliver_last_words(cursor, &connected)?;
     let trial = Trial { connected, lingers, seed: cursor.walker.random.next() };
     let (prefix, patience) =
         (cursor.walker.world.path.len(), property.patience().saturating_mul(CONFIRMATION));
@@ -77,6 +121,28 @@ pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing, lingers: bo
         }
     }
     Ok(())
+}
+
+/// Lets the latest messages of some disconnected nodes arrive. They may start work that their sender will never finish.
+fn deliver_last_words(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Result<(), Stop> {
+    for outsider in (0..connected.len()).filter(|node| !connected[*node]) {
+        if !cursor.walker.random.percent(LAST_WORDS_PERCENT) {
+            continue;
+        }
+        for receiver in (0..connected.len()).filter(|node| connected[*node]) {
+            let latest =
+                cursor.walker.world.messages().iter().rfind(|message| message.link() == (outsider, receiver));
+            if let Some(&message) = latest.filter(|_| cursor.within_limits().is_ok()) {
+                cursor.deliver(message)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn addresses(walker: &Walker<'_>, connected: &[bool]) -> Vec<Address> {
+    let addresses = walker.plan.rules.addresses.iter().zip(connected);
+    addresses.filter(|(_, is)| **is).map(|(address, _)| *address).collect()
 }
 
 /// Replays the events before a stall with all checks, and repeats the run, judging it after every change.
@@ -105,8 +171,7 @@ pub(super) fn run(
     patience: Duration,
 ) -> Result<Option<Stall>, Stop> {
     let mut run = Run::begin(cursor, trial)?;
-    let addresses = cursor.walker.plan.rules.addresses.iter().zip(&run.fair.connected);
-    let connected: Vec<Address> = addresses.filter(|(_, is)| **is).map(|(address, _)| *address).collect();
+    let connected = addresses(cursor.walker, &run.fair.connected);
     let deadline = patience.min(property.patience());
     let period = if cursor.walker.care == Care::Fast { JUDGING_PERIOD } else { 1 };
     // The length of the path and the number of changes of shape at the last judgement.
@@ -124,6 +189,10 @@ pub(super) fn run(
         if is_over || is_due {
             judged = Some((walker.world.path.len(), cursor.reshaped));
             if !walker.ask(property.name(), |view| property.applies(view, &connected))? {
+                return Err(Stop::Walk);
+            }
+            let is_late = is_over || run.fair.now() > property.patience() / LATE;
+            if is_late && walker.ask(property.name(), |view| property.excuses(view, &connected))? {
                 return Err(Stop::Walk);
             }
             let outcome =

@@ -8,6 +8,7 @@ mod campaign;
 mod cursor;
 mod healing;
 mod lasso;
+mod lookahead;
 mod phase;
 mod sweep;
 mod time;

@@ -131,22 +131,24 @@ fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
     if servers.is_empty() { walker.random.below(walker.world.len()) } else { walker.random.pick(&servers) }
 }
 
-/// Draws the connected nodes: `focus`, further servers up to one of the numbers from `counts`, and some clients.
+/// Draws the connected nodes: `focus`, further servers of each group up to one of the numbers from `counts`, and some clients.
 pub(super) fn partition(
     cursor: &mut Cursor<'_, '_>,
     focus: Option<usize>,
-    counts: impl FnOnce(usize) -> Vec<usize>,
+    counts: impl Fn(usize) -> Vec<usize>,
 ) -> Vec<bool> {
-    let nodes = cursor.walker.world.len();
-    let (clients, mut servers): (Vec<usize>, Vec<usize>) =
-        (0..nodes).partition(|node| cursor.is_client(*node));
-    let random = &mut cursor.walker.random;
-    random.shuffle(&mut servers);
-    servers.sort_by_key(|server| Some(*server) != focus);
-    servers.truncate(random.pick(&counts(servers.len())));
-    let mut connected = vec![false; nodes];
-    servers.into_iter().for_each(|server| connected[server] = true);
-    clients.into_iter().for_each(|client| connected[client] = random.percent(60));
+    let mut connected = vec![true; cursor.walker.world.len()];
+    for mut servers in cursor.groups.iter().cloned() {
+        cursor.walker.random.shuffle(&mut servers);
+        servers.sort_by_key(|server| Some(*server) != focus);
+        let count = cursor.walker.random.pick(&counts(servers.len()));
+        servers.into_iter().skip(count).for_each(|server| connected[server] = false);
+    }
+    for (node, connected) in connected.iter_mut().enumerate() {
+        if cursor.is_client(node) {
+            *connected = cursor.walker.random.percent(60);
+        }
+    }
     connected
 }
 

@@ -107,7 +107,7 @@ pub(super) fn second_opinions(
 }
 
 /// Checks and archives an exchange, and undoes it.
-fn aside(cursor: &mut Cursor<'_, '_>, message: Move, node: usize) -> Result<(), Stop> {
+pub(super) fn aside(cursor: &mut Cursor<'_, '_>, message: Move, node: usize) -> Result<(), Stop> {
     let before = cursor.save();
     exchange(cursor, message, node)?;
     cursor.restore(&before);

@@ -3,6 +3,7 @@
 //! A wait that outlasts a lease makes it overdue. If the holder is not connected, it stays paused until a later phase.
 
 use framework::model::Input;
+use framework::testing::PendingTimer;
 
 use super::cursor::Cursor;
 use crate::model::zone::Guard;
@@ -40,4 +41,16 @@ pub(super) fn hasten(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<
     }
     let (node, timer) = random.choose(drawn.iter())?.clone();
     Some(world.table.timer(node, timer, world.rules))
+}
+
+/// Returns the timers of a node that can fire without making a lease overdue.
+pub(super) fn within_leases(cursor: &mut Cursor<'_, '_>, node: usize) -> Vec<Move> {
+    let world = &mut cursor.walker.world;
+    let spares = |timer: &&PendingTimer| {
+        let guard = || Guard::of(world.local(node), Some(Input::Timer(timer)));
+        world.allows_timer(node, timer)
+            && world.zone.as_deref().is_none_or(|zone| !zone.outlasts_a_lease(node, guard()))
+    };
+    let timers: Vec<PendingTimer> = world.fireable(node).filter(spares).cloned().collect();
+    timers.into_iter().map(|timer| world.table.timer(node, timer, world.rules)).collect()
 }
