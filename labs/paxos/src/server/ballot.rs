@@ -37,6 +37,7 @@ impl PaxosServer {
             // One that waits to join has no one to ask.
             Role::Follower { .. } | Role::Candidate { .. } if self.members.are_unknown() => {}
             Role::Follower { .. } | Role::Candidate { .. } => self.prepare(ctx),
+            Role::Leaving { .. } => self.inform_members(ctx),
         }
     }
 

@@ -3,12 +3,16 @@
 //!
 //! Source: Lamport, "Paxos Made Simple", end of section 3.
 
+use std::collections::BTreeSet;
+
 use clientserver::{AmoApplication, KvStore};
 use framework::Address;
 use serde::{Deserialize, Serialize};
 
 use crate::Context;
+use crate::message::Message;
 use crate::server::PaxosServer;
+use crate::server::log::Ballot;
 use crate::server::members::{Members, is_majority};
 use crate::server::role::Role;
 
@@ -44,7 +48,8 @@ impl PaxosServer {
     /// and a majority of the new members knows that they are the members.
     pub(crate) fn follow_members(&mut self, ctx: &mut Context) {
         let Role::Leader(leader) = &self.role else { return };
-        if leader.asks_again && leader.accepted.is_empty() {
+        // A slot that it knew to be chosen may be forgotten before a majority has accepted it again.
+        if leader.asks_again && leader.accepted.keys().all(|slot| *slot <= self.log.cleared) {
             self.prepare(ctx);
         } else if self.is_left_out(ctx.address()) {
             let change = self.members.last_change();
@@ -81,7 +86,7 @@ impl PaxosServer {
         }
     }
 
-    pub(crate) fn on_snapshot(&mut self, snapshot: Snapshot, ctx: &mut Context) {
+    pub(crate) fn on_snapshot(&mut self, from: Address, snapshot: Snapshot, ctx: &mut Context) {
         if snapshot.executed > self.log.executed {
             self.log.executed = snapshot.executed;
             self.log.clear(snapshot.executed);
@@ -91,7 +96,102 @@ impl PaxosServer {
             self.persist(ctx);
         }
         if snapshot.executed >= self.log.executed && self.is_left_out(ctx.address()) {
-            self.role = Role::Left;
+            self.note_informed(from);
         }
+    }
+
+    /// Counts a server that knows that this one is left out. If it stopped at the first, that one might fail before the new members
+    /// have the store.
+    fn note_informed(&mut self, server: Address) {
+        let mut informed = match &self.role {
+            Role::Left => return,
+            Role::Leaving { informed } => informed.clone(),
+            _ => BTreeSet::new(),
+        };
+        informed.insert(server);
+        let is_done = self.members.from(self.log.executed).all(|members| is_majority(members, &informed));
+        self.role = if is_done { Role::Left } else { Role::Leaving { informed } };
+    }
+
+    /// Gives the members the store. Those that have it answer the request with a snapshot, and its ballot is too early to disturb any.
+    pub(crate) fn inform_members(&self, ctx: &mut Context) {
+        let Role::Leaving { informed } = &self.role else { return };
+        let others = &self.others(ctx.address()) - informed;
+        let ballot = Ballot { round: 0, leader: ctx.address() };
+        ctx.broadcast(&others, &Message::Snapshot(self.snapshot()));
+        ctx.broadcast(&others, &Message::Prepare { ballot, executed: self.log.executed });
+    }
+
+    /// Tells a leader that it has promised a later ballot, whose server may have left. A member would instead try to lead.
+    pub(crate) fn report_later_ballot(&self, message: &Message, ctx: &mut Context) {
+        if let Message::Heartbeat { ballot: earlier, .. } = message
+            && let Some(ballot) = self.ballot.filter(|ballot| ballot > earlier)
+            && self.is_left_out(ctx.address())
+        {
+            ctx.send(earlier.leader, Message::Progress { ballot, executed: self.log.executed });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use framework::Node;
+    use framework::testing::Effect;
+
+    use super::*;
+    use crate::server::role::Leader;
+    use crate::timer::Timer;
+
+    fn servers<const N: usize>(numbers: [u16; N]) -> Vec<Address> {
+        numbers.map(Address::server).into()
+    }
+
+    fn sent(own: u16, handler: impl FnOnce(&mut Context)) -> Vec<(Address, Message)> {
+        let mut ctx = Context::new(Address::server(own));
+        handler(&mut ctx);
+        let sends = ctx.into_effects().into_iter().filter_map(|effect| match effect {
+            Effect::Send { to, message } => Some((to, message)),
+            _ => None,
+        });
+        sends.collect()
+    }
+
+    #[test]
+    fn a_leader_does_not_wait_for_a_slot_that_it_has_forgotten() {
+        let mut server = PaxosServer::changing(servers([1, 2]), 1);
+        (server.log.executed, server.log.cleared) = (1, 1);
+        let accepted = BTreeMap::from([(1, BTreeSet::new())]);
+        server.role = Role::Leader(Leader { accepted, asks_again: true, ..Leader::default() });
+        let sent = sent(1, |ctx| server.on_timer(Timer::Leader, ctx));
+        assert!(matches!(sent[..], [(_, Message::Prepare { .. })]), "{sent:?}");
+    }
+
+    #[test]
+    fn a_new_server_tells_a_leader_of_its_later_ballot() {
+        let [earlier, later] = [1, 2].map(|number| Ballot { round: 1, leader: Address::server(number) });
+        let mut server = PaxosServer { ballot: Some(later), ..PaxosServer::changing(Vec::new(), 1) };
+        let heartbeat = Message::Heartbeat { ballot: earlier, chosen: Vec::new(), executed_by_all: 0 };
+        let sent = sent(4, |ctx| server.on_message(earlier.leader, heartbeat, ctx));
+        assert!(matches!(&sent[..], [(to, reply)] if *to == earlier.leader && reply.ballot() == Some(later)));
+    }
+
+    #[test]
+    fn a_removed_server_stays_until_a_majority_of_the_members_has_the_store() {
+        let mut old = PaxosServer::changing(servers([1, 2, 3]), 1);
+        let mut snapshot = Snapshot { executed: 2, ..old.snapshot() };
+        snapshot.members.change(1, servers([3, 4, 5]).into_iter().collect());
+        sent(1, |ctx| old.on_snapshot(Address::server(3), snapshot, ctx));
+
+        let mut new = PaxosServer::changing(Vec::new(), 1);
+        let messages = sent(1, |ctx| old.on_timer(Timer::Leader, ctx));
+        for (to, message) in messages.into_iter().filter(|(to, _)| *to == Address::server(4)) {
+            for (_, reply) in sent(4, |ctx| new.on_message(Address::server(1), message, ctx)) {
+                sent(1, |ctx| old.on_message(to, reply, ctx));
+            }
+        }
+        assert_eq!(new.log.executed, 2);
+        assert!(sent(1, |ctx| old.on_timer(Timer::Leader, ctx)).is_empty());
     }
 }

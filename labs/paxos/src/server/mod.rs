@@ -107,6 +107,7 @@ impl Node for PaxosServer {
     }
 
     fn on_message(&mut self, from: Address, message: Message, ctx: &mut Context) {
+        self.report_later_ballot(&message, ctx);
         if let Message::Prepare { executed, .. } = message
             && self.must_teach(from, executed)
         {
@@ -128,7 +129,7 @@ impl Node for PaxosServer {
                 self.on_heartbeat(ballot, chosen, executed_by_all, ctx);
             }
             Message::Progress { executed, .. } => self.on_progress(from, executed, ctx),
-            Message::Snapshot(snapshot) => self.on_snapshot(snapshot, ctx),
+            Message::Snapshot(snapshot) => self.on_snapshot(from, snapshot, ctx),
             // Only servers send these.
             Message::Reply(_) => {}
         }

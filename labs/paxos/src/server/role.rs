@@ -27,6 +27,11 @@ pub(crate) enum Role {
     Leader(Leader),
     /// It is not a member any more, and the members do not need it. (Part 3)
     Left,
+    /// It has heard that it is not a member any more, but not yet that the members can do without it. (Part 3)
+    Leaving {
+        /// The servers that know of the change.
+        informed: BTreeSet<Address>,
+    },
 }
 
 /// The state of a leader.

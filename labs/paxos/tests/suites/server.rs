@@ -184,7 +184,8 @@ impl Server {
             self.saved.ballot = ballot;
             self.mode = Mode::Follows;
             self.silence = 0;
-        } else if ballot < self.saved.ballot && self.choices.refuses {
+        } else if ballot < self.saved.ballot && (self.choices.refuses || self.is_dispensable()) {
+            // A server that does not try to lead has no other way to tell a leader of its promise.
             out.push((from, Message::Refuse(self.saved.ballot)));
         }
         ballot == self.saved.ballot
