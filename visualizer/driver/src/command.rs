@@ -275,6 +275,7 @@ mod tests {
             vec![Bound::new("max-round", "round", "", |max| Predicate::holds("late", move |_| max == 0))]
         }
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            assert!(options.own["mood"] != "unwritten", "not yet implemented: part 9");
             Register.scenario(options)
         }
     }
@@ -390,6 +391,8 @@ mod tests {
         assert!(code == 0 && out.contains("note: skipped 64 drawn systems; the first: "), "{out}");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")], &[("clients", "1")]]));
         assert!(code == 20 && out.contains("note: skipped 4 drawn systems"), "{out}");
+        let (code, out, _) = run(Varied(&[&[("mood", "unwritten")], &[("clients", "1")]]));
+        assert!(code == 20 && out.contains("the first: not yet implemented: part 9"), "{out}");
         for lab in [Varied(&[&[("clients", "many")]]), Varied(&[&[("clinets", "2")]])] {
             let (code, _, err) = run(lab);
             assert!(code == 64 && err.starts_with("error: the drawn option `--cli"), "{err}");

@@ -3,7 +3,7 @@
 use child::Process;
 use framework::Drift;
 use framework::testing::{Lab, Links};
-use search::{DrawnOption, QueryError, Turn, Unsearched, Variation};
+use search::{DrawnOption, QueryError, Turn, Unsearched, Variation, Verdict};
 use shell::{Console, DRIFT_OPTION, ExitCode, LINKS_OPTION};
 use supervisor::Activity;
 
@@ -36,6 +36,12 @@ pub(super) fn run(lab: &dyn Lab, job: &Job<'_>, process: &Process, console: &mut
         drawn.query.seed = drawn.request.lab.seed;
         let report =
             drawn.query.run(&drawn.scenario.system).map_err(|error| Unsearched::Error(error.into()))?;
+        if let Verdict::HandlerPanicked(fault) = &report.results.verdict
+            && fault.handler == "init"
+            && let Some(skipped) = unwritten(&fault.problem)
+        {
+            return Err(skipped);
+        }
         if report.results.trace.is_some() || report.failures().next().is_some() {
             finders.push((turn, drawn));
         }
@@ -80,11 +86,17 @@ fn draw<'a>(
     let command = request.command.clone();
     Job::new(lab, request, process).map_err(|problem| match problem {
         NoScenario::Refused(reason) => Unsearched::Refused(reason),
-        NoScenario::Panicked { lab, text } => {
+        NoScenario::Panicked { lab, text } => unwritten(&text).unwrap_or_else(|| {
             let text = format!("{text}\nin the drawn system of: {command}");
             Unsearched::Error(Stop::Lab(NoScenario::Panicked { lab, text }))
-        }
+        }),
     })
+}
+
+/// Skips a drawn system whose nodes stop at a `todo!` before their first event: it belongs to a part that the user has not begun.
+fn unwritten(panic: &str) -> Option<Unsearched<Stop>> {
+    let todo = panic[panic.find("not yet implemented")?..].lines().next()?;
+    Some(Unsearched::Refused(todo.to_owned()))
 }
 
 fn apply(lab: &dyn Lab, option: &DrawnOption, request: &mut Request) -> Result<(), String> {
