@@ -9,10 +9,11 @@ use std::time::Duration;
 use clientserver::{
     Appends, KvCommand, KvParser, KvResponse, KvStore, KvWorkload, SimpleClient, SimpleServer,
     append_append_get, append_different_key_workload, append_same_key_workload, appends_linearizable,
-    different_keys_infinite_workload, put_append_get_workload, simple_workload,
+    different_keys_infinite_workload, put_append_get_workload, simple_workload, small_clients,
+    store_linearizable,
 };
 use framework::testing::predicate::{clients_done, none_decided, results_ok};
-use framework::testing::{CommandParser, Outcome, Predicate, System, Workload};
+use framework::testing::{CommandParser, Draw, Outcome, Predicate, System, Workload};
 use framework::{Address, Application};
 use runner::{Check, Network, Run};
 use testkit::{Failed, Part, Reached, RunTest, SearchTest, Test, UnitTest, check};
@@ -391,7 +392,21 @@ fn t17(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.stage("the first 200,000 states").max_depth(100).bounded(200_000).from(&start)?;
     search.stage("random paths of 300 events").random(30).max_depth(300).from(&start)?;
     search.stage("random paths from three responses").random(30).max_depth(300).from(&reached)?;
+    mixed_commands(search)?;
     Ok(reached)
+}
+
+/// Searches small systems in which every kind of command follows and races with every other.
+fn mixed_commands(search: &mut SearchTest) -> Result<(), Failed> {
+    search.monitor(store_linearizable());
+    for number in 0..Draw::covering(&small_clients) {
+        let clients = Draw::nth(&small_clients, number, &mut |_| 0);
+        let name = Vec::from_iter(clients.iter().map(|commands| commands.join(","))).join(" beside ");
+        let workloads = clients.into_iter().map(|commands| Workload::parse(KvParser, commands));
+        let start = search.start(&system(workloads.collect::<Result<Vec<_>, _>>()?)?)?;
+        search.stage(&name).prune(clients_done()).bounded(10_000).from(&start)?;
+    }
+    Ok(())
 }
 
 fn t18(test: &mut RunTest) -> Result<(), Failed> {

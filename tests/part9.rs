@@ -5,6 +5,7 @@
 
 use std::process::ExitCode;
 
+use raft::drawn::Threat;
 use raft::{CLOCK_DRIFT, Leased, Options, Reconfigurable};
 use raftkit::{Setup, WITHOUT_SCENARIO};
 use testkit::{Failed, Part, Test};
@@ -14,7 +15,7 @@ mod runs;
 #[path = "part9/searches.rs"]
 mod searches;
 
-use searches::{Faults, guided};
+use searches::guided;
 
 fn main() -> ExitCode {
     testkit::main(part::<Leased>())
@@ -93,14 +94,14 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 6,
                 "guided_clocks",
                 "Leases are safe in random systems with clock drift, pauses and delays",
-                |search| guided::<D>(search, Faults::Clocks),
+                |search| guided::<D>(search, Threat::Clocks),
             )
             .points(7)
             .states(150_000),
         )
         .test(
             Test::search(7, "guided_restarts", "Leases are safe while servers crash and restart", |search| {
-                guided::<D>(search, Faults::Restarts)
+                guided::<D>(search, Threat::Restarts)
             })
             .points(5)
             .states(150_000),
@@ -110,14 +111,14 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 8,
                 "guided_transfers",
                 "Leases are safe while transfers succeed, fail or are delayed",
-                |search| guided::<D>(search, Faults::Transfers),
+                |search| guided::<D>(search, Threat::Transfers),
             )
             .points(4)
             .states(150_000),
         )
         .test(
             Test::search(9, "guided_changes", "Leases are safe while the members change", |search| {
-                guided::<D>(search, Faults::Changes)
+                guided::<D>(search, Threat::Changes)
             })
             .points(4)
             .states(250_000),

@@ -31,7 +31,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     crashes::<D>(searches::<D>(unreliable_runs::<D>(runs::<D>(part))))
         .section(WITHOUT_SCENARIO)
         .test(
-            Test::search(31, "guided", GUIDED_CLAIM, guided::replication::<D, 0>).points(20).states(400_000),
+            Test::search(31, "guided", GUIDED_CLAIM, guided::replication::<D, 0>).points(20).states(900_000),
         )
         .test(
             Test::search(

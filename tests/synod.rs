@@ -8,13 +8,13 @@ use std::time::Duration;
 use framework::Address;
 use framework::testing::{Predicate, System};
 use paxos::synod::{
-    Decides as _, Design, Handout, acceptor, decided, has_accepted, has_decided, invariants, proposer, rules,
-    someone_decided, system,
+    Decides as _, Design, Handout, acceptor, decided, guidance, has_accepted, has_decided, invariants,
+    proposer, rules, someone_decided, system,
 };
 use runner::{Network, Run};
 use search::State;
-use storekit::{LONG, only};
-use testkit::{Failed, Part, Reached, RunTest, SearchTest, Starts, Test, check};
+use storekit::{LONG, WITHOUT_SCENARIO, counted, only};
+use testkit::{Drawn, Failed, Part, Reached, RunTest, SearchTest, Starts, Test, check};
 
 fn main() -> ExitCode {
     testkit::main(part::<Handout>())
@@ -24,7 +24,10 @@ fn main() -> ExitCode {
 pub(crate) fn part<D: Design + Default>() -> Part {
     let part = Part::new("synod", "paxos", "Lab 3, part 1: agreement on one value")
         .hint("labs/paxos/docs/synod.md, and section 2.2 of Lamport, \"Paxos Made Simple\"");
+    let claim = "Random systems are safe under random faults, and proposers decide after healing";
     searches::<D>(runs::<D>(part))
+        .section(WITHOUT_SCENARIO)
+        .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(120_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -71,7 +74,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Two proposers never decide different values in a bounded search",
                 all_near_the_start::<D>,
             )
-            .points(10)
+            .points(9)
             .credit("a proposer decides", 2),
         )
         .test(
@@ -81,7 +84,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "A proposer that comes later decides what an earlier one has decided",
                 later_proposer::<D>,
             )
-            .points(9)
+            .points(8)
             .credit("proposer1 decides with acceptors 1 and 2", 2),
         )
         .test(
@@ -91,7 +94,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "A proposer that finds two values proposes the one with the higher number",
                 two_values::<D>,
             )
-            .points(9)
+            .points(8)
             .credit("proposer2 decides with acceptors 2 and 3", 2),
         )
         .test(
@@ -101,7 +104,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 "Proposals that arrive late change nothing that is decided",
                 late_proposals::<D>,
             )
-            .points(9)
+            .points(8)
             .credit("proposer2 decides with acceptors 2 and 3", 2),
         )
         .test(
@@ -315,4 +318,14 @@ fn half<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed>
     let stage = search.stage("two acceptors of four").delivery(only(&two, &P[..2]));
     stage.invariant(none).bounded(200_000).from(&start)?;
     Ok(done)
+}
+
+fn guided<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
+    search.covering(paxos::drawn::synod, |search, &(proposers, acceptors)| {
+        let system = build::<D>(proposers.into(), acceptors)?;
+        invariants::<D>(&VALUES).into_iter().fold(&mut *search, SearchTest::invariant);
+        let start = search.rules(rules::<D>()).start(&system)?;
+        let description = format!("{}, {}", counted(proposers, "proposer"), counted(acceptors, "acceptor"));
+        Ok(Drawn::of(description, start, guidance::<D>(&system)))
+    })
 }

@@ -16,6 +16,9 @@ use crate::workload::{KvParser, KvWorkload};
 /// clients.
 pub const DEFAULT_WORKLOAD: &str = "PUT:foo-%a:bar,APPEND:foo-%a:baz,GET:foo-%a";
 
+/// The word in `--workload` after which the commands of the next client begin.
+pub(crate) const NEXT_CLIENT: &str = "|";
+
 /// The clients of a system that the `lab` command builds. Later labs, which replicate the store, use it too.
 ///
 /// The properties to check depend on the commands. If no two clients use the same key, every client has to
@@ -38,13 +41,13 @@ impl LabClients {
     ///
     /// The options ask for zero clients or commands, or a command does not parse; the message says which values are valid.
     pub fn of(options: &LabOptions) -> Result<Self, String> {
-        let client_count = options.clients.unwrap_or(1);
-        if client_count == 0 {
+        if options.clients == Some(0) {
             return Err("without clients nothing happens; give `--clients 1` or more".to_owned());
         }
-        let workload = workload(options)?;
-        let clients: Vec<ClientCommands> =
-            (1..=client_count).map(|number| ClientCommands::of(&workload, Address::client(number))).collect();
+        let mut clients = Vec::new();
+        for (address, texts) in commands_by_client(options, DEFAULT_WORKLOAD)? {
+            clients.push(ClientCommands::of(&workload(texts, options.seed)?, address));
+        }
         let workloads = |with: &dyn Fn(&ClientCommands) -> KvWorkload| -> Vec<(Address, KvWorkload)> {
             clients.iter().map(|client| (client.address, with(client))).collect()
         };
@@ -52,36 +55,60 @@ impl LabClients {
             let workloads = workloads(&ClientCommands::expecting);
             return Ok(Self { workloads, invariants: vec![results_ok()], monitors: Vec::new() });
         }
-        let workloads = workloads(&|_| workload.clone());
+        let workloads = workloads(&|client| client.workload.clone());
         let monitor = if append_to_one_key(&clients) { appends_linearizable() } else { store_linearizable() };
         Ok(Self { workloads, invariants: Vec::new(), monitors: vec![monitor] })
     }
 }
 
-/// The commands of every client, with any results.
-fn workload(options: &LabOptions) -> Result<KvWorkload, String> {
-    let texts = match options.commands() {
-        Some(texts) if texts.is_empty() => {
-            return Err("`--workload` has no commands in it; give some, such as `--workload PUT:k:v,GET:k`"
-                .to_owned());
-        }
-        Some(texts) => texts,
-        None => DEFAULT_WORKLOAD.split(',').map(str::to_owned).collect(),
-    };
+/// Returns each client with its commands from `--workload`. If `|` separates several lists, the clients take them in turn, and by
+/// default there is one client for each.
+///
+/// # Errors
+///
+/// When no client would get one of the lists.
+pub fn commands_by_client(
+    options: &LabOptions,
+    default: &str,
+) -> Result<Vec<(Address, Vec<String>)>, String> {
+    let commands = options.commands().unwrap_or_else(|| default.split(',').map(str::to_owned).collect());
+    let lists = command_lists(&commands);
+    let count = options.clients.map_or(lists.len(), usize::from);
+    if lists.len() > count.max(1) {
+        return Err(format!(
+            "`{NEXT_CLIENT}` divides the commands among {} clients, but the system has {count}",
+            lists.len()
+        ));
+    }
+    Ok((1..=u16::MAX).map(Address::client).zip(lists.into_iter().cycle()).take(count).collect())
+}
+
+pub(crate) fn command_lists(commands: &[String]) -> Vec<Vec<String>> {
+    commands.split(|command| command == NEXT_CLIENT).map(<[String]>::to_vec).collect()
+}
+
+/// The commands of a client, with any results.
+fn workload(texts: Vec<String>, seed: u64) -> Result<KvWorkload, String> {
+    if texts.is_empty() {
+        return Err(
+            "`--workload` has no commands in it; give some, such as `--workload PUT:k:v,GET:k`".to_owned()
+        );
+    }
     let workload = Workload::parse(KvParser, texts).map_err(|error| error.to_string())?;
-    Ok(workload.seeded(options.seed))
+    Ok(workload.seeded(seed))
 }
 
 /// The commands of one client, with its templates filled in.
 struct ClientCommands {
     address: Address,
+    workload: KvWorkload,
     commands: Vec<KvCommand>,
 }
 
 impl ClientCommands {
     fn of(workload: &KvWorkload, address: Address) -> Self {
         let commands = (0..).map_while(|i| workload.command(address, i)).map(|(command, _)| command);
-        Self { address, commands: commands.collect() }
+        Self { address, workload: workload.clone(), commands: commands.collect() }
     }
 
     /// The commands with the results of a store that no other client uses.
@@ -113,9 +140,24 @@ mod tests {
     use super::*;
 
     #[test]
+    fn clients_take_the_lists_of_a_workload_in_turn() {
+        let commands = |clients| {
+            let workload = Some("PUT:k:a|b,GET:k, | ,GET:l".to_owned());
+            let clients = commands_by_client(&LabOptions { clients, workload, ..LabOptions::default() }, "")?;
+            Ok::<_, String>(Vec::from_iter(clients.iter().map(|(_, commands)| commands.join(" "))))
+        };
+        assert_eq!(commands(None).unwrap(), ["PUT:k:a|b GET:k", "GET:l"]);
+        assert_eq!(commands(Some(3)).unwrap(), ["PUT:k:a|b GET:k", "GET:l", "PUT:k:a|b GET:k"]);
+        assert_eq!(
+            commands(Some(1)).unwrap_err(),
+            "`|` divides the commands among 2 clients, but the system has 1"
+        );
+    }
+
+    #[test]
     fn expects_the_results_of_a_separate_store() {
-        let workload = workload(&LabOptions::default()).unwrap();
-        let client = ClientCommands::of(&workload, Address::client(2)).expecting();
+        let clients = LabClients::of(&LabOptions { clients: Some(2), ..LabOptions::default() }).unwrap();
+        let (_, client) = &clients.workloads[1];
         let steps: Vec<String> = (0..)
             .map_while(|i| client.command(Address::client(2), i))
             .map(|step| format!("{step:?}"))

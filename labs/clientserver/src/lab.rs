@@ -2,10 +2,11 @@
 
 use framework::Address;
 use framework::testing::predicate::clients_done;
-use framework::testing::{Exchange, Guidance, Healing, Lab, LabOptions, Outcome, Scenario, System};
+use framework::testing::{Draw, Exchange, Guidance, Healing, Lab, LabOptions, Outcome, Scenario, System};
 
 use crate::client::SimpleClient;
 use crate::clients::{DEFAULT_WORKLOAD, LabClients};
+use crate::drawn::{client_options, small_clients};
 use crate::kvstore::KvStore;
 use crate::message::Message;
 use crate::responses::{Said, responses_linearizable};
@@ -45,6 +46,19 @@ impl Lab for ClientServer {
 
     fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
         Guidance::default().with_healing(Healing::new("a connected server answers clients"))
+    }
+
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        // A search that has exhausted these systems passes.
+        if number >= Draw::covering(&small_clients) || given.workload.is_some() {
+            return Vec::new();
+        }
+        client_options(given, &Draw::nth(&small_clients, number, below))
     }
 
     fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {

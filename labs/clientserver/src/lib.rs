@@ -6,6 +6,7 @@
 mod amo;
 mod client;
 mod clients;
+mod drawn;
 mod kvstore;
 mod lab;
 mod message;
@@ -17,7 +18,8 @@ mod workload;
 
 pub use amo::{AmoApplication, AmoCommand, AmoResponse};
 pub use client::SimpleClient;
-pub use clients::{DEFAULT_WORKLOAD, LabClients};
+pub use clients::{DEFAULT_WORKLOAD, LabClients, commands_by_client};
+pub use drawn::{client_options, drawn_clients, small_clients};
 pub use kvstore::{KvCommand, KvResponse, KvStore};
 pub use lab::ClientServer;
 pub use message::Message;

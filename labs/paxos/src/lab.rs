@@ -94,8 +94,17 @@ impl Lab for Paxos {
     fn guidance(&self, options: &LabOptions, system: &System) -> Guidance {
         match options.own::<u16>("proposers") {
             Ok(0) => Group::<PaxosServer>::of(system).guidance(),
-            _ => Guidance::default(),
+            _ => synod::guidance::<synod::Handout>(system),
         }
+    }
+
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        crate::drawn::options(given, number, below)
     }
 
     fn rules(&self, options: &LabOptions, system: &System) -> Vec<Rule> {

@@ -4,6 +4,7 @@
 
 mod client;
 mod design;
+pub mod drawn;
 mod inspect;
 mod lab;
 mod members;

@@ -13,6 +13,11 @@ pub const MEMBERS: &str = "members";
 pub fn members(store: &KvStore) -> Option<BTreeSet<Address>> {
     let get = KvCommand::Get { key: MEMBERS.to_owned() };
     let KvResponse::GetResult { value } = store.clone().execute(&get) else { return None };
+    parse(&value)
+}
+
+/// Returns the members that a value names.
+pub(crate) fn parse(value: &str) -> Option<BTreeSet<Address>> {
     let server = |number: &str| number.parse().ok().filter(|number| *number > 0).map(Address::server);
     value.split('+').map(server).collect()
 }

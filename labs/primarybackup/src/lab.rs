@@ -4,10 +4,11 @@ use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
-    AnyNode, Bound, Exchange, Guidance, Lab, LabOptions, Outcome, Scenario, Summary, System,
+    AnyNode, Bound, Draw, Exchange, Guidance, Lab, LabOptions, Outcome, Scenario, Summary, System,
 };
 
 use crate::design::{Handout, system};
+use crate::drawn::Plan;
 use crate::inspect::{InspectServer, InspectViewServer};
 use crate::message::Message;
 use crate::predicates::{finished_appends_are_kept, view_above, views_follow_each_other};
@@ -69,6 +70,15 @@ impl Lab for PrimaryBackup {
 
     fn guidance(&self, _: &LabOptions, _: &System) -> Guidance {
         crate::predicates::guidance::<ViewServer, StoreServer>()
+    }
+
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        Draw::nth(&|draw| Plan::draw(draw, [0, 6][number % 2]), number / 2, below).options(given)
     }
 
     fn rules(&self, _: &LabOptions, _: &System) -> Vec<Rule> {

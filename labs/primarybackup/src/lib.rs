@@ -5,6 +5,7 @@
 
 mod client;
 mod design;
+pub mod drawn;
 mod inspect;
 mod lab;
 mod message;

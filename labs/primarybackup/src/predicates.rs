@@ -160,5 +160,6 @@ pub fn guidance<V: Node + InspectViewServer, S: Node + InspectServer>() -> Guida
         .abstracting(|server: &S, shape| {
             let stored = encode(server.store()).map_or(0, |bytes| bytes.len());
             shape.counter(server.view().number).fact(server.view().backup.is_some()).fact(stored as u64);
+            shape.watch(server.view().number).watch(stored as u64);
         })
 }

@@ -1,83 +1,215 @@
-//! Random systems of this lab, for `--strategy auto` and the guided tests.
+//! The systems of this lab for `--strategy auto` and the guided tests.
 
-use framework::testing::LabOptions;
+use clientserver::{client_options, drawn_clients};
+use framework::testing::{Draw, LabOptions};
 
-/// The systems in turn: the part whose feature each exercises, its initial members and its spare servers. The first ones get the longest
-/// searches, so they differ most.
-const SYSTEMS: [(u8, u16, u16); 19] = [
-    (4, 3, 0),
-    (8, 3, 1),
-    (5, 3, 0),
-    (7, 3, 0),
-    (8, 1, 2),
-    (6, 3, 0),
-    (3, 5, 0),
-    (8, 3, 0),
-    (4, 1, 0),
-    (8, 2, 2),
-    (7, 3, 0),
-    (8, 3, 2),
-    (3, 3, 0),
-    (7, 2, 0),
-    (8, 1, 1),
-    (5, 4, 0),
-    (2, 5, 0),
-    (8, 2, 1),
-    (7, 5, 0),
-];
+use crate::options::Options;
 
 /// Returns a random number below its argument.
 type Below<'a> = &'a mut dyn FnMut(usize) -> usize;
 
-/// Draws the options of a system. The feature of its part is always on, and those of earlier parts half of the time.
-pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Vec<(&'static str, String)> {
-    let (part, mut members, spare) = SYSTEMS[number % SYSTEMS.len()];
-    if number >= SYSTEMS.len() && part < 8 && below(2) == 0 {
-        members = [1, 2, 3, 3, 4, 5][below(6)];
+/// The systems of one guided test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Family {
+    /// One of parts 2 to 8. Its feature is always on, and those of earlier parts are covered. A solution that skipped one ignores it.
+    Part(u8),
+    /// Part 8 without parts 5 to 7.
+    Changes,
+    /// Part 9.
+    Leases(Threat),
+}
+
+/// What threatens a lease besides drift, pauses and an unreliable network.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Threat {
+    /// Nothing else.
+    Clocks,
+    /// Servers crash and restart.
+    Restarts,
+    /// The leader hands over.
+    Transfers,
+    /// The members change.
+    Changes,
+}
+
+/// The families that take turns in `--strategy auto`. The first ones get the longest searches, so they differ most.
+const FAMILIES: [Family; 12] = [
+    Family::Part(4),
+    Family::Part(8),
+    Family::Leases(Threat::Restarts),
+    Family::Part(5),
+    Family::Part(7),
+    Family::Changes,
+    Family::Part(6),
+    Family::Leases(Threat::Transfers),
+    Family::Leases(Threat::Changes),
+    Family::Part(3),
+    Family::Part(8),
+    Family::Part(7),
+];
+
+/// The work of an administrator.
+#[derive(Clone, Copy)]
+enum Admin {
+    Transfers,
+    Changes,
+    Both,
+}
+
+/// The parameters of one system.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Plan {
+    /// The number of initial members.
+    pub members: u16,
+    /// The number of all servers, with those that wait to be added.
+    pub servers: u16,
+    /// The features of the servers.
+    pub features: Options,
+    /// Whether the servers are those of part 9.
+    pub lease: bool,
+    /// The commands of each client.
+    pub clients: Vec<Vec<String>>,
+    /// The commands of each administrator.
+    pub admins: Vec<Vec<String>>,
+    /// The number of crashes in a walk.
+    pub crashes: u16,
+}
+
+impl Family {
+    /// Draws a system. It has the sizes that the user has given.
+    pub fn draw(self, draw: &mut Draw<'_>, given: &LabOptions) -> Plan {
+        let (members, spare) = self.size(draw);
+        let members = given.servers.unwrap_or(members);
+        let servers =
+            members.saturating_add(given.own("spare").ok().filter(|spare| *spare > 0).unwrap_or(spare));
+        let features = self.features(draw);
+        let admins = self.admins(draw).iter().map(|admin| admin.commands(draw, members, servers)).collect();
+        let clients = draw.cover(match self {
+            Self::Part(2) => &[0],
+            Self::Part(3..=7) => &[2, 1],
+            Self::Part(_) | Self::Changes => &[1, 0, 2],
+            // The invariant of leases needs no client to read, and walks without clients hold more elections.
+            Self::Leases(_) => &[0, 2],
+        });
+        let clients = match self {
+            Self::Leases(_) => drawn_clients(draw, clients, 2, 95),
+            _ if features.read_index => drawn_clients(draw, clients.max(1), 4, 95),
+            _ => drawn_clients(draw, clients, 3, 40),
+        };
+        let crashes = match self {
+            Self::Part(..=3) | Self::Leases(Threat::Clocks) => 0,
+            Self::Part(4) | Self::Leases(Threat::Restarts) => 6,
+            Self::Leases(_) | Self::Part(6 | 7) => draw.cover(&[0, 6]),
+            _ => draw.cover(&[6, 0]),
+        };
+        // With few crashes, a single server can be exhausted.
+        let crashes = if servers == 1 { crashes.min(2) } else { crashes };
+        Plan { members, servers, features, lease: matches!(self, Self::Leases(_)), clients, admins, crashes }
     }
-    let mut has = |feature: u8| part == feature || part > feature && below(2) == 0;
-    let (crashes, snapshots, read_index, stable) = (has(4), has(5), has(6), has(7));
-    let members = given.servers.unwrap_or(members);
-    let servers = members.saturating_add(given.own("spare").ok().filter(|spare| *spare > 0).unwrap_or(spare));
-    let admins: Vec<Vec<String>> = match part {
-        7 => vec![(0..below(3)).map(|_| format!("TRANSFER:{}", 1 + below(members.into()))).collect()],
-        // A second administrator does not wait for the first one's change.
-        8 if servers > 1 => (0..[1, 1, 2][below(3)])
-            .map(|admin| drawn_changes(below, members, servers, stable && admin == 0))
-            .collect(),
-        _ => Vec::new(),
-    };
-    let admin = Vec::from_iter(admins.iter().map(|commands| commands.join(";"))).join("|");
-    let clients = match part {
-        2 => 0,
-        8 if !read_index => below(2),
-        // With one client and two crashes, a single server can be exhausted.
-        _ if servers == 1 => 1,
-        _ => 2,
-    };
-    let workload = if read_index {
-        "APPEND:k:%a.%i,GET:k,APPEND:k:%a.%i,GET:k"
-    } else {
-        "APPEND:k:%a.%i,APPEND:k:%a.%i,GET:k"
-    };
-    let (pre_vote, check_quorum) = [(stable, stable), (stable, false), (false, stable)][below(3)];
-    let optional = [
-        (clients > 0, "workload", workload.to_owned()),
-        (servers > members, "spare", (servers - members).to_string()),
-        (!admin.is_empty(), "admin", admin),
-        (crashes, "crashes", if servers == 1 { "2" } else { "6" }.to_owned()),
-        (snapshots, "snapshot-every", [1, 2, 2, 3][below(4)].to_string()),
-        (stable || part > 3 && below(4) == 0, "noop", "true".to_owned()),
-        (read_index, "read-index", "true".to_owned()),
-        (pre_vote, "pre-vote", "true".to_owned()),
-        (check_quorum, "check-quorum", "true".to_owned()),
-    ];
-    let always =
-        [("servers", members.to_string()), ("clients", clients.to_string()), ("steps", "true".to_owned())];
-    always
-        .into_iter()
-        .chain(optional.into_iter().filter(|(is_on, ..)| *is_on).map(|(_, name, value)| (name, value)))
-        .collect()
+
+    /// Returns the numbers of members and of spare servers.
+    fn size(self, draw: &mut Draw<'_>) -> (u16, u16) {
+        match self {
+            Self::Part(2) => (draw.size(&[3], &[5, 2, 4]), 0),
+            Self::Part(..=7) => (draw.size(&[3], &[5, 1, 2, 4]), 0),
+            Self::Part(_) | Self::Changes => {
+                draw.size(&[(3, 1), (1, 2), (3, 0)], &[(2, 1), (3, 2), (1, 1), (2, 2), (5, 0)])
+            }
+            Self::Leases(Threat::Changes) => draw.size(&[(3, 0), (2, 1), (3, 1)], &[(1, 2), (2, 0), (3, 2)]),
+            // With fewer than three servers, no leader can be elected without the old one.
+            Self::Leases(_) => (draw.size(&[3], &[5, 4]), 0),
+        }
+    }
+
+    fn features(self, draw: &mut Draw<'_>) -> Options {
+        match self {
+            Self::Changes => Options { noop: true, ..Options::default() },
+            Self::Leases(threat) => Options {
+                noop: true,
+                read_index: true,
+                pre_vote: draw.flag(),
+                // Without check-quorum, a removed server may depose every leader that waits before it commits.
+                check_quorum: threat == Threat::Changes || draw.flag(),
+                ..Options::default()
+            },
+            Self::Part(part) => {
+                let snapshot_every = match part {
+                    ..=4 => None,
+                    5 => Some(draw.cover(&[2, 1, 3])),
+                    6 => draw.flag().then(|| draw.pick(&[1, 2, 3])),
+                    _ => draw.cover(&[true, false]).then(|| draw.pick(&[1, 2, 2])),
+                };
+                let read_index = part == 6 || part > 6 && draw.flag();
+                Options {
+                    snapshot_every,
+                    noop: part >= 6 || part >= 4 && draw.flag(),
+                    read_index,
+                    pre_vote: part >= 7 && draw.cover(&[true, false]),
+                    check_quorum: part >= 7 && draw.cover(&[true, false]),
+                    ..Options::default()
+                }
+            }
+        }
+    }
+
+    /// A second administrator does not wait for the first one's command, and many of its own are refused.
+    fn admins(self, draw: &mut Draw<'_>) -> &'static [Admin] {
+        use Admin::{Both, Changes, Transfers};
+        draw.cover::<&[Admin]>(match self {
+            Self::Part(..=6) | Self::Leases(Threat::Clocks | Threat::Restarts) => &[&[]],
+            Self::Part(7) => &[&[Transfers], &[], &[Transfers, Transfers]],
+            Self::Leases(Threat::Transfers) => &[&[Transfers], &[Transfers, Transfers]],
+            Self::Changes => &[&[Changes], &[Changes, Changes]],
+            Self::Part(_) | Self::Leases(Threat::Changes) => {
+                &[&[Both], &[Changes, Changes], &[Changes, Transfers]]
+            }
+        })
+    }
+}
+
+impl Admin {
+    fn commands(self, draw: &mut Draw<'_>, members: u16, servers: u16) -> Vec<String> {
+        if matches!(self, Self::Transfers) || servers < 2 {
+            return (0..2).map(|_| format!("TRANSFER:{}", 1 + draw.below(servers.into()))).collect();
+        }
+        drawn_changes(&mut |limit| draw.below(limit), members, servers, matches!(self, Self::Both))
+    }
+}
+
+impl Plan {
+    /// Returns the options of `cargo lab search` for this system.
+    pub fn options(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
+        let Options { snapshot_every, noop, read_index, pre_vote, check_quorum, .. } = self.features;
+        let admins: Vec<String> = self.admins.iter().map(|commands| commands.join(";")).collect();
+        let optional = [
+            ("spare", (self.servers - self.members).to_string()),
+            ("snapshot-every", snapshot_every.unwrap_or(0).to_string()),
+            ("noop", noop.to_string()),
+            ("read-index", read_index.to_string()),
+            ("pre-vote", pre_vote.to_string()),
+            ("check-quorum", check_quorum.to_string()),
+            ("lease", self.lease.to_string()),
+            ("admin", admins.join("|")),
+            ("crashes", self.crashes.to_string()),
+        ];
+        let mut options = vec![("servers", self.members.to_string()), ("steps", "true".to_owned())];
+        options.extend(client_options(given, &self.clients));
+        options
+            .extend(optional.into_iter().filter(|(_, value)| !["", "0", "false"].contains(&value.as_str())));
+        options
+    }
+}
+
+/// Returns the options of a system for `--strategy auto`.
+pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Vec<(&'static str, String)> {
+    let leases = [Threat::Restarts, Threat::Transfers, Threat::Changes, Threat::Clocks].map(Family::Leases);
+    let families: &[Family] = if given.own("lease") == Ok(true) { &leases } else { &FAMILIES };
+    let family = families[number % families.len()];
+    let earlier = families.iter().cycle().take(number).filter(|other| **other == family).count();
+    Draw::nth(&|draw| family.draw(draw, given), earlier, below).options(given)
 }
 
 /// Draws commands that add, remove, demote and replace servers. A few have to be refused. `servers` is at least 2.

@@ -16,9 +16,9 @@ use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{
-    Group, changes_happen_once, durable_state_is_current, durable_state_survives, handover_stops_commands,
-    lease_guidance, lease_reads_are_current, lease_rules, matching_entries_stay, new_voters_have_caught_up,
-    pre_votes_keep_the_term, snapshot_is_persisted, some_leader, term_above,
+    Group, answers_keep_the_leader, changes_happen_once, durable_state_is_current, durable_state_survives,
+    handover_stops_commands, lease_guidance, lease_reads_are_current, lease_rules, matching_entries_stay,
+    new_voters_have_caught_up, pre_votes_keep_the_term, snapshot_is_persisted, some_leader, term_above,
 };
 use crate::server::RaftServer;
 
@@ -249,6 +249,15 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
     }
     if steps && changes && members_stay(&admin) && !asked.pipelining {
         step_invariants.push(handover_stops_commands::<D::Server>());
+    }
+    if steps
+        && asked.check_quorum
+        && members_stay(&admin)
+        && spare == 0
+        && !asked.pipelining
+        && !has_leases(options)?
+    {
+        invariants.push(answers_keep_the_leader(&group));
     }
     match (options.own::<bool>("durable")?, asked.pipelining) {
         (true, false) => {

@@ -7,7 +7,7 @@ mod admin;
 mod client;
 mod configuration;
 mod design;
-mod drawn;
+pub mod drawn;
 mod inspect;
 mod lab;
 mod lease_server;

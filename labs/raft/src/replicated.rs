@@ -71,3 +71,11 @@ pub fn last_executed(replica: &Replica) -> u64 {
 pub fn store(replica: &Replica) -> &clientserver::KvStore {
     replica.store()
 }
+
+/// Returns whether a leader has entries of earlier terms that it can commit only together with a new command. (Section 5.4.2)
+pub fn awaits_command(replica: &Replica) -> bool {
+    let last = Inspect::last_index(replica);
+    leads(replica)
+        && Inspect::commit_index(replica) < last
+        && Inspect::entry(replica, last).is_some_and(|entry| entry.term < Inspect::current_term(replica))
+}

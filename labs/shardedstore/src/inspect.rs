@@ -12,4 +12,9 @@ pub trait Inspect {
     fn serves(&self, shard: u16) -> bool;
     /// Returns the value of a key in a shard that the group serves, if it has one.
     fn value(&self, key: &str) -> Option<String>;
+    /// Returns `shardgroup_replica::awaits_command` of its replica. No progress is demanded of a replicated group while this holds, so
+    /// with the default such groups are checked for safety only.
+    fn awaits_command(&self) -> bool {
+        true
+    }
 }

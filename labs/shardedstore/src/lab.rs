@@ -1,18 +1,20 @@
 //! Builds systems of this lab for the `lab` command.
 
-use clientserver::{AmoCommand, AmoResponse, Said, responses_linearizable};
+use clientserver::{AmoCommand, AmoResponse, Said, commands_by_client, responses_linearizable};
 use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
-    AnyNode, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System, Workload,
+    AnyNode, Draw, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Scenario, Summary, System,
+    Workload,
 };
 use shardgroup::{StoreCommand, StoreResponse};
 
 use crate::careless;
 use crate::design::{Design, Handout, Layout, OPERATOR, system};
+use crate::drawn::{Family, Plan};
 use crate::inspect::Inspect;
 use crate::message::Message;
-use crate::predicates::{one_group_serves_a_shard, transactions_linearizable};
+use crate::predicates::{layout_guidance, one_group_serves_a_shard, transactions_linearizable};
 use crate::server::StoreServer;
 use crate::workload::{MasterParser, StoreParser};
 
@@ -96,10 +98,26 @@ impl Lab for ShardedStore {
     }
 
     fn guidance(&self, options: &LabOptions, _: &System) -> Guidance {
-        match options.own("careless") {
-            Ok(false) => crate::predicates::guidance::<StoreServer>(options.servers.unwrap_or(1)),
+        match (options.own("careless"), layout(options)) {
+            (Ok(false), Ok(layout)) => layout_guidance::<Handout>(layout),
             _ => Guidance::default(),
         }
+    }
+
+    fn vary(
+        &self,
+        given: &LabOptions,
+        number: usize,
+        below: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        if given.own("careless") == Ok(true) {
+            return Vec::new();
+        }
+        // The user's operator is meant for the user's groups.
+        let has_operator = given.own.get("operator").is_some_and(|commands| !commands.is_empty());
+        let groups = given.own("groups").ok().filter(|groups| has_operator || *groups != 2);
+        let family = Family { transactions: number % 2 == 1, replicated: number % 4 >= 2 };
+        Draw::nth(&|draw| Plan::draw(draw, family, groups), number / 4, below).options(given)
     }
 
     fn rules(&self, options: &LabOptions, _: &System) -> Vec<Rule> {
@@ -113,13 +131,12 @@ impl Lab for ShardedStore {
         if options.own("careless")? {
             return careless::scenario().map_err(|error| error.to_string());
         }
-        let layout = Layout { groups: options.own("groups")?, servers: options.servers.unwrap_or(1) };
+        let layout = layout(options)?;
         if layout.groups == 0 || !(1..=9).contains(&layout.servers) {
             return Err(
                 "a group needs servers; give `--groups 1` or more, and `--servers` from 1 to 9".to_owned()
             );
         }
-        let client_count = options.clients.unwrap_or(1);
         let mut system = system(&Handout, layout).map_err(|error| error.to_string())?;
         let masters = layout.masters();
         let commands: String = options.own("operator")?;
@@ -133,11 +150,8 @@ impl Lab for ShardedStore {
         system
             .add_client(OPERATOR, Handout.operator(&masters), commands)
             .map_err(|error| error.to_string())?;
-        let texts =
-            options.commands().unwrap_or_else(|| DEFAULT_WORKLOAD.split(',').map(str::to_owned).collect());
-        let workload: Workload<StoreCommand, StoreResponse> =
-            Workload::parse(StoreParser, texts).map_err(|error| error.to_string())?;
-        for client in (1..=client_count).map(Address::client) {
+        for (client, texts) in commands_by_client(options, DEFAULT_WORKLOAD)? {
+            let workload = Workload::parse(StoreParser, texts).map_err(|error| error.to_string())?;
             let workload = workload.seeded(options.seed);
             system
                 .add_client(client, Handout.client(&masters), workload)
@@ -152,4 +166,8 @@ impl Lab for ShardedStore {
             goals: vec![clients_done()],
         })
     }
+}
+
+fn layout(options: &LabOptions) -> Result<Layout, String> {
+    Ok(Layout { groups: options.own("groups")?, servers: options.servers.unwrap_or(1) })
 }

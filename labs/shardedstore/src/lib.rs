@@ -6,6 +6,7 @@
 mod careless;
 mod client;
 mod design;
+pub mod drawn;
 mod inspect;
 mod lab;
 mod master_server;

@@ -2,21 +2,22 @@
 //!
 //! They compare servers as if each knew all that its group has decided, so they are for groups of one server.
 
+mod progress;
 mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use clientserver::{KvCommand, KvResponse};
 use framework::linearizability::{ApplicationSpecification, Monitor};
-use framework::testing::{Guidance, Healing, Outcome, Predicate, View};
+use framework::testing::{Outcome, Predicate};
 use framework::{Address, Application, Node};
 use serde::{Deserialize, Serialize};
 use shardgroup::{StoreCommand, StoreResponse};
-use shardmaster::{MasterResponse, SHARDS, shard_of};
+use shardmaster::{SHARDS, shard_of};
 
-use crate::design::OPERATOR;
 use crate::inspect::Inspect;
 
+pub use progress::{guidance, layout_guidance};
 pub use rules::rules;
 
 /// A server's group has begun the configuration with this number, or a later one, and serves these shards and no others.
@@ -137,47 +138,4 @@ pub fn store_specification() -> ApplicationSpecification<WholeStore> {
 /// while its client waits.
 pub fn transactions_linearizable() -> Monitor {
     Monitor::linearizable(store_specification()).named("transactions are strictly serializable")
-}
-
-/// Every shard is served in the latest configuration that any group has begun. It is not required once a client has sent a
-/// transaction: a move may wait for a lock that only this client's retries would release.
-fn moves_are_finished<S: Node + Inspect>(view: &View<'_>) -> Outcome {
-    let has_transaction = view.workers().any(|worker| {
-        let mut commands = (0..worker.sent_count()).filter_map(|i| worker.command::<StoreCommand>(i));
-        commands.any(|command| !matches!(command, StoreCommand::Single(_)))
-    });
-    let latest = view.nodes::<S>().map(|(_, node)| node.configuration()).max();
-    let Some(latest) = latest.filter(|_| !has_transaction) else { return Outcome::holds() };
-    let is_served =
-        |shard| view.nodes::<S>().any(|(_, node)| node.configuration() == latest && node.serves(shard));
-    let missing: BTreeSet<u16> = (1..=SHARDS).filter(|shard| !is_served(*shard)).collect();
-    if missing.is_empty() {
-        return Outcome::holds();
-    }
-    let outcome = Outcome::fails(format!("no group serves {} in configuration {latest}", list(&missing)));
-    view.nodes::<S>().fold(outcome, |outcome, (server, _)| outcome.blaming(server, ""))
-}
-
-/// Returns the guidance for searches without a scenario: once a group has joined, connected groups of one server answer clients and
-/// finish moving shards. No waiting client is left out, since its retries may be what drives a transaction that holds locks.
-///
-/// Larger groups are checked for safety only. Their Raft need not begin a term with an entry, so a new leader may wait for the next command
-/// before it commits earlier ones.
-pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
-    let healing = Healing::new("groups answer clients and finish moves").when(|view, connected| {
-        let orders = view.worker(OPERATOR).and_then(|operator| operator.results::<MasterResponse>());
-        orders.is_some_and(|results| results.contains(&MasterResponse::Ok))
-            && view.addresses().all(|node| {
-                connected.contains(&node)
-                    || node == OPERATOR
-                    || view.worker(node).is_some_and(|client| client.is_done())
-            })
-    });
-    let healing = healing.until(|view, _| moves_are_finished::<S>(view));
-    let guidance = if servers == 1 { Guidance::default().with_healing(healing) } else { Guidance::default() };
-    guidance.abstracting(|node: &S, shape| {
-        (1..=SHARDS)
-            .map(|shard| node.serves(shard))
-            .fold(shape.fact(node.configuration()), |shape, serves| shape.fact(serves));
-    })
 }

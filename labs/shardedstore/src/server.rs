@@ -120,4 +120,8 @@ impl Inspect for StoreServer {
     fn value(&self, key: &str) -> Option<String> {
         self.store().value(key)
     }
+
+    fn awaits_command(&self) -> bool {
+        shardgroup_replica::awaits_command(&self.replica)
+    }
 }

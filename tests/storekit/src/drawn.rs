@@ -1,7 +1,7 @@
 //! Drawn workloads of the key-value store, for guided tests.
 
-use clientserver::{KvCommand, KvWorkload};
-use framework::testing::Workload;
+use clientserver::{KvParser, KvWorkload, drawn_clients};
+use framework::testing::{Draw, Workload};
 use search::Random;
 
 /// The heading of a suite's guided tests.
@@ -11,20 +11,32 @@ pub const WITHOUT_SCENARIO: &str = "Without a scenario";
 pub const GUIDED_CLAIM: &str =
     "Random systems are safe under random faults, and make progress after healing without new commands";
 
-/// Draws `length` commands on one key for each of `clients` clients. Every append has a value of its own, so a lost or repeated one
-/// shows in later results. `reads` is the chance in percent that a read follows a write, where a stale result would show.
+/// Returns the workloads of [`drawn_clients`].
 pub fn drawn_workloads(random: &mut Random, clients: usize, length: usize, reads: usize) -> Vec<KvWorkload> {
-    let mut values = ('a'..='z').cycle().map(String::from);
-    let workload = |client: usize| {
-        let mut may_read = client + 1 == clients && length > 1 && random.percent(60);
-        let commands = values.by_ref().take(length).map(|value| {
-            let (key, is_read) = ("k".to_owned(), may_read && random.percent(reads));
-            may_read = !is_read;
-            if is_read { KvCommand::Get { key } } else { KvCommand::Append { key, value } }
-        });
-        Workload::commands(commands.collect::<Vec<_>>())
-    };
-    (0..clients).map(workload).collect()
+    workloads(&drawn_clients(&mut Draw::random(&mut |limit| random.below(limit)), clients, length, reads))
+}
+
+/// Returns a workload for the commands of each drawn client.
+///
+/// # Panics
+///
+/// If a command does not parse.
+pub fn workloads(clients: &[Vec<String>]) -> Vec<KvWorkload> {
+    let parse = |commands| Workload::parse(KvParser, commands).expect("labs draw valid commands");
+    clients.iter().cloned().map(parse).collect()
+}
+
+/// Describes a drawn system by its options: `3 servers, 1 client, pre-vote, admin TRANSFER:2`.
+pub fn described(options: &[(&str, String)]) -> String {
+    let words = options.iter().filter_map(|(name, value)| match (*name, value.as_str()) {
+        ("workload" | "steps" | "crashes" | "crash", _) | (_, "false") => None,
+        (_, "true") => Some((*name).to_owned()),
+        ("servers" | "clients" | "groups", _) => {
+            Some(counted(value.parse::<usize>().ok()?, name.trim_end_matches('s')))
+        }
+        _ => Some(format!("{name} {value}")),
+    });
+    words.collect::<Vec<_>>().join(", ")
 }
 
 /// Returns `1 server`, `3 servers`.

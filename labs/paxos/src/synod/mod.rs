@@ -3,6 +3,7 @@
 mod acceptor;
 mod message;
 mod predicates;
+mod progress;
 mod proposer;
 mod rules;
 
@@ -14,6 +15,7 @@ pub use message::{Message, Proposal, RETRY, Timer};
 pub use predicates::{
     agreement, decided, decided_by_majority, has_accepted, has_decided, invariants, someone_decided, validity,
 };
+pub use progress::guidance;
 pub use proposer::Proposer;
 pub use rules::rules;
 

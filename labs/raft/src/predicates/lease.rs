@@ -7,8 +7,9 @@ use framework::{Address, Client, Context, Node};
 
 use crate::design::Design;
 use crate::inspect::{Inspect, Role};
+use crate::predicates::progress::describe_log;
 use crate::predicates::quorum::is_quorum;
-use crate::predicates::{Group, describe_shape, overlap};
+use crate::predicates::{Group, overlap};
 
 /// A client that no server has heard from.
 const READER: Address = Address::named("reader");
@@ -76,7 +77,8 @@ pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
     StepPredicate::new(NAME, move |step| is_current.check(step.after))
 }
 
-/// Returns the [guidance](Group::guidance) of a group, in which a leader with a lease differs from one without.
+/// Returns the [guidance](Group::guidance) of a group, in which a leader with a lease differs from one without. The search looks ahead
+/// while a lease holds.
 pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance {
     let healing = group.guidance().healing().cloned();
     healing.into_iter().fold(Guidance::default(), Guidance::with_healing).abstracting(
@@ -84,7 +86,7 @@ pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance
             // A leader has voted for itself.
             let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));
             // A candidate beside a lease is the first step of most violations.
-            describe_shape(node, shape.fact(has_lease).fact(node.role() == Role::Candidate));
+            describe_log(node, shape.danger(has_lease).fact(node.role() == Role::Candidate));
         },
     )
 }

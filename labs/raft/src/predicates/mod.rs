@@ -5,6 +5,7 @@
 //! so show the handler that is wrong. Each is true in every correct design; the documentation says which ones are rules of
 //! this lab and not of Raft. The names in capitals are those of the paper's Figure 3.
 
+mod check_quorum;
 mod client;
 mod election;
 mod goals;
@@ -31,6 +32,7 @@ use framework::{Address, Context, Durable, Node};
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, EntryView, Inspect};
 
+pub use check_quorum::answers_keep_the_leader;
 pub use client::{reads_make_no_entries, results_are_committed};
 pub use election::{election_safety, leader_has_majority};
 pub use goals::{

@@ -5,7 +5,7 @@ use std::time::Duration;
 use framework::testing::{Guidance, Healing, Outcome, Shape, View};
 use framework::{Address, Node};
 
-use crate::admin::AdminResponse;
+use crate::admin::{AdminCommand, AdminResponse};
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
 use crate::predicates::{Group, term_at};
@@ -26,6 +26,7 @@ impl<N: Node + Inspect> Group<N> {
             });
         Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
             shape.fact(node.role() as u64).fact(node.voted_for().is_some()).counter(node.current_term());
+            shape.watch(node.role() as u64);
         })
     }
 
@@ -65,6 +66,10 @@ impl<N: Node + Inspect> Group<N> {
             view.worker(*node).is_some_and(|worker| worker.results::<AdminResponse>().is_some())
         };
         if connected.iter().any(is_admin) && servers().count() < self.servers.len() {
+            return false;
+        }
+        // Two transfers may undo each other forever, each before its administrator asks again.
+        if connected.iter().filter(|node| awaits_transfer(view, **node)).count() > 1 {
             return false;
         }
         let Some((_, newest)) = servers().max_by_key(|(_, node)| node.commit_index()) else { return false };
@@ -133,7 +138,14 @@ impl<N: Node + Inspect> Group<N> {
 }
 
 /// The abstraction of a server. It leaves out votes and the terms of followers: failed elections would be most of the abstract states.
+///
+/// The search looks ahead when a server changes its role or its configuration.
 pub fn describe_shape<N: Inspect>(node: &N, shape: &mut Shape) {
+    let configuration = configurations(node).next().map_or(0, |(index, _)| index);
+    describe_log(node, shape.watch(node.role() as u64).watch(configuration));
+}
+
+pub(super) fn describe_log<N: Inspect>(node: &N, shape: &mut Shape) {
     let leads = node.role() == Role::Leader;
     shape.fact(leads).fact(node.commit_index()).fact(node.first_index());
     if leads {
@@ -142,6 +154,11 @@ pub fn describe_shape<N: Inspect>(node: &N, shape: &mut Shape) {
     for entry in (node.first_index()..=node.last_index()).filter_map(|index| node.entry(index)) {
         shape.counter(entry.term).fact(matches!(entry.kind, EntryKind::Configuration(_)));
     }
+}
+
+fn awaits_transfer(view: &View<'_>, node: Address) -> bool {
+    let command = view.worker(node).and_then(|admin| admin.command(admin.result_count()));
+    matches!(command, Some(AdminCommand::TransferLeadership(_)))
 }
 
 fn among<'a, N: Node>(view: &View<'a>, connected: &[Address]) -> impl Iterator<Item = (Address, &'a N)> {

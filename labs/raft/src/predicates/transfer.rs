@@ -49,7 +49,7 @@ fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> 
     })
 }
 
-fn handled<N: Node>(
+pub(super) fn handled<N: Node>(
     node: &N,
     (from, to): (Address, Address),
     message: N::Message,

@@ -63,4 +63,7 @@ impl Inspect for Server {
     fn value(&self, key: &str) -> Option<String> {
         self.0.value(key)
     }
+    fn awaits_command(&self) -> bool {
+        self.0.awaits_command()
+    }
 }

@@ -122,4 +122,7 @@ impl Inspect for Server {
     fn value(&self, key: &str) -> Option<String> {
         self.store().value(key)
     }
+    fn awaits_command(&self) -> bool {
+        shardgroup_replica::awaits_command(&self.raft)
+    }
 }

@@ -67,6 +67,11 @@ pub fn last_executed(replica: &Replica) -> u64 {
     replica.contents.executed
 }
 
+/// Returns whether a leader needs a new command to finish the log of its predecessor. Only Raft's does.
+pub fn awaits_command(_: &Replica) -> bool {
+    false
+}
+
 /// Returns the store of a server, as of that command.
 pub fn store(replica: &Replica) -> &KvStore {
     replica.contents.application.application()

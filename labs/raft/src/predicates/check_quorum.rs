@@ -1,0 +1,146 @@
+//! Check-quorum, recognized by its effect on copies of the servers, since tests know no timer of a solution. (Part 7)
+
+use std::time::Duration;
+
+use framework::testing::predicate::with_first_options;
+use framework::testing::{Effect, Outcome, PendingTimer, Predicate, View, encode};
+use framework::{Address, Context, Node};
+
+use crate::inspect::{Inspect, Role};
+use crate::predicates::quorum::is_quorum;
+use crate::predicates::transfer::handled;
+use crate::predicates::{Group, term_at};
+
+/// The number of timers after which a leader is taken not to step down.
+const TIMERS_MAX: usize = 100;
+
+/// A leader does not step down right after a majority has answered it, even if those servers are not up to date. For groups whose
+/// members stay.
+///
+/// On a fast network a follower catches up long before the leader counts its answers, so runs do not show this. Here a copy of the
+/// leader hears nothing until the timer at which it would step down. Just before that timer, its latest messages make one round trip to
+/// a bare majority, of the followers that lag most. However a design measures its timeout, it has then heard from a majority within it.
+pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
+    let group = group.clone();
+    Predicate::new("a leader that a majority answers stays", move |view| {
+        let mut leaders = view.nodes::<N>().filter(|(_, node)| node.role() == Role::Leader);
+        leaders.find_map(|leader| ignored_answers(&group, view, leader)).unwrap_or_else(Outcome::holds)
+    })
+}
+
+fn ignored_answers<N: Node + Inspect>(
+    group: &Group<N>,
+    view: &View<'_>,
+    (leader, node): (Address, &N),
+) -> Option<Outcome> {
+    let mut copy = Isolated::new(leader, node, view.timers(leader))?;
+    let deadline = copy.run_until_it_would_step_down()?;
+    let mut followers: Vec<(Address, &N)> = view
+        .nodes::<N>()
+        .filter(|(server, other)| *server != leader && other.current_term() <= node.current_term())
+        .collect();
+    followers.sort_by_key(|(_, other)| (term_at(*other, other.last_index()), other.last_index()));
+    let mut followers = followers.into_iter();
+    let mut answered = Vec::new();
+    while !is_quorum(&group.bootstrap, |server| server == leader || answered.contains(&server)) {
+        let (follower, other) = followers.next()?;
+        answered.extend(copy.round_trip(follower, other.clone()).then_some(follower));
+    }
+    // An answer may have ended a transfer, or reset the timer.
+    if copy.node.role() != Role::Leader
+        || answered.is_empty()
+        || copy.run_until_it_would_step_down()? > deadline
+    {
+        return None;
+    }
+    let names: Vec<String> = answered.iter().map(Address::to_string).collect();
+    let reason = format!(
+        "if {leader} now heard nothing until its quorum check is due, and then got answers to its latest messages from {}, it would \
+         still step down",
+        names.join(" and ")
+    );
+    Some(answered.iter().fold(Outcome::fails(reason).blaming(leader, "role"), |outcome, follower| {
+        outcome.blaming(*follower, "log")
+    }))
+}
+
+/// A copy of a leader that runs by itself in virtual time.
+struct Isolated<N: Node> {
+    own: Address,
+    node: N,
+    now: Duration,
+    /// The pending timers, with the times at which they fire.
+    timers: Vec<(Duration, N::Timer)>,
+    /// For each receiver, the messages of the latest timer that sent it any.
+    latest: Vec<(Address, N::Message)>,
+}
+
+impl<N: Node + Inspect> Isolated<N> {
+    /// Returns `None` while a handler waits for a choice.
+    fn new(own: Address, node: &N, timers: &[PendingTimer]) -> Option<Self> {
+        let timers = timers.iter().map(|pending| {
+            let timer = pending.timer.get::<N::Timer>().filter(|_| !pending.is_choice())?;
+            Some((pending.length.at_least(), timer.clone()))
+        });
+        let timers = timers.collect::<Option<_>>()?;
+        Some(Self { own, node: node.clone(), now: Duration::ZERO, timers, latest: Vec::new() })
+    }
+
+    /// Fires timers, but not the one at which it steps down. Returns the time of that one.
+    fn run_until_it_would_step_down(&mut self) -> Option<Duration> {
+        for _ in 0..TIMERS_MAX {
+            let next = (0..self.timers.len()).min_by_key(|at| self.timers[*at].0)?;
+            let (node, ctx) = with_first_options(|| {
+                let (mut node, mut ctx) = (self.node.clone(), Context::new(self.own));
+                node.on_timer(self.timers[next].1.clone(), &mut ctx);
+                (node, ctx)
+            });
+            self.now = self.timers[next].0;
+            if node.role() != Role::Leader {
+                return Some(self.now);
+            }
+            self.timers.remove(next);
+            let sent = self.adopt((node, ctx));
+            self.latest.retain(|(earlier, _)| sent.iter().all(|(to, _)| to != earlier));
+            self.latest.extend(sent);
+        }
+        None
+    }
+
+    /// Delivers the latest messages to a follower, and its answers to the leader. Returns whether there were any.
+    fn round_trip(&mut self, follower: Address, mut node: N) -> bool {
+        let mut has_answered = false;
+        for (_, message) in self.latest.clone().into_iter().filter(|(to, _)| *to == follower) {
+            let ctx;
+            (node, ctx) = handled(&node, (self.own, follower), message);
+            for effect in ctx.into_effects() {
+                if let Effect::Send { to, message } = effect
+                    && to == self.own
+                {
+                    self.adopt(handled(&self.node, (follower, to), message));
+                    has_answered = node.role() == Role::Follower;
+                }
+            }
+        }
+        has_answered
+    }
+
+    /// Takes over the result of a handler, and returns its messages.
+    fn adopt(&mut self, (node, ctx): (N, Context<N::Message, N::Timer>)) -> Vec<(Address, N::Message)> {
+        self.node = node;
+        let mut sent = Vec::new();
+        for effect in ctx.into_effects() {
+            match effect {
+                Effect::Send { to, message } => sent.push((to, message)),
+                Effect::SetTimer { timer, length } if length.is_cancel() => {
+                    self.timers.retain(|(_, pending)| encode(pending).ok() != encode(&timer).ok());
+                }
+                Effect::SetTimer { timer, length } => {
+                    self.timers.push((self.now.saturating_add(length.at_least()), timer))
+                }
+                Effect::Persist(_) => {}
+            }
+        }
+        sent
+    }
+}
