@@ -1,5 +1,7 @@
 //! The systems of this lab for `--strategy auto` and the guided tests.
 
+use std::ops::RangeInclusive;
+
 use clientserver::{client_options, drawn_clients};
 use framework::testing::{Draw, LabOptions};
 
@@ -46,9 +48,10 @@ impl Plan {
         let alpha = draw.cover(&[2, 1, 3, 5]);
         // Only several clients can have several changes within `alpha` slots.
         let (changers, changes) = draw.cover(&[(2, 1), (1, 2), (3, 1)]);
-        // Only a set of three survives the loss of a member.
-        let least = draw.cover(&[3, 1]);
-        let mut change = || drawn_change(draw, members.saturating_add(spare), least);
+        let servers = members.saturating_add(spare);
+        // Only a set of three survives the loss of a member, and only a set of new servers depends on those that leave.
+        let (first, least) = draw.cover(&[(1, 3), (members.saturating_add(1), 1), (1, 1)]);
+        let mut change = || drawn_change(draw, first..=servers, least);
         let mut clients: Vec<Vec<String>> =
             (0..changers).map(|_| (0..changes).map(|_| change()).collect()).collect();
         let others = draw.cover(&[1, 2]);
@@ -69,8 +72,8 @@ impl Plan {
 }
 
 /// Draws a command that names up to three of the servers, and at least `least` if there are that many.
-fn drawn_change(draw: &mut Draw<'_>, servers: u16, least: usize) -> String {
-    let mut members: Vec<String> = (1..=servers).map(|server| server.to_string()).collect();
+fn drawn_change(draw: &mut Draw<'_>, servers: RangeInclusive<u16>, least: usize) -> String {
+    let mut members: Vec<String> = servers.map(|server| server.to_string()).collect();
     let count = draw.pick(&[1, 2, 2]).max(least);
     while members.len() > count {
         members.remove(draw.below(members.len()));
