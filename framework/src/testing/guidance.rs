@@ -130,7 +130,8 @@ impl Guidance {
     }
 
     /// Names the groups of servers that each need a majority of their own. Partitions then divide each group, and leave servers outside
-    /// of all groups connected. By default all servers are one group.
+    /// of all groups connected. The search also [looks ahead](Shape::watch) when a message from outside makes a server turn to its group.
+    /// By default all servers are one group.
     #[must_use]
     pub fn with_groups(mut self, groups: impl IntoIterator<Item = Vec<Address>>) -> Self {
         self.groups = groups.into_iter().collect();

@@ -29,10 +29,18 @@ pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
     let keys = drawn::SHARDS.map(|shard| (shard, drawn::key(shard)));
     guidance.abstracting(move |node: &S, shape| {
         let served = (1..=SHARDS).fold(0, |bits: u64, shard| bits << 1 | u64::from(node.serves(shard)));
-        shape.fact(node.configuration()).fact(served).watch(node.configuration()).watch(served);
+        shape.fact(node.configuration()).fact(served);
+        // In replicated groups, most of these changes are those of followers. There the search looks ahead when a leader proposes.
+        let is_watched = servers == 1;
+        if is_watched {
+            shape.watch(node.configuration()).watch(served);
+        }
         for (_, key) in keys.iter().filter(|(shard, _)| node.serves(*shard)) {
             let checksum = node.value(key).unwrap_or_default().bytes().map(u64::from).sum::<u64>();
-            shape.fact(checksum > 0).watch(checksum);
+            shape.fact(checksum > 0);
+            if is_watched {
+                shape.watch(checksum);
+            }
         }
     })
 }

@@ -342,14 +342,27 @@ impl<'c, 'p> Cursor<'c, 'p> {
                 self.reshaped += 1;
                 self.record(step, &before)?;
             }
-            self.record_danger();
+            self.record_danger(0);
+        }
+        if self.groups.len() > 1 && self.has_consulted_its_group(step, effects) {
+            Rc::make_mut(&mut self.shapes).suspect = Some(node);
+            self.record_danger(mix(self.walker.world.table.kind_hash(step), effects.sent.len() as u64));
         }
         Ok(())
     }
 
+    /// Returns whether a server has turned to its group about a message from outside. Whatever else it says now may be premature.
+    fn has_consulted_its_group(&self, step: Move, effects: &Effects) -> bool {
+        let Some(group) = self.groups.iter().find(|group| group.contains(&step.node())) else { return false };
+        step.is_message()
+            && effects.network
+            && !group.contains(&step.from())
+            && effects.sent.iter().any(|message| group.contains(&message.node()))
+    }
+
     /// Offers the current state to the lookaheads. Depth does not count against it, since a longer past has left more old messages.
     /// Large groups have too many such states outside the [small scope](Level::Small).
-    fn record_danger(&mut self) {
+    fn record_danger(&mut self, cause: u64) {
         if self.groups.iter().any(|group| group.len() >= CONFINED_SERVERS) && self.scope().is_gt() {
             return;
         }
@@ -358,7 +371,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let whole = feature(shapes.nodes.iter().map(Rc::as_ref), ranks);
         let extent = Extent { depth: 0, size: suspect.counters().len() };
         let replaces = walker.random.percent(REPLACE_PERCENT);
-        archive.visit(Level::Danger, mix(whole, suspect.watched()), extent, replaces, || {
+        archive.visit(Level::Danger, mix(whole ^ cause, suspect.watched()), extent, replaces, || {
             Rc::new(Saved::of(walker, in_flight, shapes))
         });
     }

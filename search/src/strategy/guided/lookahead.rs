@@ -31,7 +31,8 @@ const THIN_PERCENT: usize = 50;
 /// The share of lookaheads that begin with the loss of all messages in flight.
 const LOSS_PERCENT: usize = 50;
 
-/// The share of lookaheads after which the suspect fails, and the others have to make progress.
+/// The share of lookaheads after which the suspect fails, and the others have to make progress. With several groups it always fails,
+/// since only that shows whether it has promised another group too much.
 const HEALING_PERCENT: usize = 50;
 
 /// The network while a suspect is cut off from its group. It still talks to clients and to other groups.
@@ -64,7 +65,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>) -> Re
     let cut = Cut { suspect, peers, is_thin, slow_client: cursor.is_client(node).then_some(node) };
     cut.drive_others(cursor)?;
     Cut { slow_client: None, is_thin: false, ..cut }.settle(cursor)?;
-    match property.filter(|_| cursor.walker.random.percent(HEALING_PERCENT)) {
+    match property.filter(|_| cursor.groups.len() > 1 || cursor.walker.random.percent(HEALING_PERCENT)) {
         Some(property) => healing::check_without(cursor, property, suspect),
         None => Ok(()),
     }
@@ -95,7 +96,7 @@ impl Cut {
         let drivers: Vec<usize> =
             servers.iter().copied().chain(clients).filter(|node| *node != self.suspect).collect();
         let mut driver = None;
-        for _ in 0..TIMEOUTS * servers.len() {
+        for _ in 0..TIMEOUTS * servers.len() / cursor.groups.len() {
             let random = &mut cursor.walker.random;
             if driver.is_none() || random.percent(SWITCH_PERCENT) {
                 driver = random.choose(drivers.iter().copied());
