@@ -34,7 +34,7 @@ impl Shape {
         self
     }
 
-    /// Makes the search look ahead whenever this value changes, such as a role or a configuration. It is no part of the abstraction.
+    /// Makes the search look ahead whenever this value changes, such as a role or a configuration. It is not part of the abstraction.
     ///
     /// To look ahead, the search tries every old message on the node. Then it cuts the node off from its group, and lets timeouts and
     /// old messages drive the others while the node's leases last.

@@ -20,7 +20,7 @@ pub enum Family {
     Leases(Threat),
 }
 
-/// What threatens a lease besides drift, pauses and an unreliable network.
+/// The threat to a lease besides drift, pauses and an unreliable network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Threat {

@@ -18,7 +18,8 @@ use crate::options::Options;
 use crate::predicates::{
     Group, answers_keep_the_leader, changes_happen_once, durable_state_is_current, durable_state_survives,
     handover_stops_commands, lease_guidance, lease_reads_are_current, lease_rules, matching_entries_stay,
-    new_voters_have_caught_up, pre_votes_keep_the_term, snapshot_is_persisted, some_leader, term_above,
+    new_voters_have_caught_up, pre_votes_keep_the_term, reads_need_a_majority, snapshot_is_persisted,
+    some_leader, term_above,
 };
 use crate::server::RaftServer;
 
@@ -190,7 +191,7 @@ fn has_leases(options: &LabOptions) -> Result<bool, String> {
 }
 
 /// Builds the system that the options describe from the nodes of a design.
-fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scenario, String> {
+fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Result<Scenario, String> {
     let members = options.servers.unwrap_or(3);
     if members == 0 {
         return Err("a group needs a server; give `--servers 1` or more".to_owned());
@@ -250,14 +251,9 @@ fn scenario<D: Reconfigurable>(design: &D, options: &LabOptions) -> Result<Scena
     if steps && changes && members_stay(&admin) && !asked.pipelining {
         step_invariants.push(handover_stops_commands::<D::Server>());
     }
-    if steps
-        && asked.check_quorum
-        && members_stay(&admin)
-        && spare == 0
-        && !asked.pipelining
-        && !has_leases(options)?
-    {
-        invariants.push(answers_keep_the_leader(&group));
+    if steps && members_stay(&admin) && spare == 0 && !asked.pipelining && !has_leases(options)? {
+        invariants.extend(asked.check_quorum.then(|| answers_keep_the_leader(&group)));
+        invariants.extend(asked.read_index.then(|| reads_need_a_majority::<D>(&group)));
     }
     match (options.own::<bool>("durable")?, asked.pipelining) {
         (true, false) => {

@@ -77,7 +77,7 @@ pub(crate) fn key(shard: u16) -> String {
     format!("k-{shard}")
 }
 
-/// Draws a write of `value`, or a read. `single_percent` is the chance that it is no transaction.
+/// Draws a write of `value`, or a read. `single_percent` is the chance that it has a single key.
 fn drawn_command(draw: &mut Draw<'_>, shards: &[u16], value: Option<char>, single_percent: usize) -> String {
     let mut keys: Vec<String> = shards.iter().map(|shard| key(*shard)).collect();
     (1..keys.len()).for_each(|last| keys.swap(last, draw.below(last + 1)));

@@ -6,7 +6,8 @@ use framework::testing::{Draw, Guidance, LabOptions};
 use raft::drawn::{Family, Plan};
 use raft::predicates::{
     answers_keep_the_leader, changes_happen_once, handover_stops_commands, matching_entries_stay,
-    new_voters_have_caught_up, pre_votes_keep_the_term, reads_make_no_entries, snapshot_is_persisted,
+    new_voters_have_caught_up, pre_votes_keep_the_term, reads_make_no_entries, reads_need_a_majority,
+    snapshot_is_persisted,
 };
 use raft::{AdminParser, Design, Reconfigurable};
 use search::State;
@@ -44,6 +45,7 @@ pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest)
         }
         if PART == 6 {
             search.invariant(reads_make_no_entries::<D::Server>());
+            search.invariant(reads_need_a_majority::<D>(&setup.group));
         }
         check_causes(search, plan, &setup);
         Ok(drawn(plan, setup.start_open(search)?, setup.group.guidance()))

@@ -167,7 +167,7 @@ impl SearchTest {
                 let (drawn, mut query) = prepare(self, system)?;
                 query.strategy = Strategy::Guided;
                 query.settings.max_states = Some(REQUIRED_STEPS.min(drawn.steps));
-                self.guided_stage(system, &drawn, &query, false)?;
+                let _judged = self.guided_stage(system, &drawn, &query, false)?;
             }
         }
         let reason = "not decided: no healing run had anything to do, so progress was never checked";

@@ -12,7 +12,7 @@ use crate::predicates::quorum::is_quorum;
 use crate::predicates::{Group, overlap};
 
 /// A client that no server has heard from.
-const READER: Address = Address::named("reader");
+pub(super) const READER: Address = Address::named("reader");
 
 /// Returns whether a server leads, and would answer a new read in the handler that receives it.
 pub fn reads_alone<D: Design + Default>(server: Address, node: &D::Server) -> bool {

@@ -16,6 +16,7 @@ mod overlap;
 mod persistence;
 mod progress;
 mod quorum;
+mod read;
 mod rules;
 mod snapshot;
 mod steps;
@@ -50,6 +51,7 @@ pub use membership::{
 };
 pub use persistence::{durable_state_is_current, durable_state_survives};
 pub use progress::describe_shape;
+pub use read::reads_need_a_majority;
 pub use snapshot::{
     logs_are_compacted, snapshot_in_order, snapshot_is_persisted, snapshots_agree, snapshots_never_get_older,
     terms_grow_along_a_log,

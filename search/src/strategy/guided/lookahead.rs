@@ -21,7 +21,7 @@ const MESSAGES_MAX: usize = 16;
 /// The chance that the next timeout is at another node. An election may need several in a row.
 const SWITCH_PERCENT: usize = 35;
 
-/// The share of lookaheads after a change that go on to cut the suspect off, which takes many more steps than its old messages.
+/// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
 const CUT_PERCENT: usize = 50;
 
 /// The share of lookaheads in which one peer after the other is absent, if the rest is still a majority. The two phases of a protocol

@@ -1,0 +1,77 @@
+//! Reads without log entries, judged on copies of the servers, since tests know no message of a solution. (Part 6)
+
+use std::collections::{BTreeMap, VecDeque};
+
+use clientserver::KvCommand;
+use framework::testing::predicate::with_first_options;
+use framework::testing::{Effect, Outcome, Predicate};
+use framework::{Address, Client, Context};
+
+use crate::design::Design;
+use crate::inspect::{Inspect, Role};
+use crate::predicates::Group;
+use crate::predicates::lease::READER;
+use crate::predicates::transfer::handled;
+
+/// The number of messages after which a read is taken to get no answer.
+const MESSAGES_MAX: usize = 30;
+
+/// A leader answers no new read while a majority is cut off from it. For groups without leases whose members stay.
+///
+/// That majority could have elected another leader before the read began, and this one could not tell. Unlike a stale result, the
+/// mistake shows without that election.
+pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> Predicate {
+    let minority = group.addresses().count().saturating_sub(1) / 2;
+    Predicate::new("a new read needs new confirmations", move |view| {
+        let leaders =
+            view.nodes::<D::Server>().filter(|(_, node)| minority > 0 && node.role() == Role::Leader);
+        for (leader, node) in leaders {
+            let others: Vec<_> = view.nodes::<D::Server>().filter(|(server, _)| *server != leader).collect();
+            let helpers =
+                if minority == 1 { vec![&others[..0]] } else { others.windows(minority - 1).collect() };
+            for helpers in helpers {
+                let servers = helpers.iter().copied().chain([(leader, node)]);
+                if is_answered::<D>(
+                    leader,
+                    servers.clone().map(|(server, node)| (server, node.clone())).collect(),
+                ) {
+                    let names: Vec<String> = servers.map(|(server, _)| server.to_string()).collect();
+                    let reason = format!(
+                        "{leader} would answer a read that begins now after hearing only from {}, although the others could have a later leader",
+                        names.join(" and ")
+                    );
+                    return Outcome::fails(reason).blaming(leader, "role");
+                }
+            }
+        }
+        Outcome::holds()
+    })
+}
+
+/// Returns whether a new client gets the response to a read if only these servers exchange messages.
+fn is_answered<D: Design + Default>(leader: Address, mut servers: BTreeMap<Address, D::Server>) -> bool {
+    let (mut client, asked) = with_first_options(|| {
+        let (mut client, mut ctx) = (D::default().client(&[leader]), Context::new(READER));
+        client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut ctx);
+        (client, ctx)
+    });
+    let mut in_flight: VecDeque<_> = sent(READER, asked).collect();
+    for _ in 0..MESSAGES_MAX {
+        let Some((from, to, message)) = in_flight.pop_front() else { break };
+        if to == READER {
+            (client, _) = handled(&client, (from, to), message);
+        } else if let Some(node) = servers.get_mut(&to) {
+            let (after, ctx) = handled(node, (from, to), message);
+            *node = after;
+            in_flight.extend(sent(to, ctx));
+        }
+    }
+    client.response().is_some()
+}
+
+fn sent<M, T>(from: Address, ctx: Context<M, T>) -> impl Iterator<Item = (Address, Address, M)> {
+    ctx.into_effects().into_iter().filter_map(move |effect| match effect {
+        Effect::Send { to, message } => Some((from, to, message)),
+        _ => None,
+    })
+}
