@@ -9,7 +9,7 @@ use framework::Address;
 use framework::testing::{Predicate, System};
 use paxos::synod::{
     Decides as _, Design, Handout, acceptor, decided, guidance, has_accepted, has_decided, invariants,
-    proposer, rules, someone_decided, system,
+    promises_hide_nothing, proposer, rules, someone_decided, system,
 };
 use runner::{Network, Run};
 use search::State;
@@ -27,7 +27,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     let claim = "Random systems are safe under random faults, and proposers decide after healing";
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(120_000))
+        .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(100_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {
@@ -324,6 +324,7 @@ fn guided<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Faile
     search.covering(paxos::drawn::synod, |search, &(proposers, acceptors)| {
         let system = build::<D>(proposers.into(), acceptors)?;
         invariants::<D>(&VALUES).into_iter().fold(&mut *search, SearchTest::invariant);
+        search.invariant(promises_hide_nothing());
         let start = search.rules(rules::<D>()).start(&system)?;
         let description = format!("{}, {}", counted(proposers, "proposer"), counted(acceptors, "acceptor"));
         Ok(Drawn::of(description, start, guidance::<D>(&system)))

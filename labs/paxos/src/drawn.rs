@@ -90,7 +90,11 @@ pub(crate) fn options(
     type Family<'a> = &'a dyn Fn(&mut Draw<'_>) -> Vec<(&'static str, String)>;
     let one_value: Family<'_> = &|draw| {
         let (proposers, acceptors) = synod(draw);
-        vec![("proposers", proposers.to_string()), ("servers", acceptors.to_string())]
+        vec![
+            ("proposers", proposers.to_string()),
+            ("servers", acceptors.to_string()),
+            ("steps", "true".to_owned()),
+        ]
     };
     let plain: Family<'_> = &|draw| Plan::replication(draw, 0).options(given);
     let crashing: Family<'_> = &|draw| Plan::replication(draw, 6).options(given);

@@ -121,7 +121,9 @@ impl Lab for Paxos {
         }
         let proposers = options.own::<u16>("proposers")?;
         if proposers > 0 {
-            return one_value(proposers, servers);
+            let mut scenario = one_value(proposers, servers)?;
+            scenario.invariants.extend(options.own::<bool>("steps")?.then(synod::promises_hide_nothing));
+            return Ok(scenario);
         }
         let (alpha, spare) = (options.own::<u64>("alpha")?, options.own::<u16>("spare")?);
         let Some(count) = servers.checked_add(spare) else {

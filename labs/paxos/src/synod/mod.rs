@@ -13,7 +13,8 @@ use framework::{Address, Node};
 pub use acceptor::Acceptor;
 pub use message::{Message, Proposal, RETRY, Timer};
 pub use predicates::{
-    agreement, decided, decided_by_majority, has_accepted, has_decided, invariants, someone_decided, validity,
+    agreement, decided, decided_by_majority, has_accepted, has_decided, invariants, promises_hide_nothing,
+    someone_decided, validity,
 };
 pub use progress::guidance;
 pub use proposer::Proposer;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use framework::Address;
 use framework::testing::{Outcome, Predicate};
 
-use crate::synod::{Accepts, Decides, Design};
+use crate::synod::{Accepts, Decides, Design, Message};
 
 /// No two proposers decide different values.
 pub fn agreement<D: Design>() -> Predicate {
@@ -64,7 +64,42 @@ pub fn decided_by_majority<D: Design>() -> Predicate {
     })
 }
 
-/// Returns all properties of a group whose proposers want these values.
+/// An acceptor acknowledges no proposal between the one that a promise reports and the number of that promise, in either order.
+///
+/// Agreement rests on this, and may take several more ballots to fail without it. It reads all messages, so it makes a search slower, and it
+/// says nothing about a design with messages of its own.
+pub fn promises_hide_nothing() -> Predicate {
+    Predicate::new("a promise hides no accepted proposal", |view| {
+        let (mut promises, mut acknowledged) = (Vec::new(), Vec::new());
+        view.any_envelope(|envelope| {
+            match envelope.message.get() {
+                Some(Message::Promise { number, accepted }) => {
+                    promises.push((
+                        envelope.from,
+                        accepted.as_ref().map(|proposal| proposal.number),
+                        *number,
+                    ));
+                }
+                Some(Message::Accepted { number }) => acknowledged.push((envelope.from, *number)),
+                _ => {}
+            }
+            false
+        });
+        for (acceptor, reported, promised) in promises {
+            let own = acknowledged.iter().filter(|(from, _)| *from == acceptor).map(|(_, number)| *number);
+            if let Some(hidden) = own.filter(|number| reported < Some(*number) && *number < promised).max() {
+                let reported = reported.map_or("none".to_owned(), |number| format!("proposal {number}"));
+                let reason = format!(
+                    "{acceptor} acknowledged proposal {hidden}, but its promise for number {promised} reports {reported}"
+                );
+                return Outcome::fails(reason).blaming(acceptor, "accepted");
+            }
+        }
+        Outcome::holds()
+    })
+}
+
+/// Returns the properties of the nodes in a group whose proposers want these values.
 pub fn invariants<D: Design>(values: &[&str]) -> Vec<Predicate> {
     vec![agreement::<D>(), validity::<D>(values), decided_by_majority::<D>()]
 }
