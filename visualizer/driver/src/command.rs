@@ -275,7 +275,6 @@ mod tests {
             vec![Bound::new("max-round", "round", "", |max| Predicate::holds("late", move |_| max == 0))]
         }
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
-            assert!(options.own["mood"] != "unwritten", "not yet implemented: part 9");
             Register.scenario(options)
         }
     }
@@ -354,6 +353,7 @@ mod tests {
             self.0[system % self.0.len()].iter().map(|(name, value)| (*name, (*value).to_owned())).collect()
         }
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            assert!(options.own["mood"] != "unwritten", "not yet implemented: part 9");
             Register.scenario(options)
         }
     }
