@@ -6,6 +6,7 @@ use clientserver::{client_options, drawn_clients};
 use framework::testing::{Draw, LabOptions};
 
 use crate::members::MEMBERS;
+use crate::synod::{acceptor, proposer};
 
 /// Draws the numbers of proposers and of acceptors for part 1.
 pub fn synod(draw: &mut Draw<'_>) -> (u16, u16) {
@@ -88,18 +89,25 @@ pub(crate) fn options(
     below: &mut dyn FnMut(usize) -> usize,
 ) -> Vec<(&'static str, String)> {
     type Family<'a> = &'a dyn Fn(&mut Draw<'_>) -> Vec<(&'static str, String)>;
+    let has = |name| given.own::<u64>(name).is_ok_and(|value| value > 0);
     let one_value: Family<'_> = &|draw| {
         let (proposers, acceptors) = synod(draw);
-        vec![
+        let mut options = vec![
             ("proposers", proposers.to_string()),
             ("servers", acceptors.to_string()),
             ("steps", "true".to_owned()),
-        ]
+        ];
+        // Part 1 persists nothing, so `--crashes` is meant for the other parts unless the user has selected this one.
+        if !has("proposers") {
+            let nodes =
+                (1..=proposers).map(proposer).chain((1..=given.servers.unwrap_or(acceptors)).map(acceptor));
+            options.extend(nodes.map(|node| ("crash", format!("{node}=off"))));
+        }
+        options
     };
     let plain: Family<'_> = &|draw| Plan::replication(draw, 0).options(given);
     let crashing: Family<'_> = &|draw| Plan::replication(draw, 6).options(given);
     let changing: Family<'_> = &|draw| Plan::changes(draw, given).options(given);
-    let has = |name| given.own::<u64>(name).is_ok_and(|value| value > 0);
     let families = if has("proposers") {
         vec![one_value]
     } else if has("alpha") {
