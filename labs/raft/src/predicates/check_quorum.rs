@@ -23,7 +23,7 @@ const TIMERS_MAX: usize = 100;
 pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a leader that a majority answers stays", move |view| {
-        let mut leaders = view.nodes::<N>().filter(|(_, node)| node.role() == Role::Leader);
+        let mut leaders = view.nodes::<N>().filter(|(_, node)| group.leads_first_members(node));
         leaders.find_map(|leader| ignored_answers(&group, view, leader)).unwrap_or_else(Outcome::holds)
     })
 }

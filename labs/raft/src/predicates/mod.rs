@@ -31,7 +31,7 @@ use framework::testing::{Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Durable, Node};
 
 use crate::configuration::Configuration;
-use crate::inspect::{EntryKind, EntryView, Inspect};
+use crate::inspect::{EntryKind, EntryView, Inspect, Role};
 
 pub use check_quorum::answers_keep_the_leader;
 pub use client::{reads_make_no_entries, results_are_committed};
@@ -74,6 +74,11 @@ pub struct Group<N> {
 }
 
 impl<N: Node + Inspect> Group<N> {
+    /// Returns whether a server leads the group as it was created. A deployed group can change without an administrator among its nodes.
+    fn leads_first_members(&self, node: &N) -> bool {
+        node.role() == Role::Leader && *self.latest_configuration(node) == self.bootstrap
+    }
+
     /// Returns the servers of a system: all its nodes of type `N`. All are members.
     pub fn of(system: &System) -> Self {
         let servers: Arc<[(Address, N)]> = system

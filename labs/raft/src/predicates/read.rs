@@ -8,7 +8,6 @@ use framework::testing::{Effect, Outcome, Predicate};
 use framework::{Address, Client, Context};
 
 use crate::design::Design;
-use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::lease::READER;
 use crate::predicates::transfer::handled;
@@ -21,10 +20,11 @@ const MESSAGES_MAX: usize = 30;
 /// That majority could have elected another leader before the read began, and this one could not tell. Unlike a stale result, the
 /// mistake shows without that election.
 pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> Predicate {
+    let group = group.clone();
     let minority = group.addresses().count().saturating_sub(1) / 2;
     Predicate::new("a new read needs new confirmations", move |view| {
         let leaders =
-            view.nodes::<D::Server>().filter(|(_, node)| minority > 0 && node.role() == Role::Leader);
+            view.nodes::<D::Server>().filter(|(_, node)| minority > 0 && group.leads_first_members(node));
         for (leader, node) in leaders {
             let others: Vec<_> = view.nodes::<D::Server>().filter(|(server, _)| *server != leader).collect();
             let helpers =
