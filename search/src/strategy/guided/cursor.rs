@@ -374,6 +374,13 @@ impl<'c, 'p> Cursor<'c, 'p> {
         archive.visit(Level::Danger, mix(whole ^ cause, suspect.watched()), extent, replaces, || {
             Rc::new(Saved::of(walker, in_flight, shapes))
         });
+        self.limit_archive();
+    }
+
+    fn limit_archive(&mut self) {
+        if self.walker.world.snapshot_bytes() + self.archive.bytes() > archive::BYTES_MAX {
+            self.archive.evict();
+        }
     }
 
     fn shape(&self, node: &dyn AnyNode) -> Result<Shape, End> {
@@ -429,9 +436,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         {
             visit(Level::Loss, mix(whole, losses));
         }
-        if walker.world.snapshot_bytes() + archive.bytes() > archive::BYTES_MAX {
-            archive.evict();
-        }
-        if is_novel { walker.check_invariants() } else { Ok(()) }
+        self.limit_archive();
+        if is_novel { self.walker.check_invariants() } else { Ok(()) }
     }
 }
