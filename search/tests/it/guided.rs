@@ -156,6 +156,21 @@ fn a_correct_system_recovers() {
 }
 
 #[test]
+fn a_property_may_assume_that_connected_servers_are_up() {
+    let mut system = System::new();
+    system.add(SERVER, Server { bug: Bug::None, received: 0, applied: 0, duplicates: 0 }).unwrap();
+    let healing = Healing::new("progress").when(|view, connected| {
+        connected.iter().all(|node| view.node::<Server>(*node).unwrap().received == 0)
+    });
+    let mut settings = Settings::default().crashes(2).restarts(1).max_states(500);
+    settings.faults.node(SERVER, true);
+    let guidance = Guidance::default().with_healing(healing);
+    let guided = search::guided(&State::initial(&system).unwrap(), &settings, &guidance, 1);
+    assert_eq!(guided.results.verdict, Verdict::BudgetSpent(Budget::States));
+    assert!(guided.reach.healed > Some(0), "no run restarted the server");
+}
+
+#[test]
 fn a_livelock_has_a_minimal_prefix_and_a_real_cycle() {
     let (reason, round, states, events) = stall(Bug::AnswersOnce);
     assert!(reason.starts_with("client1 gets no response to its command 1"), "{reason}");
