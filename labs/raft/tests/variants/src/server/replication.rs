@@ -109,6 +109,8 @@ impl VariantServer {
         } else if self.is_silent() {
             return;
         }
+        // Its sender may lead again, and would take the round of its old term for one of the new.
+        let round = if term == self.saved.term { round } else { 0 };
         out.push((from, Message::HeartbeatReply { term: self.saved.term, round }));
     }
 
