@@ -114,6 +114,8 @@ impl Family {
     fn size(self, draw: &mut Draw<'_>) -> (u16, u16) {
         match self {
             Self::Part(2) => (draw.size(&[3], &[5, 2, 4]), 0),
+            // Among three servers, no read is ever partly confirmed.
+            Self::Part(6) => (draw.size(&[3, 5], &[4, 1, 2]), 0),
             Self::Part(..=7) => (draw.size(&[3], &[5, 1, 2, 4]), 0),
             Self::Part(_) | Self::Changes => {
                 draw.size(&[(3, 1), (1, 2), (3, 0)], &[(2, 1), (3, 2), (1, 1), (2, 2), (5, 0)])

@@ -26,15 +26,17 @@ pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> P
         let leaders =
             view.nodes::<D::Server>().filter(|(_, node)| minority > 0 && group.leads_first_members(node));
         for (leader, node) in leaders {
+            // A leader may remember something of a client's earlier reads.
+            let done = view.workers().filter(|worker| worker.is_done()).map(|worker| worker.address());
+            let known = done.filter_map(|client| Some((client, view.node::<D::Client>(client)?.clone())));
+            let readers: Vec<_> = known.chain([(READER, D::default().client(&[leader]))]).collect();
             let others: Vec<_> = view.nodes::<D::Server>().filter(|(server, _)| *server != leader).collect();
             let helpers =
                 if minority == 1 { vec![&others[..0]] } else { others.windows(minority - 1).collect() };
             for helpers in helpers {
                 let servers = helpers.iter().copied().chain([(leader, node)]);
-                if is_answered::<D>(
-                    leader,
-                    servers.clone().map(|(server, node)| (server, node.clone())).collect(),
-                ) {
+                let copies = || servers.clone().map(|(server, node)| (server, node.clone())).collect();
+                if readers.iter().any(|(reader, client)| is_answered::<D>(*reader, client, copies())) {
                     let names: Vec<String> = servers.map(|(server, _)| server.to_string()).collect();
                     let reason = format!(
                         "{leader} would answer a read that begins now after hearing only from {}, although the others could have a later leader",
@@ -48,17 +50,21 @@ pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> P
     })
 }
 
-/// Returns whether a new client gets the response to a read if only these servers exchange messages.
-fn is_answered<D: Design + Default>(leader: Address, mut servers: BTreeMap<Address, D::Server>) -> bool {
+/// Returns whether an idle client gets the response to a read if only these servers exchange messages.
+fn is_answered<D: Design>(
+    reader: Address,
+    client: &D::Client,
+    mut servers: BTreeMap<Address, D::Server>,
+) -> bool {
     let (mut client, asked) = with_first_options(|| {
-        let (mut client, mut ctx) = (D::default().client(&[leader]), Context::new(READER));
+        let (mut client, mut ctx) = (client.clone(), Context::new(reader));
         client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut ctx);
         (client, ctx)
     });
-    let mut in_flight: VecDeque<_> = sent(READER, asked).collect();
+    let mut in_flight: VecDeque<_> = sent(reader, asked).collect();
     for _ in 0..MESSAGES_MAX {
         let Some((from, to, message)) = in_flight.pop_front() else { break };
-        if to == READER {
+        if to == reader {
             (client, _) = handled(&client, (from, to), message);
         } else if let Some(node) = servers.get_mut(&to) {
             let (after, ctx) = handled(node, (from, to), message);
