@@ -43,7 +43,7 @@ impl Plan {
 
     /// Draws a group whose members change. It has the sizes that the user has given.
     pub fn changes(draw: &mut Draw<'_>, given: &LabOptions) -> Self {
-        let (members, spare) = draw.size(&[(3, 1), (1, 2), (3, 2)], &[(2, 1), (1, 1)]);
+        let (members, spare) = draw.size(&[(3, 1), (1, 3), (3, 2)], &[(1, 2), (2, 1), (1, 1)]);
         let members = given.servers.unwrap_or(members);
         let spare = given.own("spare").ok().filter(|spare| *spare > 0).unwrap_or(spare);
         let alpha = draw.cover(&[2, 1, 3, 5]);
@@ -51,7 +51,8 @@ impl Plan {
         let (changers, changes) = draw.cover(&[(2, 1), (1, 2), (3, 1)]);
         let servers = members.saturating_add(spare);
         // Only a set of three survives the loss of a member, and only a set of new servers depends on those that leave.
-        let (first, least) = draw.cover(&[(1, 3), (members.saturating_add(1), 1), (1, 1)]);
+        let new = members.saturating_add(1);
+        let (first, least) = draw.cover(&[(1, 3), (new, 3), (new, 1), (1, 1)]);
         let mut change = || drawn_change(draw, first..=servers, least);
         let mut clients: Vec<Vec<String>> =
             (0..changers).map(|_| (0..changes).map(|_| change()).collect()).collect();
