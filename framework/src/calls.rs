@@ -54,6 +54,12 @@ pub(crate) fn note(call: Call) {
     }
 }
 
+/// Notes the calls of a handler that does not use a [`Context`](crate::Context).
+#[doc(hidden)]
+pub fn note_calls(calls: Calls) {
+    calls.into_iter().for_each(|(call, location)| push(call, location));
+}
+
 #[cold]
 fn push(call: Call, location: &'static Location<'static>) {
     CALLS.with_borrow_mut(|calls| calls.as_mut().map(|calls| calls.push((call, location))));

@@ -2,6 +2,7 @@
 
 use std::any::{Any, TypeId};
 use std::fmt;
+use std::time::Duration;
 
 use crate::address::Address;
 use crate::context::{Context, Durable, Effect};
@@ -125,6 +126,14 @@ pub trait AnyNode: Send + Sync {
     /// Whether an input uses the node up, so that returning to an earlier state replays its inputs.
     fn is_replayed(&self) -> bool {
         false
+    }
+    /// The node's own time, if it keeps one apart from the lengths of its timers.
+    fn own_time(&self) -> Option<Duration> {
+        None
+    }
+    /// The behaviors of the real code that this model of it lacks, if it has these actions.
+    fn unmodeled(&self, _actions: &[Action]) -> Vec<String> {
+        Vec::new()
     }
     /// The bare node and its actions, if a system has given it any.
     #[doc(hidden)]

@@ -13,6 +13,9 @@ pub struct Panic {
     pub text: String,
 }
 
+/// The beginning of the text of a panic that is a limit of the checker, and no bug. A search is then refused.
+pub const UNSUPPORTED: &str = "the checker cannot run this code: ";
+
 thread_local! {
     static GUARDED: Cell<bool> = const { Cell::new(false) };
     static CAUGHT: RefCell<Option<String>> = const { RefCell::new(None) };

@@ -2,6 +2,7 @@
 
 use std::any::{Any, TypeId};
 use std::sync::Arc;
+use std::time::Duration;
 
 use crate::address::Address;
 use crate::context::Durable;
@@ -79,6 +80,12 @@ impl AnyNode for WithActions {
     }
     fn is_replayed(&self) -> bool {
         self.node.is_replayed()
+    }
+    fn own_time(&self) -> Option<Duration> {
+        self.node.own_time()
+    }
+    fn unmodeled(&self, _: &[Action]) -> Vec<String> {
+        self.node.unmodeled(&self.actions)
     }
     fn init(&mut self, address: Address) -> Effects {
         self.node.init(address)

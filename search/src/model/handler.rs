@@ -282,9 +282,9 @@ pub(crate) fn try_debug(local: &Local, sent: &[(Address, Payload)]) {
 pub(crate) const CAUSES: &str = "look for a static or shared variable, a field that is not serialized, HashMap or HashSet order, the clock, or randomness";
 
 /// The same for a node that is [replayed](framework::testing::AnyNode::is_replayed).
-const REPLAY_CAUSES: &str = "look for HashMap or HashSet order (use BTreeMap or a fixed hasher), std::time (use tokio::time), a thread (use tokio::spawn or spawn_blocking), random numbers or futures::select! (use the node's seed, or tokio::select!), or a static variable";
+const REPLAY_CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
 
-fn causes(local: &Local) -> &'static str {
+pub(crate) fn causes(local: &Local) -> &'static str {
     if local.node.is_replayed() { REPLAY_CAUSES } else { CAUSES }
 }
 

@@ -41,6 +41,8 @@ pub enum Omission {
     /// In the check of linearizability, the executions in which a client handles an event between two commands; see
     /// [`Pace`](framework::testing::Pace).
     IdleClients,
+    /// A behavior of existing code that its adapter does not model, such as other orders of async tasks.
+    Unmodeled(String),
 }
 
 impl Omission {
@@ -90,6 +92,7 @@ impl fmt::Display for Omission {
             Self::Losses(0) => f.write_str("lost messages, for liveness"),
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
             Self::IdleClients => f.write_str("events of a client between its commands"),
+            Self::Unmodeled(behavior) => f.write_str(behavior),
             Self::Unchecked(name) => {
                 write!(
                     f,

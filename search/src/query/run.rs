@@ -192,6 +192,7 @@ impl Run<'_> {
         let mut notes = Vec::new();
         let mut details = Details::default();
         let mut vacuous = Vec::new();
+        let mut unmodeled = Vec::new();
         let mut pace = None;
         let mut once = |settings: &Settings, ignored: &Ignored| {
             self.search(settings, &mut notes, &mut |starts, config| {
@@ -204,6 +205,7 @@ impl Run<'_> {
                 // Only predicates that the search has survived are safe to call again.
                 if results.stats.states > 0 && !results.verdict.is_failure() {
                     vacuous = vacuity::of_safety(settings, &starts[0]);
+                    unmodeled = starts[0].locals.iter().flat_map(|local| local.node.unmodeled(&[])).collect();
                     pace = idle_clients::unchecked_pace(settings, &starts[0]);
                 }
                 Ok(results)
@@ -218,6 +220,7 @@ impl Run<'_> {
         let omissions = omission::of(query, &results, &details);
         let mut report = Report { omissions, details, earlier, notes, ..Report::of(results) };
         report.omit(vacuous.into_iter().map(Omission::Vacuous));
+        report.omit(unmodeled.into_iter().map(Omission::Unmodeled));
         report.omit(pace.map(|_| Omission::IdleClients));
         if report.earlier.is_empty() {
             self.check_idle_clients(&mut report, pace)?;

@@ -7,6 +7,7 @@ use framework::testing::System;
 use crate::model::state::{State, StepError};
 use crate::results::{Coverage, Results, Stats, Verdict};
 use crate::settings::Settings;
+use crate::storage::space::FaultKind;
 
 /// One search of a query, given its start states and settings.
 pub type Search<'a> = &'a mut dyn FnMut(&[State], &Settings) -> Results;
@@ -44,7 +45,7 @@ impl From<StepError> for Verdict {
     /// Returns the verdict on nodes that could not be started.
     fn from(error: StepError) -> Self {
         match error {
-            StepError::Panicked(fault) => Self::HandlerPanicked(fault),
+            StepError::Panicked(fault) => FaultKind::Panicked.verdict(fault),
             StepError::Hung(fault) => Self::HandlerHung(fault),
             StepError::Died(fault) => Self::HandlerDied(fault),
             StepError::NotSerializable(fault) | StepError::Nondeterministic(fault) => {

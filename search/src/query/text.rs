@@ -21,6 +21,7 @@ impl Report {
     /// Returns the first line: the verdict of [`results`](Self::results), or what prevents a pass in spite of it.
     pub fn headline(&self) -> String {
         let (verdict, goals) = (&self.results.verdict, self.missed_goals.join("` or `"));
+        let is_partial = self.omissions.iter().any(|omission| matches!(omission, Omission::Unmodeled(_)));
         one_line(&match self.conclusion {
             Conclusion::GoalNotFound if *verdict == Verdict::Exhausted => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
@@ -36,6 +37,10 @@ impl Report {
             }
             Conclusion::Passed if matches!(verdict, Verdict::BudgetSpent(_)) => {
                 "passed within its bound: no failure in the visited states".to_owned()
+            }
+            Conclusion::Passed if *verdict == Verdict::Exhausted && is_partial => {
+                "exhausted: every state of the model was visited, but it leaves out some real executions"
+                    .to_owned()
             }
             _ => verdict.to_string(),
         })

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use supervisor::Capture;
 use tracing::field::{Field, Visit};
 use tracing::span::{Attributes, Id, Record};
-use tracing::{Event, Metadata, Subscriber};
+use tracing::{Dispatch, Event, Metadata, Subscriber};
 
 /// The greatest number of lines that are kept of one step.
 const LINES_MAX: usize = 200;
@@ -47,6 +47,35 @@ pub fn unrecorded<R>(run: impl FnOnce() -> R) -> R {
     let _restore = Restore(MUTED.get());
     mute(true);
     run()
+}
+
+/// The recording of a thread, for a handler that runs on another one while the first waits.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Recording {
+    subscriber: Dispatch,
+    is_capturing: bool,
+    is_muted: bool,
+}
+
+impl Recording {
+    /// Returns the recording of this thread, if there is one.
+    pub fn current() -> Option<Self> {
+        is_recording().then(|| Self {
+            subscriber: tracing::dispatcher::get_default(Dispatch::clone),
+            is_capturing: CAPTURING.get(),
+            is_muted: MUTED.get(),
+        })
+    }
+
+    /// Records a function that does not unwind.
+    pub fn extend_to<R>(self, run: impl FnOnce() -> R) -> R {
+        let before = (CAPTURING.replace(self.is_capturing), MUTED.replace(self.is_muted));
+        let result = tracing::dispatcher::with_default(&self.subscriber, run);
+        CAPTURING.set(before.0);
+        MUTED.set(before.1);
+        result
+    }
 }
 
 /// Runs a function, and returns the lines that it logged on this thread. With `prints`, also those that the process printed.

@@ -1,6 +1,7 @@
 //! Turns a finding of a search into a trace file: replays the trace and records the effects of every step.
 
 mod earlier;
+mod fields;
 mod handler_log;
 mod observed;
 mod picture;
@@ -20,7 +21,7 @@ use trace::file::{
     Origin, Pictures, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
 };
 
-pub use self::handler_log::{is_recording, unrecorded};
+pub use self::handler_log::{Recording, is_recording, unrecorded};
 use self::times::{Paused, Timeline};
 use crate::model::observe::Follower;
 use crate::model::state::State;
@@ -329,7 +330,7 @@ impl<'a> Recorder<'a> {
     }
 
     fn node_state(&mut self, local: &Local) -> NodeState {
-        let fields = self.file.pool.add(&local.node.value());
+        let fields = self.file.pool.add(&fields::of(&*local.node));
         let timers = local.timers.as_slice().iter().map(|timer| self.timer(timer)).collect();
         let durable = local.durable.as_ref().map(|durable| self.file.pool.add(&durable.value()));
         NodeState { fields, timers, durable, up: local.up }
@@ -487,6 +488,7 @@ fn finding(verdict: &Verdict) -> Finding {
         }
         Verdict::PredicatePanicked { predicate, panic: problem }
         | Verdict::PredicateDied { predicate, problem } => (predicate.clone(), problem.clone(), Vec::new()),
+        Verdict::Refused { reason } => (reason.clone(), String::new(), Vec::new()),
         other => match fault(other) {
             Some((_, fault)) => (
                 format!("{} of {} ({})", fault.handler, fault.node, fault.node_type),

@@ -29,7 +29,7 @@ pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     }
     let panic = result.as_ref().err().and_then(|panic| panic_site(&panic.text));
     let sent = result.ok().and_then(Result::ok);
-    if sent.is_some() && calls.iter().filter(|(call, _)| *call == Call::SetTimer).count() > 1 {
+    if sent.is_some() && calls.iter().any(|(call, _)| *call == Call::SetTimer) {
         // A step orders the new timers by length, and their sites need the order of the statements.
         local = before.clone();
         let again = |stimulus: Stimulus<'_>| local.handle_unsaved(event.node(), stimulus);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use framework::testing::guard::UNSUPPORTED;
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
 
@@ -47,8 +48,8 @@ impl FaultKind {
             Self::Hung => Verdict::HandlerHung(fault),
             Self::Died => Verdict::HandlerDied(fault),
             Self::Unsound => Verdict::Nondeterministic(fault),
-            Self::Panicked => Verdict::HandlerPanicked(fault),
-            Self::Refused => Verdict::Refused { reason: fault.to_string() },
+            Self::Panicked if !fault.problem.starts_with(UNSUPPORTED) => Verdict::HandlerPanicked(fault),
+            Self::Panicked | Self::Refused => Verdict::Refused { reason: fault.to_string() },
         }
     }
 

@@ -7,6 +7,7 @@ use framework::testing::{Guidance, Healing};
 use super::archive::{Archive, Level};
 use super::cursor::{CONFINED_SERVERS, Cursor};
 use super::{healing, lookahead, phase};
+use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::walked::{End, Walked};
 use crate::strategy::walk::walker::{Stop, Walker};
@@ -40,6 +41,9 @@ const UNIFORM_PERCENT: usize = 4;
 
 /// The factors by which confined and other walks are longer if nodes are replayed, to make up for the replay with which each begins.
 const REPLAYED_LENGTH: (usize, usize) = (4, 16);
+
+/// The share of walks of replayed nodes that go beyond their default depth, if the search allows that.
+const DEEP_PERCENT: usize = 3;
 
 /// The steps without a new abstract state after which the archive has little more to offer.
 const STAGNANT_STEPS: u64 = 400;
@@ -169,16 +173,22 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
     };
     let (short, long) = if cursor.is_replayed { REPLAYED_LENGTH } else { (1, 1) };
     let phases = 1 + random.below(phases_max * if confined { short } else { long });
+    let is_shallow = cursor.is_replayed && !random.percent(DEEP_PERCENT);
+    let length = if is_shallow { REPLAYED_EVENTS_MAX as usize } else { usize::MAX };
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,
     }
     if cursor.walker.random.percent(UNIFORM_PERCENT) {
-        cursor.wander(phases * 10)
-    } else {
-        (0..phases).try_for_each(|_| {
-            choose_care(cursor.walker);
-            phase::run(cursor, confined)
-        })
+        return cursor.wander(length.min(phases * 10));
     }
+    let end = length.saturating_add(cursor.walker.world.path.len());
+    for _ in 0..phases {
+        if cursor.walker.world.path.len() >= end {
+            break;
+        }
+        choose_care(cursor.walker);
+        phase::run(cursor, confined)?;
+    }
+    Ok(())
 }

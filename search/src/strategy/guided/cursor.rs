@@ -8,6 +8,7 @@ use framework::testing::{AnyNode, Guidance, Shape};
 
 use super::archive::{self, Archive, Extent, Level, feature};
 use crate::results::Budget;
+use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::random::mix;
 use crate::strategy::walk::table::{Move, Sort};
 use crate::strategy::walk::uniform::Menu;
@@ -31,6 +32,9 @@ const REPLACE_PERCENT: usize = 40;
 /// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
 /// much longer walk.
 const REPLAYED_DEPTH_PERCENT: usize = 30;
+
+/// The number of steps after which that greatest depth grows by one event, from its default up to the limit of the search.
+const DEEPENING_STEPS: usize = 300;
 
 /// The effect of an event on its node.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -392,7 +396,8 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let (is_small, node) = (self.scope().is_le(), step.node());
         let depth = self.walker.world.path.len();
         let left = self.walker.plan.deepest.saturating_sub(self.walker.depth()) as usize;
-        let is_too_deep = self.is_replayed && depth * 100 > (depth + left) * REPLAYED_DEPTH_PERCENT;
+        let reach = REPLAYED_EVENTS_MAX as usize + self.walker.walked.states as usize / DEEPENING_STEPS;
+        let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * REPLAYED_DEPTH_PERCENT;
         let Self { walker, guidance, archive, in_flight, shapes, ranks, servers, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);

@@ -289,10 +289,11 @@ impl Run {
             let present = walker.ask(property.name(), |view| property.regime(view, connected))?;
             if present != regime || present.is_none() {
                 (regime, since) = (present, now);
-            } else if now - since >= window {
+            } else if now.saturating_sub(since) >= window {
                 return Ok(None);
             }
-            let (waited, events) = ((now - begun).saturating_sub(window), self.fair.events - first);
+            let (waited, events) =
+                (now.saturating_sub(begun).saturating_sub(window), self.fair.events - first);
             if waited > patience || waited / OVERDUE.0 > deadline && events >= OVERDUE.1 {
                 let names: Vec<String> =
                     outsiders.iter().map(|outsider| addresses[*outsider].to_string()).collect();

@@ -209,6 +209,9 @@ impl Phase {
         let mut timeouts = TIMEOUTS_MAX * self.ticking.len();
         for _ in 0..16 * self.connected.len() {
             time::hasten(cursor, &self.connected).map_or(Ok(()), |step| self.take(cursor, step))?;
+            while let Some(step) = time::complete(cursor, &self.connected) {
+                self.take(cursor, step)?;
+            }
             let Some(step) = (cursor.reshaped == reshaped).then(|| self.next(cursor)).flatten() else {
                 break;
             };

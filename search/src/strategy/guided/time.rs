@@ -2,6 +2,8 @@
 //!
 //! A wait that outlasts a lease makes it overdue. If the holder is not connected, it stays paused until a later phase.
 
+use std::time::Duration;
+
 use framework::model::Input;
 use framework::testing::PendingTimer;
 
@@ -16,6 +18,25 @@ const HOLDING: [usize; 2] = [1, 6];
 /// The same for a wait, which may or may not make some lease overdue. One that does not is how two holders come about.
 const SPARING: [usize; 2] = [25, 60];
 const OUTLASTING: [usize; 2] = [2, 35];
+
+/// A timer of a replayed node that can be this short ends work in progress, such as a write. It fires before a step with this chance.
+const PROMPT: Duration = Duration::from_millis(1);
+const PROMPT_PERCENT: usize = 80;
+
+/// Draws the end of some work of a connected node, which must not wait for a phase in which that node's timeouts fire.
+pub(super) fn complete(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<Move> {
+    if !cursor.is_replayed {
+        return None;
+    }
+    let Walker { world, random, .. } = &mut *cursor.walker;
+    let nodes = (0..world.len()).filter(|node| connected[*node] && world.local(*node).node.is_replayed());
+    let timers = nodes.flat_map(|node| world.fireable(node).map(move |timer| (node, timer)));
+    let prompt: Vec<(usize, &PendingTimer)> =
+        timers.filter(|(_, timer)| !timer.is_action() && timer.length.at_least() <= PROMPT).collect();
+    let &(node, timer) = random.choose(prompt.iter()).filter(|_| random.percent(PROMPT_PERCENT))?;
+    let timer = timer.clone();
+    Some(world.table.timer(node, timer, world.rules))
+}
 
 /// Draws a lease or a wait of a connected node that fires before the next step of a phase, if any does.
 #[inline]

@@ -19,6 +19,14 @@ const LATENCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_
 /// otherwise keep the run from reaching its deadline.
 const STORM: usize = 5_000;
 
+/// The clock of a node that keeps [its own time](framework::testing::AnyNode::own_time).
+struct OwnClock {
+    first: Duration,
+    elapsed: Duration,
+    /// The time of the agenda at the node's last event.
+    active_at: Duration,
+}
+
 pub(crate) struct FairRun {
     /// For each node, whether it takes part.
     pub(crate) connected: Vec<bool>,
@@ -32,6 +40,7 @@ pub(crate) struct FairRun {
     agenda: BTreeMap<(Duration, bool, u64), Move>,
     added: u64,
     now: Duration,
+    clocks: BTreeMap<usize, OwnClock>,
     /// For each node, its timers on the agenda: the first of its queue.
     scheduled: Vec<Vec<Move>>,
     links: Links,
@@ -52,6 +61,7 @@ impl FairRun {
             agenda: BTreeMap::new(),
             added: 0,
             now: Duration::ZERO,
+            clocks: BTreeMap::new(),
             links: world.rules.links,
             random: Random::new(seed),
             events: 0,
@@ -80,8 +90,11 @@ impl FairRun {
         }
     }
 
+    /// Returns the time that has passed for every node. A clock that has had no event in the second half of the run does not count, since
+    /// its node waits for nothing.
     pub(crate) fn now(&self) -> Duration {
-        self.now
+        let active = self.clocks.values().filter(|clock| clock.active_at >= self.now / 2);
+        active.map(|clock| clock.elapsed).fold(self.now, Duration::min)
     }
 
     /// Removes the next restart or choice.
@@ -137,6 +150,11 @@ impl FairRun {
             let options = world.local(node).timers.offers();
             let option = options[self.random.below(options.len())].clone();
             return self.urgent.push_front(world.table.timer(node, option, world.rules));
+        }
+        if let Some(time) = world.local(node).node.own_time() {
+            let first = self.clocks.get(&node).map_or(time, |clock| clock.first);
+            self.clocks
+                .insert(node, OwnClock { first, elapsed: time.saturating_sub(first), active_at: self.now });
         }
         let is_joining = std::mem::take(&mut self.joining[node]);
         while let Some(timer) = world.local(node).timers.timers().get(self.scheduled[node].len()).cloned() {

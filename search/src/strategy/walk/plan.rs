@@ -18,6 +18,9 @@ use crate::storage::space::SpaceError;
 /// events only concern old messages.
 const EVENTS_MAX: u32 = 1_000;
 
+/// The same if nodes are replayed, which makes the later steps of a walk ever more costly.
+pub(crate) const REPLAYED_EVENTS_MAX: u32 = 100;
+
 /// The number of events up to which a walk is too short to spend any on changing nothing.
 const SHORT: u32 = 32;
 
@@ -57,7 +60,9 @@ impl Plan {
     ) -> Result<Arc<Self>, SpaceError> {
         let observes = |worker| settings.monitors.iter().any(|monitor| monitor.observes(worker));
         let sees_all = observe::has_history(&settings.monitors);
-        let deepest = settings.max_depth.unwrap_or(start.depth().saturating_add(EVENTS_MAX));
+        let is_replayed = start.locals.iter().any(|local| local.node.is_replayed());
+        let events = if is_replayed { REPLAYED_EVENTS_MAX } else { EVENTS_MAX };
+        let deepest = settings.max_depth.unwrap_or(start.depth().saturating_add(events));
         // A state is stuck if no event changes anything, which only bytes can tell.
         let is_exact = settings.stuck.is_some() || deepest.saturating_sub(start.depth()) <= SHORT;
         let is_initial = start.depth() == 0 && start.is_starting() && !settings.faults.is_off();

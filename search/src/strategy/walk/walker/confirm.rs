@@ -4,7 +4,7 @@
 use framework::testing::{Event, guard};
 
 use super::{Stop, Walker};
-use crate::model::handler::CAUSES;
+use crate::model::handler::{CAUSES, causes};
 use crate::results::Verdict;
 use crate::storage::space::FaultKind;
 use crate::strategy::walk::sampler::Care;
@@ -35,7 +35,14 @@ impl Walker<'_> {
         match (&found.verdict, replayed) {
             // An audit has seen the difference, which need not show again.
             (Verdict::Nondeterministic(_), _) => End::Found(found),
-            (_, Err(end)) => end,
+            (verdict, Err(mut end)) => {
+                if let End::Found(other) = &mut end
+                    && let Verdict::Nondeterministic(fault) = &mut other.verdict
+                {
+                    fault.problem += &format!("; the walk had found `{verdict}`, which may be real");
+                }
+                end
+            }
             // A replay does not look for these: they need a state's other events, a healing run or a function of the guidance.
             (
                 Verdict::Stuck { .. }
@@ -73,8 +80,10 @@ impl Walker<'_> {
 
     /// Returns the end of a replay that differs from its walk although no audit has failed.
     fn unrepeatable(&self, events: &[Event], what: &str) -> End {
+        let replayed = self.plan.start.locals.iter().find(|local| local.node.is_replayed());
+        let causes = replayed.map_or(CAUSES, |local| causes(local));
         let problem = format!(
-            "in a replay of the walk, {what}, so this handler or an earlier one is at fault; {CAUSES}"
+            "in a replay of the walk, {what}, so this handler or an earlier one is at fault; {causes}"
         );
         let taken = self.world.events();
         let events = if taken.is_empty() { events.to_vec() } else { taken };
