@@ -33,9 +33,10 @@ const ROOT: [&str; 7] = [
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
 /// Prefixes of the paths that serve only readers and protocols outside the course.
-const OUTSIDE: [&str; 9] = [
+const OUTSIDE: [&str; 10] = [
     "search/asynchronous/",
     "search/foreign/",
+    "search/isolation/",
     "search/studies/",
     "visualizer/everyorder/",
     "visualizer/screen.svg",

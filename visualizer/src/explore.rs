@@ -145,8 +145,7 @@ fn view(
             return ExitCode::Usage;
         }
     };
-    session.notebook.folder =
-        Workspace::find(&console.here).ok().map(|workspace| workspace.root.join("target/traces"));
+    session.notebook.folder = Workspace::find(&console.here).ok().map(|workspace| workspace.traces());
     show::view(session, &said, matches, console)
 }
 

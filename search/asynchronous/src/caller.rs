@@ -9,7 +9,7 @@ use foreign::Packed;
 use framework::{Address, Client, Context, Data, Node};
 use serde::{Deserialize, Serialize};
 
-use crate::node::millis;
+use crate::clock::millis;
 use crate::service::Service;
 use crate::wire::{Event, RpcId, Wire};
 

@@ -2,50 +2,117 @@
 //!
 //! A current-thread runtime parks when no task is ready, and with a paused clock, parking jumps to the next timer. So the hook that
 //! precedes parking decides everything: if it wakes the future of `block_on`, the run ends with the clock where it is; otherwise
-//! time passes. Blocking closures share one thread, which is held until the runtime is idle, so they never race with tasks.
+//! time passes.
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
-use std::task::{Poll, Waker};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use framework::testing::guard::{self, Panic};
+use framework::testing::guard::{self, Panic, UNSUPPORTED};
+use isolation::Environment;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, LocalRuntime, RngSeed, TaskMeta};
+use tokio::task::{AbortHandle, spawn_local};
+use tokio::time::Instant;
 
-/// The time after which a node is taken to have no timers.
+use crate::blocking::Gate;
+
+/// The time after which a node is taken to have no timers. tokio does not reveal its next deadline.
 const HORIZON: Duration = Duration::from_secs(365 * 24 * 3600);
 
-/// The polls within one event that make a busy loop.
+/// The time that each input takes. tokio rounds deadlines up to whole milliseconds and jumps by whole milliseconds, so with this fraction the
+/// clock has always passed a deadline when its timer fires.
+const MOMENT: Duration = Duration::from_nanos(1_001);
+
+/// The resolution of tokio's timers.
+const MILLISECOND: Duration = Duration::from_millis(1);
+
+/// The polls within one event that make a busy loop. In their second half the clock runs, since a task may spin until some time.
 const POLLS_MAX: u32 = 100_000;
 
-/// The most ticks in one skip.
+/// The clock of a spinning node advances by this many milliseconds in as many polls.
+const SPIN: u32 = 50;
+
+/// The most ticks in one run.
 const TICKS_MAX: u32 = 64;
+
+/// The fraction of a wait by which a timer may be late while a blocking closure is queued.
+const LATENESS: u32 = 16;
+
+/// Parts of tokio's panics that only this runtime causes, in the words of each release, and their cures.
+const LIMITS: [(&[&str], &str); 2] = [
+    (
+        &["can call blocking only when running on the multi-threaded runtime", "call `block_in_place`"],
+        "`block_in_place` needs a multi-threaded runtime; use `spawn_blocking`, or call the closure directly",
+    ),
+    (
+        &["but IO is disabled"],
+        "a node has no real sockets, signals or processes; implement the transport on `Io` instead of `tokio::net`",
+    ),
+];
 
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Spawns a task for an entry point of the service. Its location tells it from the tasks that the service spawns.
+pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) -> AbortHandle {
+    spawn_local(task).abort_handle()
+}
+
+/// Advances the clock of the current runtime. It then looks for due timers before it parks.
+fn advance(time: Duration) {
+    let _yields = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
+    synchronize();
+}
+
+/// Makes `std::time` catch up with the current runtime.
+fn synchronize() {
+    if let Some(environment) = Environment::current() {
+        let lead = Instant::now().into_std().saturating_duration_since(std::time::Instant::now());
+        isolation::advance_to(environment.now() + lead);
+    }
+}
+
 /// The end of a run. It always lasts until all tasks wait.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) enum Until {
-    /// The clock stands still.
+    /// The clock does not jump.
     #[default]
     Idle,
     /// A timer has woken a task.
     Timer,
     /// The node has an output.
     Output,
+    /// This time has passed.
+    Elapsed(Duration),
+}
+
+/// The end of a run that found no timer to wait for. The clock has then jumped to the horizon, so the runtime must not be used again.
+pub(crate) struct NoTimer {
+    /// Whether other timers fired first.
+    pub(crate) has_ticked: bool,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Options {
+    pub(crate) is_clock_running: bool,
+    pub(crate) tolerates_panics: bool,
 }
 
 /// The progress of one run.
 #[derive(Default)]
 struct Run {
+    options: Options,
     until: Until,
     polls: u32,
     /// The number of times that timers woke tasks, and the polls up to the last of them.
     ticks: u32,
     polls_at_tick: u32,
+    /// The number of blocking closures at its beginning, and the time that has passed beside them.
+    closures: usize,
+    stepped: Duration,
     /// The first panic; later ones are mostly its consequences.
     panic: Option<Panic>,
     is_over: bool,
@@ -60,145 +127,172 @@ impl Run {
         }
     }
 
-    fn fail(&mut self, panic: Option<Panic>) {
-        if let Some(panic) = panic {
-            self.panic.get_or_insert(panic);
-            self.end();
-        }
+    fn fail(&mut self, panic: Panic) {
+        self.panic.get_or_insert(panic);
+        self.end();
     }
 
     fn after_poll(&mut self, task: &TaskMeta<'_>) {
-        self.fail(guard::take_swallowed());
+        let place = task.spawned_at();
+        let is_tolerated = || self.options.tolerates_panics && place.file() != file!();
+        if let Some(panic) = guard::take_swallowed().and_then(|panic| judged(panic, is_tolerated())) {
+            self.fail(panic);
+        }
         self.polls += 1;
         if self.polls == POLLS_MAX {
-            let place = task.spawned_at();
             let text =
                 format!("busy loop: a task is still ready after {POLLS_MAX} polls in one event, at {place}");
-            self.fail(Some(Panic { text }));
+            self.fail(Panic { text });
+        } else if self.polls > POLLS_MAX / 2
+            && self.polls.is_multiple_of(SPIN)
+            && self.options.is_clock_running
+        {
+            advance(SPIN * MILLISECOND);
         }
     }
 
     fn before_park(&mut self, has_output: impl Fn() -> bool) {
         self.ticks += u32::from(std::mem::replace(&mut self.polls_at_tick, self.polls) < self.polls);
+        let closures = || Handle::current().metrics().blocking_queue_depth();
         let is_done = match self.until {
             Until::Idle => true,
             Until::Timer => self.ticks > 0,
-            Until::Output => self.ticks >= TICKS_MAX || has_output(),
+            Until::Output => has_output() || closures() > self.closures,
+            Until::Elapsed(_) => false,
         };
-        if is_done || Handle::current().metrics().num_blocking_threads() > 0 {
+        if is_done || self.ticks >= TICKS_MAX {
             self.end();
+        } else if closures() > 0 {
+            // tokio does not jump while a closure is queued, so the clock looks for the next timer in growing steps.
+            let step = Duration::from_millis((self.stepped / LATENESS).as_millis() as u64).max(MILLISECOND);
+            self.stepped += step;
+            advance(step);
         }
     }
 }
 
-#[derive(Clone, Copy, Default, PartialEq)]
-enum Position {
-    #[default]
-    Closed,
-    Open,
-    /// Open for good.
-    Removed,
-}
-
-/// Holds the blocking thread between its start and its first closure.
-#[derive(Default)]
-struct Gate {
-    position: Mutex<Position>,
-    changed: Condvar,
-}
-
-impl Gate {
-    fn set(&self, position: Position) {
-        let mut now = lock(&self.position);
-        if *now != Position::Removed {
-            *now = position;
-        }
-        self.changed.notify_all();
+/// Returns the panic that ends the search, if this one does.
+fn judged(panic: Panic, is_tolerated: bool) -> Option<Panic> {
+    if let Some((_, cure)) =
+        LIMITS.iter().find(|(parts, _)| parts.iter().any(|part| panic.text.contains(part)))
+    {
+        let place = panic.text.rfind(", at ").map_or("", |at| &panic.text[at..]);
+        return Some(Panic { text: format!("{UNSUPPORTED}{cure}{place}") });
     }
-
-    fn wait_while(&self, position: Position) {
-        drop(self.changed.wait_while(lock(&self.position), |now| *now == position));
-    }
+    (!is_tolerated || panic.text.starts_with(UNSUPPORTED)).then_some(panic)
 }
 
 pub(crate) struct Executor {
-    runtime: LocalRuntime,
+    /// `None` only while it is dropped.
+    runtime: Option<LocalRuntime>,
+    options: Options,
     run: Arc<Mutex<Run>>,
     gate: Arc<Gate>,
+    started: Instant,
 }
 
 impl Executor {
-    pub(crate) fn new(seed: u32, has_output: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        let (run, gate) = (Arc::<Mutex<Run>>::default(), Arc::<Gate>::default());
-        let [polled, parked, stopped] = [&run; 3].map(Arc::clone);
-        let [entrance, exit] = [&gate; 2].map(Arc::clone);
-        let runtime = Builder::new_current_thread()
+    pub(crate) fn new(
+        seed: u32,
+        options: Options,
+        has_output: impl Fn() -> bool + Send + Sync + 'static,
+    ) -> Self {
+        let run = Arc::<Mutex<Run>>::default();
+        let [polled, parked] = [&run; 2].map(Arc::clone);
+        let mut builder = Builder::new_current_thread();
+        let gate = Gate::install(&mut builder);
+        let runtime = builder
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
             .on_after_task_poll(move |task| lock(&polled).after_poll(task))
             .on_thread_park(move || lock(&parked).before_park(&has_output))
-            .max_blocking_threads(1)
-            .thread_keep_alive(Duration::ZERO)
-            .on_thread_start(move || {
-                guard::adopt_thread();
-                entrance.wait_while(Position::Closed);
-            })
-            .on_thread_stop(move || {
-                lock(&stopped).fail(guard::take_swallowed());
-                exit.set(Position::Closed);
-            })
+            .on_thread_unpark(synchronize)
             .build_local(LocalOptions::default())
             .expect("a runtime without I/O needs no resources");
-        Self { runtime, run, gate }
+        let started = {
+            let _context = runtime.enter();
+            Instant::now()
+        };
+        Self { runtime: Some(runtime), options, run, gate, started }
+    }
+
+    fn runtime(&self) -> &LocalRuntime {
+        self.runtime.as_ref().expect("it has not been dropped")
     }
 
     pub(crate) fn enter(&self) -> EnterGuard<'_> {
-        self.runtime.enter()
+        self.runtime().enter()
     }
 
-    /// Calls `input` within the runtime, and runs the tasks. Returns `false` if it found that there are no timers.
-    ///
-    /// Resumes the panic of a task, which tokio would only hand to its `JoinHandle`.
-    pub(crate) fn run(&self, until: Until, input: impl FnOnce()) -> bool {
-        let (mut input, mut has_timers) = (Some(input), true);
-        *lock(&self.run) = Run { until, ..Run::default() };
-        let ran = guard::catch(|| {
-            loop {
-                has_timers &= self.runtime.block_on(async {
-                    if let Some(input) = input.take() {
-                        input();
-                    }
-                    self.end_of_run().await
-                });
-                let is_blocked = self.runtime.metrics().num_blocking_threads() > 0;
-                if is_blocked {
-                    self.gate.set(Position::Open);
-                    self.gate.wait_while(Position::Open);
-                }
-                let mut run = lock(&self.run);
-                // A timer at the horizon itself may have left a task ready.
-                if run.panic.is_some() || run.is_over && !is_blocked {
-                    break;
-                }
-                (run.until, run.is_over) = (Until::Idle, false);
+    pub(crate) fn uptime(&self) -> Duration {
+        let _context = self.enter();
+        self.started.elapsed()
+    }
+
+    /// Returns the number of blocking closures that wait to run.
+    pub(crate) fn closures(&self) -> usize {
+        self.runtime().metrics().blocking_queue_depth()
+    }
+
+    /// Runs the oldest of them, and resumes its panic.
+    pub(crate) fn run_closure(&self) {
+        if self.closures() > 0
+            && let Some(panic) =
+                self.gate.run_one().and_then(|panic| judged(panic, self.options.tolerates_panics))
+        {
+            guard::resume(panic);
+        }
+    }
+
+    /// Calls `input` within the runtime, and runs the tasks.
+    pub(crate) fn give(&self, input: impl FnOnce()) {
+        self.run(Until::Idle, || {
+            if self.options.is_clock_running {
+                advance(MOMENT);
             }
+            input();
+        });
+    }
+
+    /// Lets time pass, and runs the tasks that it wakes.
+    pub(crate) fn wait(&self, until: Until) -> Result<(), NoTimer> {
+        match (self.run(until, || ()), until) {
+            (true, _) => {}
+            // A timer at the very end may have left a task ready.
+            (false, Until::Elapsed(_)) => self.give(|| ()),
+            (false, _) => return Err(NoTimer { has_ticked: lock(&self.run).ticks > 0 }),
+        }
+        Ok(())
+    }
+
+    /// Returns `false` if the time ran out. Resumes the panic of a task, which tokio would only hand to its `JoinHandle`.
+    fn run(&self, until: Until, input: impl FnOnce()) -> bool {
+        *lock(&self.run) = Run { options: self.options, until, closures: self.closures(), ..Run::default() };
+        let ran = guard::catch(|| {
+            self.runtime().block_on(async {
+                input();
+                self.end_of_run(until).await
+            })
         });
         let panic = lock(&self.run).panic.take();
-        panic.or(ran.err()).map_or(has_timers, |panic| guard::resume(panic))
+        panic.map_or(ran, Err).unwrap_or_else(|panic| guard::resume(panic))
     }
 
-    /// Returns `false` if the clock reaches the horizon first.
-    async fn end_of_run(&self) -> bool {
-        let is_timed = lock(&self.run).until != Until::Idle;
-        let mut horizon = pin!(is_timed.then(|| tokio::time::sleep(HORIZON)));
+    async fn end_of_run(&self, until: Until) -> bool {
+        let limit = match until {
+            Until::Idle => None,
+            Until::Timer | Until::Output => Some(HORIZON),
+            Until::Elapsed(time) => Some(time.min(HORIZON)),
+        };
+        let mut limit = pin!(limit.map(tokio::time::sleep));
         poll_fn(|context| {
             let mut run = lock(&self.run);
             if run.is_over {
                 return Poll::Ready(true);
             }
             run.waker = Some(context.waker().clone());
-            horizon.as_mut().as_pin_mut().map_or(Poll::Pending, |sleep| sleep.poll(context).map(|()| false))
+            limit.as_mut().as_pin_mut().map_or(Poll::Pending, |sleep| sleep.poll(context).map(|()| false))
         })
         .await
     }
@@ -206,7 +300,10 @@ impl Executor {
 
 impl Drop for Executor {
     fn drop(&mut self) {
-        // A task's destructor may start a blocking closure, for which the runtime then waits.
-        self.gate.set(Position::Removed);
+        // An ordinary drop would wait for the closures, of which one may never return.
+        if let Some(runtime) = self.runtime.take() {
+            runtime.shutdown_background();
+        }
+        self.gate.remove();
     }
 }

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::panic::Location;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use foreign::Packed;
 use framework::Address;
 use tokio::sync::oneshot;
+use tokio::task::AbortHandle;
 
 use crate::executor::lock;
 use crate::service::Service;
@@ -17,12 +19,21 @@ use crate::wire::{RpcId, Wire};
 #[error("the connection to {0} broke")]
 pub struct Disconnected(pub Address);
 
+type Place = &'static Location<'static>;
+
 pub(crate) enum Output<S: Service> {
     Send(Address, Wire<S::Request, S::Response>),
-    Persist(S::Disk),
-    Pause(u32),
+    Persist(S::Disk, Place),
+    Pause(u32, Place),
     /// An output during a replay, which is not worth building. It still ends a skip.
     Discarded,
+}
+
+struct Pause<D> {
+    waiter: oneshot::Sender<()>,
+    /// The state that is persisted at its end, whether or not its task still waits.
+    write: Option<D>,
+    place: Place,
 }
 
 pub(crate) struct Port<S: Service> {
@@ -32,12 +43,23 @@ pub(crate) struct Port<S: Service> {
     /// The outstanding RPCs, and the number of all RPCs to each peer.
     pub(crate) rpcs: BTreeMap<(Address, RpcId), oneshot::Sender<S::Response>>,
     counts: BTreeMap<Address, u32>,
-    pub(crate) pauses: BTreeMap<u32, oneshot::Sender<()>>,
+    /// The tasks that serve RPCs, with their callers.
+    pub(crate) handlers: Vec<(Address, AbortHandle)>,
+    pauses: BTreeMap<u32, Pause<S::Disk>>,
 }
 
 impl<S: Service> Port<S> {
     pub(crate) fn push(&mut self, output: impl FnOnce() -> Output<S>) {
         self.outputs.push(if self.is_replay { Output::Discarded } else { output() });
+    }
+
+    /// Ends a pause. Dropping the result wakes its task.
+    pub(crate) fn resume(&mut self, id: u32) -> Option<oneshot::Sender<()>> {
+        let Pause { waiter, write, place } = self.pauses.remove(&id)?;
+        if let Some(disk) = write {
+            self.push(|| Output::Persist(disk, place));
+        }
+        Some(waiter)
     }
 }
 
@@ -49,8 +71,8 @@ pub struct Io<S: Service> {
 
 impl<S: Service> Io<S> {
     pub(crate) fn new(restarts: u32, seed: u32) -> Self {
-        let (outputs, rpcs, counts, pauses) = Default::default();
-        let port = Port { outputs, is_replay: false, restarts, rpcs, counts, pauses };
+        let (outputs, rpcs, counts, handlers, pauses) = Default::default();
+        let port = Port { outputs, is_replay: false, restarts, rpcs, counts, handlers, pauses };
         Self { port: Arc::new(Mutex::new(port)), seed }
     }
 
@@ -89,24 +111,32 @@ impl<S: Service> Io<S> {
     }
 
     /// Replaces the state that survives a crash, at once.
+    #[track_caller]
     pub fn persist(&self, disk: &S::Disk) {
-        self.port().push(|| Output::Persist(disk.clone()));
+        let place = Location::caller();
+        self.port().push(|| Output::Persist(disk.clone(), place));
     }
 
-    /// Replaces that state slowly: [pauses](Self::pause), and then persists. Concurrent writes finish in any order.
-    pub async fn write(&self, disk: S::Disk) {
-        self.pause().await;
-        self.port().push(|| Output::Persist(disk));
+    /// Replaces that state slowly: [pauses](Self::pause), and then persists. Concurrent writes finish in any order. A write that has begun
+    /// finishes even if its future is dropped, unless the node crashes first.
+    #[track_caller]
+    pub fn write(&self, disk: S::Disk) -> impl Future<Output = ()> {
+        self.wait(Some(disk), Location::caller())
     }
 
     /// Waits until the search resumes this task. Any other events may happen first, so this also exposes races between tasks.
-    pub async fn pause(&self) {
-        let (sender, resumed) = oneshot::channel();
+    #[track_caller]
+    pub fn pause(&self) -> impl Future<Output = ()> {
+        self.wait(None, Location::caller())
+    }
+
+    async fn wait(&self, write: Option<S::Disk>, place: Place) {
+        let (waiter, resumed) = oneshot::channel();
         {
             let mut port = self.port();
             let id = (0..).find(|id| !port.pauses.contains_key(id)).expect("fewer than 2^32 tasks pause");
-            port.pauses.insert(id, sender);
-            port.push(|| Output::Pause(id));
+            port.pauses.insert(id, Pause { waiter, write, place });
+            port.push(|| Output::Pause(id, place));
         }
         // The port outlives this call, and drops the sender only to end the pause.
         let _ended = resumed.await;

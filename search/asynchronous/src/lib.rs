@@ -1,4 +1,4 @@
-//! Checks unmodified async code on tokio.
+//! Checks async code on tokio whose transport and storage can be replaced.
 //!
 //! Implement `Service`, and add `Async::new(service)` to a system as a foreign node. Each node owns a single-threaded runtime with a
 //! paused clock. An event gives it one input, and runs its tasks until all of them wait. The network and the disk are an `Io`.
@@ -6,16 +6,22 @@
 //! The crate is empty unless it is built with `--cfg tokio_unstable`, which tokio requires for seeding `select!`.
 #![cfg(tokio_unstable)]
 
+mod blocking;
 mod caller;
+mod clock;
 mod executor;
+mod gaps;
 mod io;
+mod live;
 mod node;
 mod service;
 mod wire;
 
 pub use caller::Caller;
+pub use clock::Clock;
 pub use foreign::Body;
 pub use io::{Disconnected, Io};
-pub use node::{Async, Clock, Live, Stored};
+pub use live::{Live, Stored};
+pub use node::Async;
 pub use service::Service;
 pub use wire::{Event, RpcId, Wire};

@@ -1,58 +1,46 @@
-//! A service as a foreign node: turns events into tasks and wake-ups, and the node's outputs into effects.
+//! The adapter of a service, and its options.
 
+use std::collections::BTreeSet;
 use std::fmt;
-use std::ops::RangeInclusive;
-use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use foreign::{Foreign, Outputs, Packed};
-use framework::Address;
-use serde::{Deserialize, Serialize};
-use tokio::sync::SetOnce;
-use tokio::task::spawn_local;
-
-use crate::executor::{Executor, Until};
-use crate::io::{Io, Output};
+use crate::clock::Clock;
+use crate::gaps::Seen;
 use crate::service::Service;
-use crate::wire::{Event, RpcId, Wire};
 
-/// The lengths of the engine's timers in simulations and healing runs; tokio does not reveal its next deadline. They overlap, so a
-/// search fires them in any order, and they outlast a round trip, so a timeout does not precede a prompt reply.
-const TICK: RangeInclusive<Duration> = millis(25, 500);
-const SKIP: RangeInclusive<Duration> = millis(100, 2_000);
-const PAUSE: RangeInclusive<Duration> = millis(1, 150);
+/// The default number of seeds. With the last of every so many, inputs queue.
+const SEEDS: u32 = 8;
 
-pub(crate) const fn millis(least: u64, most: u64) -> RangeInclusive<Duration> {
-    Duration::from_millis(least)..=Duration::from_millis(most)
-}
+const IDLE_TIMES: [Duration; 2] = [Duration::from_millis(250), Duration::from_secs(10)];
 
-/// The events by which a node's clock advances.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Clock {
-    /// [`Event::Tick`] and [`Event::Skip`].
-    #[default]
-    Ticks,
-    /// Only [`Event::Skip`]. Walks get further, but no message arrives between two timers without an output.
-    Skips,
-    /// None, for code without timers. Its timers would never fire.
-    Stopped,
-}
-
-/// The adapter that runs a [`Service`] as a [foreign node](Foreign). It needs history identity.
-#[derive(Debug)]
+/// The adapter that runs a [`Service`] as a [foreign node](foreign::Foreign). It needs history identity.
 #[must_use]
 pub struct Async<S> {
-    service: Arc<S>,
-    clock: Clock,
-    seeds: u32,
+    pub(crate) service: Arc<S>,
+    pub(crate) clock: Clock,
+    pub(crate) seeds: u32,
+    pub(crate) idle_times: BTreeSet<Duration>,
+    /// `None` if the seed decides.
+    queueing: Option<bool>,
+    pub(crate) tolerates_panics: bool,
+    pub(crate) wants_isolation: bool,
+    pub(crate) seen: Mutex<BTreeSet<Seen>>,
 }
 
 impl<S: Service> Async<S> {
     /// Returns an adapter with [`Clock::Ticks`] and eight seeds.
     pub fn new(service: S) -> Self {
-        Self { service: Arc::new(service), clock: Clock::default(), seeds: 8 }
+        Self {
+            service: Arc::new(service),
+            clock: Clock::default(),
+            seeds: SEEDS,
+            idle_times: IDLE_TIMES.into(),
+            queueing: None,
+            tolerates_panics: false,
+            wants_isolation: true,
+            seen: Mutex::default(),
+        }
     }
 
     /// Sets the events of the clock.
@@ -61,8 +49,8 @@ impl<S: Service> Async<S> {
         self
     }
 
-    /// Sets the number of seeds among which each start chooses. A seed decides [`Io::seed`], and the branch that `select!` takes
-    /// when several are ready. A breadth-first search tries every combination, so it wants few.
+    /// Sets the number of seeds among which each start chooses. A seed decides [`Io::seed`](crate::Io::seed), the branch that `select!` takes
+    /// when several are ready, and with isolation hash order and random numbers. A breadth-first search tries every combination, so it wants few.
     ///
     /// # Panics
     ///
@@ -74,161 +62,62 @@ impl<S: Service> Async<S> {
         self
     }
 
-    fn clock_events(&self) -> impl Iterator<Item = (Event<S::Call>, RangeInclusive<Duration>)> {
-        let count = match self.clock {
-            Clock::Ticks => 2,
-            Clock::Skips => 1,
-            Clock::Stopped => 0,
-        };
-        [(Event::Skip, SKIP), (Event::Tick, TICK)].into_iter().take(count)
+    /// Sets the times of which one may pass between two inputs while the node has no timer. By default they are 250 ms and 10 s. Code that
+    /// compares instants wants a time between any two of its deadlines. Other code needs none, and then has far fewer states.
+    pub fn with_idle_times(mut self, times: impl IntoIterator<Item = Duration>) -> Self {
+        self.idle_times = times.into_iter().collect();
+        self
     }
 
-    /// Gives the node an input, runs its tasks, and passes their outputs on.
-    fn run(&self, live: &mut Live<S>, until: Until, out: &mut Outputs<Self>, input: impl FnOnce()) {
-        live.io.port().is_replay = out.is_replay();
-        let has_timers = live.executor.run(until, input);
-        let port = &mut *live.io.port();
-        for output in port.outputs.drain(..) {
-            match output {
-                Output::Send(to, wire) => out.send(to, wire),
-                Output::Persist(disk) => out.persist(&Stored { restarts: port.restarts, disk: Some(disk) }),
-                Output::Pause(id) => out.set_timer(Event::Resume(id), PAUSE),
-                Output::Discarded => {}
-            }
-        }
-        // The clock of a node without timers rests until its next input, so that such a system has finitely many states.
-        let was_ticking = std::mem::replace(&mut live.is_ticking, has_timers);
-        for (event, length) in self.clock_events() {
-            let has_fired =
-                matches!((&event, until), (Event::Tick, Until::Timer) | (Event::Skip, Until::Output));
-            if !has_timers {
-                out.cancel_timer(event);
-            } else if has_fired || !was_ticking {
-                out.set_timer(event, length);
-            }
-        }
+    /// Sets whether inputs queue until an [`Event::Poll`](crate::Event::Poll), so that tasks find several at once. By default they do with
+    /// every eighth seed.
+    pub fn with_queueing(mut self, queues: bool) -> Self {
+        self.queueing = Some(queues);
+        self
     }
 
-    fn serve(
-        &self,
-        live: &mut Live<S>,
-        from: Address,
-        id: Option<RpcId>,
-        request: S::Request,
-        out: &mut Outputs<Self>,
-    ) {
-        let (node, io) = (Rc::clone(&live.node), live.io.clone());
-        let task = async move {
-            let response = S::serve(node.wait().await, from, request).await;
-            if let Some((id, response)) = id.zip(response) {
-                io.port().push(|| Output::Send(from, Wire::Reply(id, Packed::new(&response))));
-            }
-        };
-        self.run(live, Until::Idle, out, || drop(spawn_local(task)));
+    /// Leaves the panic of a spawned task or closure to its `JoinHandle`, for code that supervises them. A panic in `start`, `serve` or
+    /// `call` is still a finding.
+    pub fn tolerating_panics(mut self) -> Self {
+        self.tolerates_panics = true;
+        self
+    }
+
+    /// Exempts the node from the feature `isolation`. That is faster for code which is deterministic anyway.
+    pub fn without_isolation(mut self) -> Self {
+        self.wants_isolation = false;
+        self
     }
 }
 
-/// The durable state of an async node.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Stored<D> {
-    restarts: u32,
-    disk: Option<D>,
+impl<S> Async<S> {
+    pub(crate) fn queues(&self, seed: u32) -> bool {
+        self.queueing.unwrap_or(seed % SEEDS == SEEDS - 1)
+    }
+
+    pub(crate) fn may_queue(&self) -> bool {
+        (0..self.seeds).any(|seed| self.queues(seed))
+    }
+
+    pub(crate) fn is_isolated(&self) -> bool {
+        isolation::IS_ACTIVE && self.wants_isolation
+    }
 }
 
-/// A running async node.
-pub struct Live<S: Service> {
-    /// Dropped before the executor, whose first task then drops the node within the runtime.
-    node: Rc<SetOnce<S::Node>>,
-    io: Io<S>,
-    executor: Executor,
-    /// Whether the events of the clock are pending.
-    is_ticking: bool,
-}
-
-impl<S: Service> fmt::Debug for Live<S> {
+impl<S: fmt::Debug> fmt::Debug for Async<S> {
+    /// Leaves out the options that have no effect, since saved searches recognize a node by this text.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Live").field("io", &self.io).finish_non_exhaustive()
-    }
-}
-
-impl<S: Service> Foreign for Async<S> {
-    type Live = Live<S>;
-    type View = S::View;
-    type Message = Wire<S::Request, S::Response>;
-    type Timer = Event<S::Call>;
-    type Disk = Stored<S::Disk>;
-
-    fn start(&self, stored: Option<Self::Disk>, out: &mut Outputs<Self>) -> Live<S> {
-        let stored = match stored {
-            Some(Stored { restarts, disk }) => Stored { restarts: restarts + 1, disk },
-            None => Stored { restarts: 0, disk: None },
-        };
-        out.persist(&stored);
-        let io = Io::<S>::new(stored.restarts, out.seed());
-        let executor = Executor::new(out.seed(), io.has_output());
-        let mut live = Live { node: Rc::default(), io: io.clone(), executor, is_ticking: false };
-        let (node, service) = (Rc::clone(&live.node), Arc::clone(&self.service));
-        let task = async move {
-            let _only_here = node.set(service.start(io, stored.disk).await);
-            std::future::pending::<()>().await;
-        };
-        self.run(&mut live, Until::Idle, out, || drop(spawn_local(task)));
-        live
-    }
-
-    fn on_message(&self, live: &mut Live<S>, from: Address, wire: &Self::Message, out: &mut Outputs<Self>) {
-        match wire {
-            Wire::Message(body) => self.serve(live, from, None, body.unpack(), out),
-            Wire::Request(id, body) => self.serve(live, from, Some(*id), body.unpack(), out),
-            Wire::Reply(id, body) => {
-                let caller = live.io.port().rpcs.remove(&(from, *id));
-                match caller.filter(|caller| !caller.is_closed()) {
-                    Some(caller) => self.run(live, Until::Idle, out, || drop(caller.send(body.unpack()))),
-                    None => out.unchanged(),
-                }
-            }
+        let mut text = f.debug_struct("Async");
+        text.field("service", &self.service).field("clock", &self.clock).field("seeds", &self.seeds);
+        let options: [(bool, &str, &dyn fmt::Debug); _] = [
+            (self.clock != Clock::Stopped, "idle_times", &self.idle_times),
+            (self.may_queue(), "queueing", &self.queueing),
+            (self.tolerates_panics, "tolerates_panics", &true),
+            (self.is_isolated(), "is_isolated", &true),
+        ];
+        for (_, name, value) in options.into_iter().filter(|(has_effect, ..)| *has_effect) {
+            text.field(name, value);
         }
-    }
-
-    fn on_timer(&self, live: &mut Live<S>, event: &Self::Timer, out: &mut Outputs<Self>) {
-        match event {
-            Event::Call(call) => {
-                let (node, call) = (Rc::clone(&live.node), call.clone());
-                let task = async move { S::call(node.wait().await, call).await };
-                self.run(live, Until::Idle, out, || drop(spawn_local(task)));
-            }
-            Event::Disconnect(peer) => {
-                let broken: Vec<_> = live.io.port().rpcs.extract_if(.., |(to, _), _| to == peer).collect();
-                if broken.iter().all(|(_, caller)| caller.is_closed()) {
-                    return out.unchanged();
-                }
-                self.run(live, Until::Idle, out, || drop(broken));
-            }
-            Event::Tick => self.run(live, Until::Timer, out, || ()),
-            Event::Skip => self.run(live, Until::Output, out, || ()),
-            Event::Resume(id) => {
-                let paused = live.io.port().pauses.remove(id);
-                self.run(live, Until::Idle, out, || drop(paused));
-            }
-        }
-    }
-
-    fn view(&self, live: &Live<S>) -> S::View {
-        // So that it reads the node's clock.
-        let _context = live.executor.enter();
-        live.node.get().map(S::view).unwrap_or_default()
-    }
-
-    fn seeds(&self) -> u32 {
-        self.seeds
-    }
-
-    fn is_costly_to_replay(&self) -> bool {
-        true
-    }
-
-    fn object_bytes(&self) -> usize {
-        // A runtime with a few dozen tasks.
-        256 << 10
+        text.finish()
     }
 }

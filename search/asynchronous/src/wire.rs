@@ -1,5 +1,7 @@
 //! The messages and the timers of async nodes, as the engine sees them.
 
+use std::time::Duration;
+
 use foreign::{Body, Packed};
 use framework::Address;
 use serde::{Deserialize, Serialize};
@@ -42,12 +44,20 @@ impl<Q: Body, R: Body> Clone for Wire<Q, R> {
 pub enum Event<C> {
     /// An action: the application makes a [call](crate::Service::call).
     Call(C),
-    /// An action: the node's outstanding RPCs to a peer fail.
+    /// An action: the node's outstanding RPCs to a peer fail, and its handlers of that peer's RPCs are dropped.
     Disconnect(Address),
     /// The node's clock advances to its next timer. A [`Caller`](crate::Caller) tries its next server.
     Tick,
     /// The clock advances until the node has an output: several ticks in one event.
     Skip,
-    /// An [`Io::pause`](crate::Io::pause) ends.
+    /// An [`Io::pause`](crate::Io::pause) or an [`Io::write`](crate::Io::write) ends.
     Resume(u32),
+    /// The oldest closure of `spawn_blocking` runs to its end.
+    Blocking,
+    /// The tasks get the inputs that have [queued](crate::Async::with_queueing).
+    Poll,
+    /// One of the [idle times](crate::Async::with_idle_times) passes at a node without timers.
+    Idle(Duration),
+    /// An action: this time passes, so that the clock can stop between two timers. It ends early after 64 ticks.
+    Elapse(Duration),
 }

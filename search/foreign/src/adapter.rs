@@ -2,8 +2,10 @@
 
 use std::fmt::Debug;
 use std::marker::PhantomData;
+use std::panic::Location;
+use std::time::Duration;
 
-use framework::testing::{AnyEffect, Payload};
+use framework::testing::{Action, AnyEffect, Call, Calls, Payload};
 use framework::{Address, Data, TimerLength};
 
 /// The adapter of one node: its immutable configuration, and the code that drives the library's object.
@@ -55,6 +57,37 @@ pub trait Foreign: Debug + Send + Sync + Sized + 'static {
     fn object_bytes(&self) -> usize {
         16 << 10
     }
+
+    /// Returns whether the feature `isolation` applies to this node. Its object then lives on a thread of its own, where hash order and
+    /// random numbers follow its address, seed and disk, and `std::time` follows [`Outputs::set_clock`].
+    fn wants_isolation(&self) -> bool {
+        true
+    }
+
+    /// Returns whether the node [sets a clock](Outputs::set_clock) that traces show, and for which the deadline of a healing run waits. That
+    /// needs history identity.
+    fn has_clock(&self) -> bool {
+        false
+    }
+
+    /// Names the behaviors of the real code that a node with these actions lacks. A pass lists them as left out.
+    ///
+    /// The default names what isolation fixes, if that applies.
+    fn unmodeled(&self, _actions: &[Action]) -> Vec<String> {
+        let fixed = "other hash orders, random numbers and values of `std::time`";
+        Vec::from_iter((isolation::IS_ACTIVE && self.wants_isolation()).then(|| fixed.to_owned()))
+    }
+}
+
+/// The end of a call that had to spoil its object to learn that it should not have been made. Its outputs count, but its input stays out of
+/// the history. This needs history identity.
+#[doc(hidden)]
+#[derive(Debug)]
+pub enum Void {
+    /// The node handles this timer instead.
+    Instead(Payload),
+    /// The node stays as it was, except that its next call [knows](Outputs::was_resting) of this.
+    Rest,
 }
 
 /// The outputs of one call, in order. A crash may fall between any two of them.
@@ -64,6 +97,11 @@ pub struct Outputs<F> {
     effects: Option<Vec<AnyEffect>>,
     pub(crate) seed: u32,
     is_unchanged: bool,
+    pub(crate) clock: Option<Duration>,
+    pub(crate) void: Option<Void>,
+    pub(crate) was_resting: bool,
+    /// The source locations of the outputs, while a trace is recorded.
+    pub(crate) calls: Option<Calls>,
     adapter: PhantomData<F>,
 }
 
@@ -76,7 +114,16 @@ impl<F: Foreign> Default for Outputs<F> {
 
 impl<F: Foreign> Outputs<F> {
     pub(crate) fn discarded() -> Self {
-        Self { effects: None, seed: 0, is_unchanged: false, adapter: PhantomData }
+        Self {
+            effects: None,
+            seed: 0,
+            is_unchanged: false,
+            clock: None,
+            void: None,
+            was_resting: false,
+            calls: None,
+            adapter: PhantomData,
+        }
     }
 
     /// Returns the outputs so far.
@@ -97,6 +144,8 @@ impl<F: Foreign> Outputs<F> {
 
     /// Declares that the call left the object exactly as it was, as when it ignores a stale message. The input then stays out of the
     /// history, and makes no new state. Only the view is checked: a false claim about the rest hides executions.
+    ///
+    /// With isolation, the call must also have drawn no random number and created no `HashMap`.
     pub fn unchanged(&mut self) {
         self.is_unchanged = true;
     }
@@ -104,6 +153,33 @@ impl<F: Foreign> Outputs<F> {
     /// Returns whether [`unchanged`](Self::unchanged) was called.
     pub fn is_unchanged(&self) -> bool {
         self.is_unchanged
+    }
+
+    /// Sets the node's clock, which begins at zero and must not go back. With [isolation](Foreign::wants_isolation), `std::time` follows it
+    /// at once.
+    pub fn set_clock(&mut self, time: Duration) {
+        isolation::advance_to(time);
+        self.clock = Some(time);
+    }
+
+    /// Takes the call back.
+    #[doc(hidden)]
+    pub fn void(&mut self, void: Void) {
+        self.void = Some(void);
+    }
+
+    /// Returns whether the last call that was not ignored ended with [`Void::Rest`]. A replay does not know, so only outputs may depend on it.
+    #[doc(hidden)]
+    pub fn was_resting(&self) -> bool {
+        self.was_resting
+    }
+
+    /// Gives a trace the source location of an output.
+    #[doc(hidden)]
+    pub fn locate(&mut self, call: Call, location: &'static Location<'static>) {
+        if let Some(calls) = &mut self.calls {
+            calls.push((call, location));
+        }
     }
 
     fn push(&mut self, effect: impl FnOnce() -> AnyEffect) {

@@ -6,8 +6,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use framework::testing::{AnyEffect, HandlerFault, Payload, guard};
 
-use crate::adapter::{Foreign, Outputs};
+use crate::adapter::Foreign;
 use crate::history::{History, Input};
+use crate::object;
+use crate::point::Shared;
 
 /// The outcome of the audit of all views. It looks one input ahead, so it is a test and not a proof.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -111,7 +113,7 @@ impl Ledger {
     /// Empties the ledger, and compares until `budget` inputs are replayed. Returns the first difference.
     pub(crate) fn audit<F: Foreign>(
         &self,
-        adapter: &F,
+        shared: &Arc<Shared<F>>,
         mut budget: u64,
         audit: &mut Audit,
     ) -> Option<(Input, String)> {
@@ -137,7 +139,7 @@ impl Ledger {
                 }
                 budget = budget.saturating_sub((first.len + other.len + 2) as u64);
                 audit.comparisons += 1;
-                let (a, b) = (react(adapter, first, input), react(adapter, other, input));
+                let (a, b) = (react(shared, first, input), react(shared, other, input));
                 if a != b {
                     let difference = describe(&a, &b);
                     let text = format!(
@@ -155,11 +157,10 @@ impl Ledger {
 /// The next view and the outputs.
 type Reaction = Result<(Payload, Vec<AnyEffect>), guard::Panic>;
 
-fn react<F: Foreign>(adapter: &F, history: &History, input: &Input) -> Reaction {
+fn react<F: Foreign>(shared: &Arc<Shared<F>>, history: &Arc<History>, input: &Input) -> Reaction {
     guard::catch(|| {
-        let mut out = Outputs::default();
-        let live = input.apply(adapter, Some(history.replay(adapter)), &mut out);
-        let (view, effects) = (Payload::late(adapter.view(&live)), out.into_effects());
+        let (out, view) = object::react(shared, Some(history), input);
+        let (view, effects) = (Payload::late(view.unwrap_or_default()), out.into_effects());
         // Encoding runs the user's code too, and must not panic later in the comparison.
         view.bytes();
         for effect in &effects {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::testing::{DecodeError, EncodeError, Payload, decode, encode_into};
-use search::record::unrecorded;
+use isolation::Environment;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -36,7 +36,11 @@ impl Input {
         }
         match (self, live) {
             (Self::Start(disk) | Self::SeededStart(_, disk), _) => {
-                let disk = disk.as_ref().map(|disk| disk.to().expect("the node persisted a `Disk`"));
+                let disk = disk.as_ref().map(|disk| {
+                    // A clone would keep the hash keys of the thread that decoded it.
+                    let decoded = Environment::current().and_then(|_| decode(disk.bytes()).ok());
+                    decoded.unwrap_or_else(|| disk.to().expect("the node persisted a `Disk`"))
+                });
                 Box::new(adapter.start(disk, out))
             }
             (Self::Message(from, message), Some(mut live)) => {
@@ -134,28 +138,6 @@ impl History {
     /// Returns this history and its prefixes, longest first.
     pub(crate) fn prefixes(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |history| history.before.as_deref())
-    }
-
-    /// Makes a new object.
-    pub(crate) fn replay<F: Foreign>(&self, adapter: &F) -> Box<F::Live> {
-        self.catch_up(adapter, None, self.len)
-    }
-
-    /// Gives an object the last `missing` inputs.
-    pub(crate) fn catch_up<F: Foreign>(
-        &self,
-        adapter: &F,
-        mut live: Option<Box<F::Live>>,
-        missing: usize,
-    ) -> Box<F::Live> {
-        let mut steps = Vec::with_capacity(missing);
-        steps.extend(self.prefixes().take(missing));
-        unrecorded(|| {
-            for step in steps.into_iter().rev() {
-                live = Some(step.input.apply(adapter, live, &mut Outputs::discarded()));
-            }
-            live.expect("a history begins with a start")
-        })
     }
 }
 

@@ -11,7 +11,8 @@ use crate::adapter::Foreign;
 use crate::audit::{Audit, Ledger};
 use crate::cache::OBJECTS_MAX;
 use crate::history::Input;
-use crate::node::{Hosted, Shared, short_name};
+use crate::node::{Hosted, short_name};
+use crate::point::Shared;
 
 /// Audits one node within a budget of replayed inputs, and returns the bytes that its ledger had.
 type Auditor = Box<dyn FnOnce(u64, &mut Audit) -> u64>;
@@ -56,7 +57,7 @@ impl Host {
             let Some(ledger) = &shared.ledger else { return 0 };
             let bytes = ledger.bytes();
             if audit.difference.is_none()
-                && let Some((input, problem)) = ledger.audit(&shared.adapter, budget, audit)
+                && let Some((input, problem)) = ledger.audit(&shared, budget, audit)
             {
                 let handler = match input {
                     Input::Start(_) | Input::SeededStart(..) => "start".to_owned(),

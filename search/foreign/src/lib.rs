@@ -56,10 +56,12 @@ mod check;
 mod history;
 mod host;
 mod node;
+mod object;
 mod opaque;
 mod packed;
+mod point;
 
-pub use adapter::{Foreign, Outputs};
+pub use adapter::{Foreign, Outputs, Void};
 pub use audit::Audit;
 pub use check::{CheckError, Checked, Identity, check};
 pub use host::Host;

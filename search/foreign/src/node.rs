@@ -1,157 +1,21 @@
-//! A foreign node as the engine sees it: an immutable view and history, which an input replaces.
+//! A foreign node as the engine sees it.
 
 use std::any::{Any, TypeId, type_name};
 use std::cell::Cell;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use framework::testing::{
-    AnyEffect, AnyNode, AnyWorker, DecodeError, Effects, EncodeError, Payload, Value, decode, encode,
-    encode_into, guard, variants,
+    Action, AnyEffect, AnyNode, AnyWorker, DecodeError, Effects, EncodeError, Payload, Value, decode, guard,
+    variants,
 };
 use framework::{Address, Context, Durable};
 use search::record::{is_recording, unrecorded};
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128};
 
-use crate::adapter::{Foreign, Outputs};
-use crate::audit::Ledger;
-use crate::cache;
-use crate::history::{History, Input, not_a_history, payload};
-
-/// The parts of a node that all its states share.
-pub(crate) struct Shared<F> {
-    pub(crate) adapter: F,
-    /// Present exactly if the view is the identity, so that no view merges states unaudited.
-    pub(crate) ledger: Option<Ledger>,
-    /// A hash of the address and the configuration. It also keeps symmetry reduction from swapping nodes, whose objects
-    /// cannot be renamed.
-    config: [u8; 8],
-    /// Unique in the process; a key of caches only.
-    owner: u64,
-    /// The number of live objects that fit into the memory of a thread.
-    capacity: usize,
-}
-
-impl<F: Foreign> Shared<F> {
-    pub(crate) fn new(address: Address, adapter: F, ledger: Option<Ledger>, capacity: usize) -> Arc<Self> {
-        static OWNERS: AtomicU64 = AtomicU64::new(0);
-        let config = xxh3_64(format!("{address} {adapter:?}").as_bytes()).to_le_bytes();
-        Arc::new(Self { adapter, ledger, config, capacity, owner: OWNERS.fetch_add(1, Ordering::Relaxed) })
-    }
-}
-
-/// One state of a node.
-struct Point<F: Foreign> {
-    shared: Arc<Shared<F>>,
-    view: F::View,
-    /// `None` before the start.
-    history: Option<Arc<History>>,
-    /// The identity: the view, and under history identity the list of all inputs. So the engine compares whole histories and
-    /// counts their memory.
-    bytes: Vec<u8>,
-    view_len: usize,
-    /// The offset of the first input in `bytes`.
-    inputs_at: usize,
-}
-
-impl<F: Foreign> Point<F> {
-    fn unstarted(shared: Arc<Shared<F>>) -> Arc<Self> {
-        let view = F::View::default();
-        Arc::new(Self { shared, view, history: None, bytes: Vec::new(), view_len: 0, inputs_at: 0 })
-    }
-
-    /// Returns an object in this state: a cached one if possible.
-    fn live(&self, history: &History) -> Result<Box<F::Live>, EncodeError> {
-        let Shared { adapter, owner, .. } = &*self.shared;
-        let typed = |live: Box<dyn Any>| live.downcast().expect("an owner has one type of objects");
-        let live = match cache::take(*owner, history) {
-            Some((live, 0)) => return Ok(typed(live)),
-            Some((live, missing)) => history.catch_up(adapter, Some(typed(live)), missing),
-            None => history.replay(adapter),
-        };
-        let view = adapter.view(&live);
-        if encode(&view)? != self.bytes[..self.view_len] {
-            let hint = if self.shared.ledger.is_some() { ", or the view is too coarse" } else { "" };
-            let change = self.change_to(&view);
-            fail(format!("a replay of the node's inputs changed {change}; it is not deterministic{hint}"));
-        }
-        Ok(live)
-    }
-
-    /// Describes the first difference from another view.
-    fn change_to(&self, view: &F::View) -> String {
-        let changes = Value::of(&self.view).changes(&Value::of(view));
-        changes.first().map_or_else(|| "the view".to_owned(), |change| format!("`{change}`"))
-    }
-
-    /// Handles an input; with `fresh` on a new object, which is not cached.
-    fn step(
-        self: &Arc<Self>,
-        input: &Input,
-        fresh: bool,
-    ) -> Result<(Arc<Self>, Vec<AnyEffect>), EncodeError> {
-        let Shared { adapter, ledger, owner, .. } = &*self.shared;
-        let before = self.history.as_ref();
-        let live = match before {
-            Some(history) if fresh => Some(history.replay(adapter)),
-            Some(history) => Some(self.live(history)?),
-            None => None,
-        };
-        if let Some((ledger, before)) = ledger.as_ref().zip(before) {
-            ledger.tried(before, input);
-        }
-        let mut out = Outputs::default();
-        let live = input.apply(adapter, live, &mut out);
-        let view = adapter.view(&live);
-
-        let mut bytes = Vec::with_capacity(self.bytes.len() + 48);
-        encode_into(&view, &mut bytes)?;
-        let (view_len, mut inputs_at) = (bytes.len(), bytes.len());
-        let is_ignored = out.is_unchanged() && before.is_some();
-        if is_ignored && bytes != self.bytes[..self.view_len] {
-            fail(format!("the adapter called `unchanged`, but changed {}", self.change_to(&view)));
-        }
-        if ledger.is_none() && !is_ignored {
-            encode_into(&before.map_or(1, |before| before.len + 1), &mut bytes)?;
-            inputs_at = bytes.len();
-            bytes.extend_from_slice(&self.bytes[self.inputs_at..]);
-            input.encode_into(&mut bytes)?;
-        }
-        let unchanged = before.filter(|_| is_ignored || bytes == self.bytes);
-        let identity = unchanged.map_or_else(|| xxh3_128(&bytes), |before| before.identity);
-        let extended = || History::new(before, input.clone(), identity);
-        if let Some(ledger) = ledger {
-            ledger.reached(identity, extended);
-        }
-        if fresh {
-            unrecorded(|| drop(live));
-        } else {
-            cache::put(*owner, identity, live, self.shared.capacity);
-        }
-        let after = if unchanged.is_some() {
-            Arc::clone(self)
-        } else {
-            let (shared, history) = (Arc::clone(&self.shared), Some(extended()));
-            Arc::new(Self { shared, view, history, bytes, view_len, inputs_at })
-        };
-        Ok((after, out.into_effects()))
-    }
-
-    /// Returns whether the engine's second run of this call is made on a new object. A replay is linear in the history, so the
-    /// chance falls with the square of its length.
-    fn is_double_checked(&self, input: &Input) -> bool {
-        self.history.as_ref().is_none_or(|history| {
-            let one_in = (history.len as u64).saturating_sub(2).pow(2).max(1);
-            xxh3_64_with_seed(input.content(), history.digest).is_multiple_of(one_in)
-        })
-    }
-}
-
-/// Panics without a location, which would be of no use in this file.
-fn fail(text: String) -> ! {
-    guard::resume(guard::Panic { text })
-}
+use crate::adapter::Foreign;
+use crate::history::{Input, not_a_history, payload};
+use crate::point::{Point, Shared};
 
 /// An option of the choice at a start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -205,11 +69,17 @@ impl<F: Foreign> Hosted<F> {
         Ok(effects)
     }
 
+    /// Returns the first bytes of the node's identity.
+    fn prefix(&self, is_resting: bool) -> [u8; 8] {
+        (self.point.shared.config ^ u64::from(is_resting)).to_le_bytes()
+    }
+
     /// Returns the state with these bytes. Other states than the present one need history identity.
     fn decoded(&self, bytes: &[u8]) -> Result<Arc<Point<F>>, DecodeError> {
         let error = || not_a_history(bytes);
-        let identity = bytes.strip_prefix(&self.point.shared.config).ok_or_else(error)?;
-        if identity == self.point.bytes {
+        let is_resting = bytes.starts_with(&self.prefix(true));
+        let identity = bytes.strip_prefix(&self.prefix(is_resting)).ok_or_else(error)?;
+        if identity == self.point.bytes && is_resting == self.point.is_resting {
             return Ok(Arc::clone(&self.point));
         }
         let mut point = Point::unstarted(Arc::clone(&self.point.shared));
@@ -220,6 +90,7 @@ impl<F: Foreign> Hosted<F> {
                 (point, _) = stepped.ok().and_then(Result::ok).ok_or_else(error)?;
             }
         }
+        let point = if is_resting { point.resting() } else { point };
         if identity == point.bytes { Ok(point) } else { Err(error()) }
     }
 }
@@ -237,7 +108,7 @@ impl<F: Foreign> AnyNode for Hosted<F> {
         Ok(Box::new(Self { point: self.decoded(bytes)?, is_rebuilt: true }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        out.extend_from_slice(&self.point.shared.config);
+        out.extend_from_slice(&self.prefix(self.point.is_resting));
         out.extend_from_slice(&self.point.bytes);
         Ok(())
     }
@@ -273,6 +144,12 @@ impl<F: Foreign> AnyNode for Hosted<F> {
     }
     fn is_replayed(&self) -> bool {
         self.point.shared.adapter.is_costly_to_replay()
+    }
+    fn own_time(&self) -> Option<Duration> {
+        self.point.clock
+    }
+    fn unmodeled(&self, actions: &[Action]) -> Vec<String> {
+        self.point.shared.adapter.unmodeled(actions)
     }
     fn may_choose(&self) -> bool {
         self.point.shared.adapter.seeds() > 1

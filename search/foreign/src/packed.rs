@@ -1,10 +1,13 @@
 //! Messages that have serde but lack `Clone` or `Sync`.
 
+use std::any::type_name;
+use std::error::Error;
 use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use framework::testing::{decode, encode};
+use framework::testing::{Value, decode, encode};
+use isolation::{Environment, Thread};
 use serde::de::{self, DeserializeOwned};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -45,6 +48,16 @@ impl<T: Body> Packed<T> {
             Err(error) => panic!("{error}"),
         }
     }
+
+    /// Decodes the value for a serializer. A replay compares the [`Value`]s of messages, so a `HashMap` in one must have the same order every
+    /// time. That takes a new thread, which is too slow for the serializer with which searches ask for a message's kind.
+    fn shown<S: Serializer>(&self) -> Result<T, Box<dyn Error>> {
+        if !isolation::IS_ACTIVE || type_name::<S::Ok>() != type_name::<Value>() {
+            return Ok(decode(&self.bytes)?);
+        }
+        let bytes = Arc::clone(&self.bytes);
+        Ok(Thread::<()>::spawn(Environment::new(0))?.call(move |_| decode(&bytes))?)
+    }
 }
 
 impl<T> Clone for Packed<T> {
@@ -65,7 +78,7 @@ impl<T: Body> Debug for Packed<T> {
 impl<T: Body> Serialize for Packed<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if serializer.is_human_readable() {
-            decode::<T>(&self.bytes).map_err(serde::ser::Error::custom)?.serialize(serializer)
+            self.shown::<S>().map_err(serde::ser::Error::custom)?.serialize(serializer)
         } else {
             serializer.serialize_bytes(&self.bytes)
         }

@@ -9,7 +9,7 @@ use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use search::{
-    Disk, DrawnOption, Liveness, Omission, Query, Results, Search, Settings, Start, State, Strategy, Turn,
+    Disk, DrawnOption, Liveness, Omission, Query, Results, Search, Settings, Start, Strategy, Turn,
     Unsearched, Variation, Verdict,
 };
 use trace::file::{Options, Origin};
@@ -281,15 +281,11 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the model has no nodes or they cannot be started, the options do not combine or name a node that the model lacks,
+    /// When the model has no nodes, the options do not combine or name a node that the model lacks,
     /// or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
         assert!(!self.model.system().is_empty(), "the model has no nodes");
-        let start = match State::initial(self.model.system()) {
-            Ok(start) => start,
-            Err(error) => panic!("the nodes cannot be started: {error}"),
-        };
         notices::warn_if_unoptimized();
         let test = test_name();
         self.origin.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
@@ -299,13 +295,13 @@ impl Check {
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
         settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
-        match self.answer(&start, &name) {
+        match self.answer(&name) {
             Ok(report) => report,
             Err(error) => panic!("{error}"),
         }
     }
 
-    fn answer(&self, start: &State, name: &str) -> Result<Report, Box<dyn Error>> {
+    fn answer(&self, name: &str) -> Result<Report, Box<dyn Error>> {
         let query = self.query()?;
         let links = self.model.system().links();
         let drift = self.model.system().drift();
@@ -315,7 +311,7 @@ impl Check {
             links,
             drift,
         });
-        let start = foreign.as_ref().map_or(start as &dyn Start, |foreign| foreign);
+        let start = foreign.as_ref().map_or(self.model.system() as &dyn Start, |foreign| foreign);
         let own = (&query, &self.origin);
         if query.strategy != Strategy::Auto {
             return Ok(Report::new(query.run(start)?, own, &[], name));
@@ -451,7 +447,10 @@ impl Start for Foreign<'_> {
         let checked = foreign::check(self.identity, build, settings, |start, settings| {
             search(slice::from_ref(start), settings)
         });
-        let checked = checked.expect("the same nodes have started before");
+        let checked = match checked {
+            Err(foreign::CheckError::Start(error)) => return Verdict::from(error).into(),
+            other => other.expect("a model is a valid system"),
+        };
         notes.extend(checked.to_string().lines().skip(1).map(str::to_owned));
         checked.results
     }

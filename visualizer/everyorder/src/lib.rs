@@ -31,7 +31,8 @@
 //! With the default feature `cli`, `everyorder::main` turns a [`Protocol`] into a program that searches, explores, replays and
 //! deploys it. `everyorder new NAME` creates such a project.
 //!
-//! The feature `async` adds the module `asynchronous`, which checks unmodified async code on tokio.
+//! The feature `async` adds the module `asynchronous`, which checks async code on tokio. With the feature `isolation`, hash order,
+//! random numbers and `std::time` are deterministic in every foreign node.
 
 #[cfg(all(feature = "async", not(tokio_unstable)))]
 compile_error!(

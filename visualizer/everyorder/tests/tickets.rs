@@ -27,3 +27,11 @@ fn the_tutorial_quotes_the_project_and_its_counterexample() {
 fn a_single_client_passes() {
     Check::of(&protocol::PROTOCOL, Options { clients: Some(1), ..Options::default() }).crashes(1).assert_ok();
 }
+
+#[test]
+fn the_project_is_strict_and_its_clock_runs() {
+    assert!(everyorder::Lab::is_strict(&protocol::PROTOCOL));
+    let text =
+        Check::of(&protocol::PROTOCOL, Options { clients: Some(1), ..Options::default() }).run().to_string();
+    assert!(text.contains("inputs at other times than the clock's steps"), "{text}");
+}

@@ -106,7 +106,22 @@ impl Workspace {
 
     /// The default path of a trace.
     pub fn trace_path(&self, name: &str) -> PathBuf {
-        self.root.join("target").join("traces").join(format!("{name}.json"))
+        self.traces().join(format!("{name}.json"))
+    }
+
+    /// The default folder of traces. In a copy of the labs it is always `target/traces`, as their pages say.
+    pub fn traces(&self) -> PathBuf {
+        if Standalone::get().is_some() {
+            self.project_traces()
+        } else {
+            self.root.join("target").join("traces")
+        }
+    }
+
+    /// The folder of traces of a user's own project, which follows `CARGO_TARGET_DIR`.
+    pub fn project_traces(&self) -> PathBuf {
+        let given = std::env::var_os("CARGO_TARGET_DIR").and_then(|folder| std::path::absolute(folder).ok());
+        given.unwrap_or_else(|| self.root.join("target")).join("traces")
     }
 }
 

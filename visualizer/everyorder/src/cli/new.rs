@@ -7,7 +7,7 @@ use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use shell::{Console, ExitCode};
 
 use super::source::{PACKAGES, Source};
-use crate::notices::profile;
+use crate::notices::{PACKAGE_PREFIX, profile};
 
 /// The names that cargo forbids for a program, and those of the project's direct dependencies.
 const RESERVED: [&str; 6] = ["build", "deps", "examples", "incremental", "everyorder", "serde"];
@@ -21,6 +21,8 @@ struct Template {
     features: &'static str,
     dependencies: &'static str,
     profile: &'static str,
+    /// Further crates of this project that run in every step.
+    optimized: &'static [&'static str],
     /// The text of `.cargo/config.toml`.
     config: Option<&'static str>,
 }
@@ -31,15 +33,17 @@ const LOCK: Template = Template {
     features: "",
     dependencies: "",
     profile: "",
+    optimized: &[],
     config: None,
 };
 
 const TICKET: Template = Template {
     service: "ticket",
     protocol: include_str!("../../template/async/protocol.rs"),
-    features: ", features = [\"async\"]",
+    features: ", features = [\"async\", \"isolation\"]",
     dependencies: "tokio = { version = \"1\", features = [\"macros\", \"rt\", \"sync\", \"time\"] }\n",
     profile: "# Add each library that you check.\ntokio.opt-level = 2\n",
+    optimized: &["asynchronous", "foreign", "isolation"],
     config: Some(include_str!("../../template/async/config.toml")),
 };
 
@@ -104,12 +108,15 @@ fn name<'a>(folder: &'a Path, template: &Template) -> Result<&'a str, String> {
 }
 
 fn create(folder: &Path, name: &str, Source { keys, patch }: &Source, template: &Template) -> io::Result<()> {
+    let prefix = if patch.is_empty() { "" } else { PACKAGE_PREFIX };
+    let optimized: String =
+        template.optimized.iter().map(|name| format!("{prefix}{name}.opt-level = 2\n")).collect();
     let manifest = format!(
         include_str!("../../template/manifest.in"),
         name = name,
         keys = format!("{keys}{}", template.features),
         dependencies = template.dependencies,
-        profile = profile(!patch.is_empty()) + template.profile,
+        profile = profile(!patch.is_empty()) + &optimized + template.profile,
         patch = patch
     );
     let main = concat!(include_str!("../../template/main.rs"), "\n", include_str!("../../template/test.in"));

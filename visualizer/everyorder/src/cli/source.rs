@@ -16,6 +16,7 @@ pub(super) const PACKAGES: &[&str] = &[
     "foreign",
     "format",
     "framework",
+    "isolation",
     "lab",
     "models",
     "portable",

@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 
-use everyorder::asynchronous::{Async, Caller, Clock, Io, Service};
+use everyorder::asynchronous::{Async, Caller, Io, Service};
 use everyorder::foreign::Host;
 use everyorder::linearizability::{Monitor, Specification};
 use everyorder::{Address, Links, Model, Options, Protocol, Workload, predicate};
@@ -77,8 +77,8 @@ fn model(options: &Options) -> Result<Model, String> {
     if options.servers.is_some_and(|servers| servers != 1) || options.workload.is_some() {
         return Err("there is one server and no workload; `--clients` sets the number of clients".into());
     }
-    // The service has no timers and no `select!`.
-    let server = Async::new(Server).with_clock(Clock::Stopped).with_seeds(1);
+    // This saves states while the service makes no random choice (as `select!` does) and compares no instants.
+    let server = Async::new(Server).with_seeds(1).with_idle_times([]);
     let mut model = Model::new().foreign(&Host::default(), SERVER, server).links(Links::AtMostOnce);
     for number in 1..=options.clients.unwrap_or(2) {
         let caller = Caller::<Server>::new([SERVER]);
@@ -87,4 +87,4 @@ fn model(options: &Options) -> Result<Model, String> {
     Ok(model.monitor(Monitor::linearizable(Counter)).goal(predicate::clients_done()))
 }
 
-pub(crate) const PROTOCOL: Protocol = Protocol::new("ticket", model);
+pub(crate) const PROTOCOL: Protocol = Protocol::new("ticket", model).strict();

@@ -143,3 +143,29 @@ fn a_lasso_begins_with_its_crash_in_init() {
     assert_eq!(trace.events[0].to_string(), "server1 starts, and it crashes just before it persists");
     replay(trace, &Delivery::default()).unwrap();
 }
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Broken;
+
+impl Node for Broken {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, _: &mut Context<(), ()>) {
+        panic!("no configuration");
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+}
+
+#[test]
+fn a_panic_in_init_is_a_finding() {
+    let model = || Model::new().node(FIRST, Broken);
+    for &strategy in Strategy::ALL {
+        for check in [Check::new(model()), Check::foreign(Default::default(), move |_| model())] {
+            let report = check.strategy(strategy, 0).run();
+            assert_eq!(report.results.verdict.word(), "handler-panicked");
+            assert!(report.to_string().contains("no configuration"), "{report}");
+        }
+    }
+}

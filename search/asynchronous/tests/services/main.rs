@@ -2,6 +2,12 @@
 #![cfg(test)]
 #![cfg(tokio_unstable)]
 
+mod clocks;
+mod isolated;
+mod limits;
+mod orders;
+mod script;
+
 use std::cell::RefCell;
 use std::collections::HashSet;
 use std::rc::Rc;
@@ -132,7 +138,7 @@ impl Service for Probe {
 /// Two nodes, of which the first makes calls.
 fn system(first: Async<Probe>, calls: u32) -> System {
     let mut system = System::new();
-    let second = Async::new(Probe::Rpc).with_clock(Clock::Stopped).with_seeds(1);
+    let second = Async::new(Probe::Rpc).with_clock(Clock::Stopped).with_seeds(1).without_isolation();
     Host::default().add(&mut system, FIRST, first).unwrap();
     Host::default().add(&mut system, SECOND, second).unwrap();
     system.add_action(Action::new(Event::Call(())).at([FIRST]).budget(calls)).unwrap();
@@ -197,8 +203,8 @@ fn timers_fire_on_time_and_an_idle_clock_rests() {
 #[test]
 fn blocking_closures_wait_for_the_tasks() {
     assert_eq!(
-        views(&system(unseeded(Probe::Blocking), 2), Settings::default()),
-        [&[0, 7][..], &[0, 7, 0, 7]]
+        views(&system(unseeded(Probe::Blocking).with_idle_times([]), 2), Settings::default()),
+        [&[0][..], &[0, 0], &[0, 0, 7], &[0, 0, 7, 7], &[0, 7], &[0, 7, 0], &[0, 7, 0, 7]]
     );
 }
 
@@ -211,7 +217,7 @@ fn an_rpc_times_out_breaks_or_returns() {
 
 #[test]
 fn an_old_reply_changes_nothing() {
-    let mut system = system(unseeded(Probe::RpcAfterRestart), 2);
+    let mut system = system(unseeded(Probe::RpcAfterRestart).with_idle_times([]), 2);
     assert_eq!(views(&system, Settings::default().crashes(1).restarts(1)), [&[1][..], &[1, 1]]);
 
     system.set_links(Links::Duplicating);
@@ -256,7 +262,7 @@ fn nondeterminism_is_named_with_its_cure() {
         let strategies = if matches!(probe, Probe::LateStatic) { &[Strategy::Guided] } else { Strategy::ALL };
         for strategy in strategies {
             let verdict = search(
-                &system(unseeded(probe).with_clock(Clock::Stopped), 12),
+                &system(unseeded(probe).with_clock(Clock::Stopped).without_isolation(), 12),
                 Settings::default(),
                 *strategy,
             )

@@ -1,0 +1,111 @@
+//! Runs blocking closures one at a time and only on request, so that they never race with tasks.
+//!
+//! The runtime has at most one blocking thread, which exists exactly while closures are queued. Its hooks hold it at a gate before each
+//! closure.
+
+use std::cell::Cell;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::time::Duration;
+
+use framework::testing::guard::{self, Panic, UNSUPPORTED};
+use isolation::Environment;
+use tokio::runtime::{Builder, Handle};
+
+use crate::executor::lock;
+
+/// The real time that a closure may take. It is below the engine's default limit for a handler.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+thread_local! {
+    static IS_BLOCKING: Cell<bool> = const { Cell::new(false) };
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Position {
+    #[default]
+    Closed,
+    Open,
+    /// Open for good.
+    Removed,
+}
+
+#[derive(Default)]
+struct State {
+    position: Position,
+    closures: u64,
+    /// The environment of the next closure, if the node is isolated.
+    environment: Option<Environment>,
+    panic: Option<Panic>,
+}
+
+#[derive(Default)]
+pub(crate) struct Gate {
+    state: Mutex<State>,
+    changed: Condvar,
+}
+
+impl Gate {
+    pub(crate) fn install(builder: &mut Builder) -> Arc<Self> {
+        let gate = Arc::<Self>::default();
+        let [first, next, last] = [&gate; 3].map(Arc::clone);
+        builder
+            .max_blocking_threads(1)
+            .thread_keep_alive(Duration::ZERO)
+            .on_thread_start(move || {
+                IS_BLOCKING.set(true);
+                guard::adopt_thread();
+                first.pass();
+            })
+            .on_task_terminate(move |_| {
+                if IS_BLOCKING.get() && Handle::current().metrics().blocking_queue_depth() > 0 {
+                    next.close();
+                    next.pass();
+                }
+            })
+            .on_thread_stop(move || last.close());
+        gate
+    }
+
+    /// Runs the oldest closure, and returns its panic.
+    pub(crate) fn run_one(&self) -> Option<Panic> {
+        let mut state = lock(&self.state);
+        state.closures += 1;
+        state.environment = Environment::current().map(|own| own.child(state.closures));
+        state.position = Position::Open;
+        self.changed.notify_all();
+        let waited =
+            self.changed.wait_timeout_while(state, PATIENCE, |state| state.position == Position::Open);
+        let (mut state, wait) = waited.unwrap_or_else(PoisonError::into_inner);
+        if wait.timed_out() {
+            let text = format!(
+                "{UNSUPPORTED}a blocking closure has not returned for {PATIENCE:?}. No task and no other closure runs meanwhile; \
+                 if it waits for one, make it a task"
+            );
+            return Some(Panic { text });
+        }
+        state.panic.take()
+    }
+
+    /// Lets the thread of a node that is dropped run to its end.
+    pub(crate) fn remove(&self) {
+        let mut state = lock(&self.state);
+        (state.position, state.environment) = (Position::Removed, None);
+        self.changed.notify_all();
+    }
+
+    fn pass(&self) {
+        let waited = self.changed.wait_while(lock(&self.state), |state| state.position == Position::Closed);
+        if let Some(environment) = waited.unwrap_or_else(PoisonError::into_inner).environment {
+            environment.enter();
+        }
+    }
+
+    fn close(&self) {
+        let mut state = lock(&self.state);
+        state.panic = guard::take_swallowed();
+        if state.position == Position::Open {
+            state.position = Position::Closed;
+        }
+        self.changed.notify_all();
+    }
+}

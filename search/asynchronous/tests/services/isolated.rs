@@ -1,0 +1,116 @@
+//! With isolation, hash order, random numbers and `std::time` follow a node's seed and clock.
+
+use std::collections::HashSet;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::{Condvar, LazyLock, Mutex, mpsc};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+use framework::testing::Value;
+use isolation::{Environment, Thread};
+use search::{Settings, Strategy};
+use tokio::task::spawn_blocking;
+
+use crate::script::{Stage, alone, left_out, ms, node, noted, pair};
+use crate::{search, views};
+
+/// Returns a number from each source.
+fn draw() -> [u64; 3] {
+    let mut bytes = [0; 8];
+    getrandom::getrandom(&mut bytes).unwrap();
+    [RandomState::new().hash_one(0), rand::random(), u64::from_le_bytes(bytes)]
+}
+
+async fn draw_once(stage: Stage) {
+    draw().into_iter().for_each(|number| stage.notes.add(number));
+}
+
+#[test]
+fn every_strategy_can_replay_random_code() {
+    static TABLE: LazyLock<HashSet<u64>> = LazyLock::new(HashSet::new);
+    let random = node(async |mut stage| {
+        while stage.calls.recv().await.is_some() {
+            assert!(TABLE.is_empty());
+            let numbers = [draw(), spawn_blocking(draw).await.unwrap()].concat();
+            numbers.into_iter().for_each(|number| stage.notes.add(number));
+        }
+    });
+    let system = alone(random.with_clock(asynchronous::Clock::Stopped), 3);
+    let distinct =
+        views(&system, Settings::default()).into_iter().map(|notes| HashSet::<u64>::from_iter(notes).len());
+    assert_eq!(distinct.max(), Some(3 * 6));
+    for strategy in Strategy::ALL {
+        let mut query = search::Query::new(Settings::default().max_states(1_000).threads(2));
+        query.strategy = *strategy;
+        let verdict = query.run(&system).unwrap().results.verdict;
+        assert!(!verdict.is_failure(), "{verdict}");
+    }
+}
+
+#[test]
+fn seeds_nodes_and_restarts_draw_different_numbers() {
+    assert_eq!(noted(&alone(node(draw_once).with_seeds(4), 0)).len(), 4 * 3);
+    assert_eq!(noted(&pair(node(draw_once), node(draw_once))).len(), 2 * 3);
+    assert_eq!(views(&alone(node(draw_once), 0), Settings::default().crashes(1).restarts(1)).len(), 2);
+}
+
+#[test]
+fn other_threads_keep_the_real_functions() {
+    let sample = || (draw(), SystemTime::now());
+    let isolated = || Thread::<()>::spawn(Environment::new(1)).unwrap().call(move |_| sample());
+    assert_eq!(isolated(), isolated());
+    let [(first, earlier), (second, later)] = [(); 2].map(|()| std::thread::spawn(sample).join().unwrap());
+    assert!((0..3).all(|source| first[source] != second[source]) && earlier != later);
+
+    let threaded = node(async |stage| stage.notes.add(std::thread::spawn(draw).join().unwrap()[0]));
+    assert_eq!(
+        search(&alone(threaded, 0), Settings::default(), Strategy::Bfs).verdict.word(),
+        "nondeterministic"
+    );
+}
+
+async fn stopwatch(mut stage: Stage) {
+    let (began, date) = (Instant::now(), SystemTime::now());
+    stage.calls.recv().await;
+    stage.notes.add(began.elapsed().as_secs());
+    assert_eq!(Instant::now(), tokio::time::Instant::now().into_std());
+    assert_eq!(date.elapsed().unwrap(), began.elapsed());
+    let before = Instant::now();
+    let within = spawn_blocking(Instant::now).await.unwrap();
+    assert!((before..Instant::now()).contains(&within));
+}
+
+#[test]
+fn std_time_follows_the_clock() {
+    // Longer than the machine has been up.
+    let months = ms(300 * 24 * 3_600_000);
+    let seconds = noted(&alone(node(stopwatch).with_idle_times([ms(2_500), months]), 1));
+    assert_eq!(seconds, [0, 2, months.as_secs()]);
+    assert!(left_out(&alone(node(async |_| ()).without_isolation(), 0)).contains("`std::time`"));
+}
+
+#[test]
+fn the_date_is_later_after_a_restart() {
+    let calendar = node(async |stage| {
+        let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
+        stage.disk.inspect(|before| stage.notes.add(now > *before));
+        stage.io.persist(&now);
+    });
+    assert_eq!(views(&alone(calendar, 0), Settings::default().crashes(1).restarts(1)), [[1]]);
+}
+
+#[test]
+fn a_timed_wait_of_std_ends_and_takes_its_time() {
+    let waited = Thread::<()>::spawn(Environment::new(1)).unwrap().call(|_| {
+        let ((_sender, receiver), began) = (mpsc::channel::<()>(), Instant::now());
+        receiver.recv_timeout(ms(3)).unwrap_err();
+        drop(Condvar::new().wait_timeout_while(Mutex::new(()).lock().unwrap(), ms(2), |()| true));
+        began.elapsed()
+    });
+    assert_eq!(waited.as_millis(), 5);
+}
+
+#[test]
+fn a_trace_shows_the_set_of_a_message_in_one_order() {
+    let message = foreign::Packed::new(&HashSet::<u8>::from_iter(0..30));
+    assert_eq!(Value::of(&message), Value::of(&message));
+}

@@ -1,0 +1,120 @@
+//! A library's object, on this thread or on an isolated one, and the calls that bring it up to date.
+
+use std::sync::Arc;
+
+use framework::testing::guard::{self, UNSUPPORTED};
+use isolation::{Environment, Thread};
+use search::record::{Recording, unrecorded};
+
+use crate::adapter::{Foreign, Outputs};
+use crate::history::{History, Input};
+use crate::point::{Shared, fail};
+
+/// The place of an object, which is empty before its start.
+pub(crate) enum Object<F: Foreign> {
+    Here(Option<Box<F::Live>>),
+    Isolated(Thread<Box<F::Live>>),
+}
+
+/// All that an object does for one step. Changing threads costs more than most inputs, so it is done in one go.
+pub(crate) struct Work<F: Foreign> {
+    /// The inputs before this one, and the number of them that the object lacks.
+    pub(crate) before: Option<Arc<History>>,
+    pub(crate) missing: usize,
+    pub(crate) input: Input,
+    pub(crate) out: Outputs<F>,
+    /// Whether the object is dropped afterwards.
+    pub(crate) is_last: bool,
+}
+
+/// The results of [`Work`].
+pub(crate) struct Done<F: Foreign> {
+    /// The view before the input, if any was replayed.
+    pub(crate) replayed: Option<F::View>,
+    /// The outputs, and the view after them. An isolated object has none after an ignored input.
+    pub(crate) reaction: Result<(Outputs<F>, Option<F::View>), guard::Panic>,
+}
+
+impl<F: Foreign> Work<F> {
+    /// Returns the work for a new object that is used once.
+    pub(crate) fn fresh(before: Option<&Arc<History>>, input: &Input) -> Self {
+        let missing = before.map_or(0, |history| history.len);
+        Self {
+            before: before.cloned(),
+            missing,
+            input: input.clone(),
+            out: Outputs::default(),
+            is_last: true,
+        }
+    }
+
+    fn earlier(&self) -> impl Iterator<Item = &Input> {
+        self.before.iter().flat_map(|history| history.prefixes()).map(|prefix| &prefix.input)
+    }
+
+    /// Each `HashMap` that a view creates changes the keys of the thread's later ones. So an isolated object gives exactly one view after
+    /// each input of its history, whether or not that is replayed.
+    fn run(mut self, shared: &Shared<F>, place: &mut Option<Box<F::Live>>) -> Done<F> {
+        let Shared { adapter, is_isolated, .. } = shared;
+        let mut replayed = None;
+        let mut missing: Vec<&Input> = self.earlier().take(self.missing).collect();
+        unrecorded(|| {
+            while let Some(input) = missing.pop() {
+                let live = input.apply(adapter, place.take(), &mut Outputs::discarded());
+                replayed = (*is_isolated || missing.is_empty()).then(|| adapter.view(&live));
+                *place = Some(live);
+            }
+        });
+        let reaction = guard::catch(|| {
+            let live = self.input.apply(adapter, place.take(), &mut self.out);
+            let is_ignored = self.out.is_unchanged() && self.before.is_some();
+            let is_viewed = self.out.void.is_none() && (self.is_last || !(*is_isolated && is_ignored));
+            let view = is_viewed.then(|| adapter.view(&live));
+            *place = Some(live);
+            (self.out, view)
+        });
+        Done { replayed, reaction }
+    }
+}
+
+impl<F: Foreign> Object<F> {
+    /// Returns an empty place for the object that this work starts.
+    pub(crate) fn new(shared: &Shared<F>, work: &Work<F>) -> Self {
+        if !shared.is_isolated {
+            return Self::Here(None);
+        }
+        let start = work.earlier().last().unwrap_or(&work.input);
+        match Thread::spawn(Environment::new(start.digest(shared.salt))) {
+            Ok(thread) => Self::Isolated(thread),
+            Err(error) => {
+                fail(format!("{UNSUPPORTED}a node needs a thread ({error}); search with fewer threads"))
+            }
+        }
+    }
+
+    pub(crate) fn perform(&mut self, shared: &Arc<Shared<F>>, work: Work<F>) -> Done<F> {
+        let thread = match self {
+            Self::Here(place) => return work.run(shared, place),
+            Self::Isolated(thread) => thread,
+        };
+        let (shared, recording) = (Arc::clone(shared), Recording::current());
+        let done = thread.call(move |place| {
+            let run = || guard::catch(|| work.run(&shared, place));
+            match recording {
+                Some(recording) => recording.extend_to(run),
+                None => run(),
+            }
+        });
+        done.unwrap_or_else(|panic| guard::resume(panic))
+    }
+}
+
+/// Returns the outputs and the view of a new object after a history and one more input.
+pub(crate) fn react<F: Foreign>(
+    shared: &Arc<Shared<F>>,
+    before: Option<&Arc<History>>,
+    input: &Input,
+) -> (Outputs<F>, Option<F::View>) {
+    let work = Work::fresh(before, input);
+    Object::new(shared, &work).perform(shared, work).reaction.unwrap_or_else(|panic| guard::resume(panic))
+}

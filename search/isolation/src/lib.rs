@@ -1,0 +1,35 @@
+//! Threads on which random numbers, hash order and `std::time` are deterministic.
+//!
+//! The keys of std's `HashMap` and the generator of `rand` are thread-local, and are seeded from the operating system once for each
+//! thread. So a new [`Thread`] repeats them if the operating system's answers repeat. With the feature `interpose`, the program defines
+//! the C functions that give those answers. A thread that has entered an [`Environment`] gets seeded bytes and a clock of its own, and all
+//! other threads get the real functions.
+
+mod environment;
+mod thread;
+
+pub use environment::{Environment, advance_to};
+pub use thread::Thread;
+
+cfg_select! {
+    all(
+        feature = "interpose",
+        target_os = "linux",
+        target_env = "gnu",
+        target_pointer_width = "64",
+        any(target_arch = "x86_64", target_arch = "aarch64"),
+        not(target_feature = "crt-static"),
+    ) => {
+        mod interpose;
+        const IS_INTERPOSED: bool = true;
+    }
+    _ => {
+        const IS_INTERPOSED: bool = false;
+    }
+}
+
+/// Whether an [`Environment`] has any effect in this program.
+pub const IS_ACTIVE: bool = IS_INTERPOSED;
+
+/// Whether the feature `interpose` is on, but the platform does not allow it.
+pub const IS_UNSUPPORTED: bool = cfg!(feature = "interpose") && !IS_ACTIVE;
