@@ -1,5 +1,6 @@
-//! The case studies: searches the scenarios of an unmodified consensus library, and saves a trace of each finding.
+//! The case studies: searches the scenarios of an unmodified library, and saves a trace of each finding.
 
+mod gossip;
 mod omni;
 mod open_raft;
 mod raft_rs;
@@ -31,9 +32,10 @@ enum Library {
     Raft,
     Omnipaxos,
     Openraft,
+    Chitchat,
 }
 
-/// Searches an unmodified consensus library from its initial state.
+/// Searches an unmodified library from its initial state.
 ///
 /// Exits with 0 if each scenario reached its goal and showed its known findings, or nothing if it has none;
 /// otherwise with 1, and with 2 on an error.
@@ -45,7 +47,7 @@ struct Options {
     /// guided, bfs or random
     #[arg(long, default_value = "guided")]
     strategy: Strategy,
-    /// duplicating, at-most-once, fifo or reliable-fifo [default: at-most-once for openraft, else duplicating]
+    /// duplicating, at-most-once, fifo or reliable-fifo [default: those of the scenario]
     #[arg(long)]
     links: Option<Links>,
     /// Run up to this many seeded simulations instead, until one fails
@@ -76,6 +78,7 @@ impl Options {
             Library::Raft => raft_rs::scenarios(),
             Library::Omnipaxos => omni::scenarios(),
             Library::Openraft => open_raft::scenarios(),
+            Library::Chitchat => gossip::scenarios(),
         };
         let names: Vec<&str> = all.iter().map(|scenario| scenario.name).collect();
         if let Some(unknown) = self.scenarios.iter().find(|name| !names.contains(&name.as_str())) {

@@ -106,6 +106,11 @@ impl Foreign for Server {
         self.flush(live, out);
     }
 
+    /// The library is deterministic by itself.
+    fn wants_isolation(&self) -> bool {
+        false
+    }
+
     fn view(&self, Live { paxos, .. }: &Live) -> Replica {
         let command = |index| match paxos.read(index)? {
             LogEntry::Decided(command) | LogEntry::Undecided(command) => Some(command),

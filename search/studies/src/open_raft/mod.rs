@@ -29,6 +29,8 @@ struct Cluster {
     retain: bool,
     clients: bool,
     reads_locally: bool,
+    has_fixed_timeout: bool,
+    is_isolated: bool,
 }
 
 const QUIET: Cluster = Cluster {
@@ -40,6 +42,8 @@ const QUIET: Cluster = Cluster {
     retain: false,
     clients: false,
     reads_locally: false,
+    has_fixed_timeout: false,
+    is_isolated: true,
 };
 
 fn when(call: Call, times: u32, guard: impl Fn(&Replica) -> bool + Send + Sync + 'static) -> Action {
@@ -50,7 +54,12 @@ impl Cluster {
     fn system(self, host: &Host) -> Result<System, SystemError> {
         let mut system = System::new();
         for id in SERVERS {
-            let server = Async::new(Server { id, reads_locally: self.reads_locally });
+            let server = Async::new(Server {
+                id,
+                reads_locally: self.reads_locally,
+                has_fixed_timeout: self.has_fixed_timeout,
+            });
+            let server = if self.is_isolated { server } else { server.without_isolation() };
             host.add(&mut system, address(id), server.with_clock(self.clock).with_seeds(2))?;
         }
         if self.clients {
@@ -114,9 +123,20 @@ pub fn scenarios() -> Vec<Scenario> {
         "one voter is left, and the others become learners",
         changed.clone(),
     );
+    let fixed = Cluster { writes: 2, has_fixed_timeout: true, ..QUIET };
     vec![
         Cluster { crashes: 2, ..QUIET }.scenario("elections", "elections and two crashes", second_leader),
-        Cluster { writes: 2, ..QUIET }.scenario("writes", "elections and two writes", acknowledged),
+        Cluster { writes: 2, ..QUIET }.scenario("writes", "elections and two writes", acknowledged.clone()),
+        fixed.scenario(
+            "isolated",
+            "the same with a fixed timeout, to measure isolation",
+            acknowledged.clone(),
+        ),
+        Cluster { is_isolated: false, ..fixed }.scenario(
+            "plain",
+            "the same search without isolation",
+            acknowledged,
+        ),
         Cluster { crashes: 1, ..reads }.scenario(
             "reads",
             "clients write and read, and a server crashes",

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use asynchronous::{Io, Service};
 use framework::Address;
@@ -19,13 +19,6 @@ use super::storage::{Disk, Storage, Types};
 use super::view::{Ack, Change, Item, Replica, ballot, register};
 
 pub const SERVERS: [u64; 3] = [1, 2, 3];
-
-static CONFIG: LazyLock<Arc<Config>> = LazyLock::new(|| {
-    // The library draws its election timeout with `thread_rng`, so the range must have one value.
-    let default = Config::default();
-    let election_timeout_max = default.election_timeout_min + 1;
-    Arc::new(Config { election_timeout_max, max_in_snapshot_log_to_keep: 0, ..default })
-});
 
 pub fn address(id: u64) -> Address {
     Address::server(id as u16)
@@ -139,6 +132,8 @@ pub struct Server {
     pub id: u64,
     /// A seeded bug of the application: a leader reads without asking a quorum.
     pub reads_locally: bool,
+    /// Whether the election timeout has one value, which makes the library deterministic without isolation.
+    pub has_fixed_timeout: bool,
 }
 
 pub struct Running {
@@ -181,10 +176,13 @@ impl Service for Server {
     type View = Replica;
 
     async fn start(&self, io: Io<Self>, disk: Option<Disk>) -> Running {
-        let (&Self { id, reads_locally }, is_new) = (self, disk.is_none());
+        let (&Self { id, reads_locally, has_fixed_timeout }, is_new) = (self, disk.is_none());
+        let mut config = Config { max_in_snapshot_log_to_keep: 0, ..Config::default() };
+        if has_fixed_timeout {
+            config.election_timeout_max = config.election_timeout_min + 1;
+        }
         let storage = Storage::new(io.clone(), disk.unwrap_or_default());
-        let raft =
-            Raft::new(id, Arc::clone(&CONFIG), Link { io, peer: id }, storage.clone(), storage.clone());
+        let raft = Raft::new(id, Arc::new(config), Link { io, peer: id }, storage.clone(), storage.clone());
         let raft = raft.await.expect("the storage never fails");
         if is_new && id == SERVERS[0] {
             raft.initialize(BTreeSet::from(SERVERS)).await.expect("the server is new");

@@ -10,6 +10,7 @@ use super::view::{Flow, Replica};
 #[derive(Clone, Copy, PartialEq)]
 pub enum Feature {
     PreVote,
+    Ticks,
     Heartbeats,
     Reads,
     /// A proposal may share a Ready with a message.
@@ -48,10 +49,15 @@ fn when(call: Call, guard: impl Fn(&Replica) -> bool + Send + Sync + 'static) ->
 impl Cluster {
     pub fn system(self, host: &Host) -> Result<System, SystemError> {
         let (Self { servers, voters, .. }, mut system) = (self, System::new());
-        let [pre_vote, reads, sends_early] = [Feature::PreVote, Feature::Reads, Feature::EarlySend]
-            .map(|feature| self.features.contains(&feature));
+        let [pre_vote, ticks, reads, sends_early] =
+            [Feature::PreVote, Feature::Ticks, Feature::Reads, Feature::EarlySend]
+                .map(|feature| self.features.contains(&feature));
         for id in 1..=servers {
-            host.add(&mut system, address(id), Server { id, servers, voters, pre_vote, reads, sends_early })?;
+            host.add(
+                &mut system,
+                address(id),
+                Server { id, servers, voters, pre_vote, ticks, reads, sends_early },
+            )?;
         }
         self.actions().into_iter().try_for_each(|action| system.add_action(action))?;
         Ok(system)
@@ -79,7 +85,7 @@ impl Cluster {
         for feature in self.features {
             let peers = 1..=self.servers;
             match feature {
-                Feature::PreVote | Feature::Reads | Feature::EarlySend => {}
+                Feature::PreVote | Feature::Ticks | Feature::Reads | Feature::EarlySend => {}
                 Feature::Heartbeats => actions.push(when(Call::Ping, Replica::leads)),
                 Feature::Batching => actions.push(when(Call::QueueProposal, may_propose)),
                 Feature::Compaction => {

@@ -13,7 +13,7 @@ use search::Settings;
 
 use self::cluster::Cluster;
 use self::cluster::Feature::{
-    Batching, Compaction, EarlySend, Heartbeats, PreVote, Reads, Reports, SnapshotRequests, Transfers,
+    Batching, Compaction, EarlySend, Heartbeats, PreVote, Reads, Reports, SnapshotRequests, Ticks, Transfers,
 };
 use self::storage::Change::{AddLearner, AddVoter, Remove};
 use crate::scenario::Scenario;
@@ -64,6 +64,16 @@ pub fn scenarios() -> Vec<Scenario> {
             Cluster { terms: 4, crashes: 2, features: &[PreVote, Heartbeats, Transfers], ..LARGE },
             &[],
         ),
+        Scenario {
+            identity: Identity::History,
+            links: Links::AtMostOnce,
+            ..scenario(
+                "ticks",
+                "the library's own random timeouts, with check-quorum",
+                Cluster { terms: 0, features: &[Ticks], ..LARGE },
+                &[],
+            )
+        },
         scenario(
             "snapshots",
             "compaction, failed snapshots, leader transfer and a crash",

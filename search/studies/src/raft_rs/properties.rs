@@ -67,7 +67,7 @@ pub fn goal(scenario: &str) -> Predicate {
     }
     let (name, holds): (_, fn(&Replica) -> bool) = match scenario {
         "one-term" => ("the leader's entry is committed", |node| node.disk.commit > 0),
-        "elections" => ("entries of two terms are committed", |node| {
+        "elections" | "ticks" => ("entries of two terms are committed", |node| {
             node.disk.committed().windows(2).any(|pair| pair[0].term < pair[1].term)
         }),
         "snapshots" => {

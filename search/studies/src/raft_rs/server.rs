@@ -1,5 +1,7 @@
 //! The application around a `RawNode`: its calls and its Ready loop.
 
+use std::time::Duration;
+
 use foreign::{Foreign, Opaque, Outputs};
 use framework::Address;
 use protobuf::Message as _;
@@ -10,7 +12,9 @@ use super::message::Message;
 use super::storage::{Change, Disk, Members, joint};
 use super::view::{Application, Read, Replica};
 
-/// The calls of the application. `Campaign` and `Ping` replace `tick`, whose timeout is random.
+const TICK: Duration = Duration::from_millis(100);
+
+/// The calls of the application. `Campaign` and `Ping` are what `Tick` leads to, without the states in between.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Call {
     Campaign,
@@ -23,6 +27,7 @@ pub enum Call {
     ReportUnreachable(u64),
     ReportSnapshotFailure(u64),
     TransferLeader(u64),
+    Tick,
 }
 
 #[derive(Debug)]
@@ -32,6 +37,8 @@ pub struct Server {
     /// The servers from 1 to this are the first voters.
     pub voters: u64,
     pub pre_vote: bool,
+    /// Whether the library counts ticks, draws its timeouts and checks its quorum.
+    pub ticks: bool,
     /// Whether clients read at other servers after a leader has applied an entry.
     pub reads: bool,
     /// A seeded misuse of Ready: all messages leave before the write.
@@ -48,7 +55,7 @@ pub fn address(id: u64) -> Address {
 }
 
 fn send(mut messages: Vec<pb::Message>, out: &mut Outputs<Server>) {
-    // The library broadcasts in the order of a hash map. A stable sort keeps the order of each link.
+    // The library broadcasts in the order of a hash map, which the view hides. A stable sort keeps the order of each link.
     messages.sort_by_key(|message| message.to);
     for message in messages {
         out.send(address(message.to), Opaque(Message::Raft(message)));
@@ -141,6 +148,10 @@ impl Foreign for Server {
         let mut config = raft::Config::new(self.id);
         (config.applied, config.pre_vote, config.max_size_per_msg) =
             (disk.applied, self.pre_vote, raft::NO_LIMIT);
+        if self.ticks {
+            (config.heartbeat_tick, config.election_tick, config.check_quorum) = (1, 3, true);
+            out.set_timer(Call::Tick, TICK);
+        }
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let node = RawNode::new(&config, disk, &logger).expect("the configuration is valid");
         let mut live = Live { node, application: Application::default() };
@@ -187,8 +198,25 @@ impl Foreign for Server {
             Call::ReportUnreachable(id) => node.report_unreachable(id),
             Call::ReportSnapshotFailure(id) => node.report_snapshot(id, SnapshotStatus::Failure),
             Call::TransferLeader(id) => node.transfer_leader(id),
+            Call::Tick => {
+                node.tick();
+                out.set_timer(Call::Tick, TICK);
+            }
         }
         self.drain(live, out);
+    }
+
+    /// Only ticks read the random timeout.
+    fn wants_isolation(&self) -> bool {
+        self.ticks
+    }
+
+    fn is_costly_to_replay(&self) -> bool {
+        self.ticks
+    }
+
+    fn seeds(&self) -> u32 {
+        if self.ticks { 4 } else { 1 }
     }
 
     fn view(&self, live: &Live) -> Replica {
