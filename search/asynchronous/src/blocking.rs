@@ -4,6 +4,7 @@
 //! closure.
 
 use std::cell::Cell;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -15,6 +16,9 @@ use crate::executor::lock;
 
 /// The real time that a closure may take. It is below the engine's default limit for a handler.
 const PATIENCE: Duration = Duration::from_secs(2);
+
+/// The same once a closure of the node has been stuck. The engine repeats a failed handler many times.
+const HASTE: Duration = Duration::from_millis(200);
 
 thread_local! {
     static IS_BLOCKING: Cell<bool> = const { Cell::new(false) };
@@ -67,16 +71,18 @@ impl Gate {
     }
 
     /// Runs the oldest closure, and returns its panic.
-    pub(crate) fn run_one(&self) -> Option<Panic> {
+    pub(crate) fn run_one(&self, was_stuck: &AtomicBool) -> Option<Panic> {
+        let patience = if was_stuck.load(Ordering::Relaxed) { HASTE } else { PATIENCE };
         let mut state = lock(&self.state);
         state.closures += 1;
         state.environment = Environment::current().map(|own| own.child(state.closures));
         state.position = Position::Open;
         self.changed.notify_all();
         let waited =
-            self.changed.wait_timeout_while(state, PATIENCE, |state| state.position == Position::Open);
+            self.changed.wait_timeout_while(state, patience, |state| state.position == Position::Open);
         let (mut state, wait) = waited.unwrap_or_else(PoisonError::into_inner);
         if wait.timed_out() {
+            was_stuck.store(true, Ordering::Relaxed);
             let text = format!(
                 "{UNSUPPORTED}a blocking closure has not returned for {PATIENCE:?}. No task and no other closure runs meanwhile; \
                  if it waits for one, make it a task"

@@ -6,6 +6,7 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
@@ -236,10 +237,10 @@ impl Executor {
     }
 
     /// Runs the oldest of them, and resumes its panic.
-    pub(crate) fn run_closure(&self) {
+    pub(crate) fn run_closure(&self, was_stuck: &AtomicBool) {
         if self.closures() > 0
             && let Some(panic) =
-                self.gate.run_one().and_then(|panic| judged(panic, self.options.tolerates_panics))
+                self.gate.run_one(was_stuck).and_then(|panic| judged(panic, self.options.tolerates_panics))
         {
             guard::resume(panic);
         }

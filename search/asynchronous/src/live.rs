@@ -250,7 +250,7 @@ impl<S: Service> Foreign for Async<S> {
             }
             Event::Blocking => {
                 live.is_blocking = false;
-                live.executor.run_closure();
+                live.executor.run_closure(&self.was_stuck);
                 live.executor.give(|| ());
                 self.finish(live, out);
             }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -26,6 +27,8 @@ pub struct Async<S> {
     pub(crate) tolerates_panics: bool,
     pub(crate) wants_isolation: bool,
     pub(crate) seen: Mutex<BTreeSet<Seen>>,
+    /// Whether a blocking closure has failed to return.
+    pub(crate) was_stuck: AtomicBool,
 }
 
 impl<S: Service> Async<S> {
@@ -40,6 +43,7 @@ impl<S: Service> Async<S> {
             tolerates_panics: false,
             wants_isolation: true,
             seen: Mutex::default(),
+            was_stuck: AtomicBool::new(false),
         }
     }
 
