@@ -182,7 +182,7 @@ impl<F: Foreign> Point<F> {
             bytes.extend_from_slice(&self.bytes[self.inputs_at..]);
             input.encode_into(&mut bytes)?;
         }
-        let unchanged = before.filter(|_| is_ignored || bytes == self.bytes && !self.is_resting);
+        let unchanged = before.filter(|_| is_ignored || bytes == self.bytes);
         let identity = unchanged.map_or_else(|| xxh3_128(&bytes), |before| before.identity);
         let extended = || History::new(before, input.clone(), identity);
         if let Some(ledger) = ledger {

@@ -114,12 +114,14 @@ fn healing_waits_for_the_clock_of_a_node() {
             }
             stage.notes.add(true);
         });
-        let done = Healing::new("done").within(ms(1_000)).until(|view, _| has_noted(1).check(view));
+        // Its clock never jumps, and must not hold the deadline back.
+        let listener = node(async |_| ()).with_idle_times([]).without_isolation();
+        let done = Healing::new("done").within(ms(300)).until(|view, _| has_noted(1).check(view));
         let mut query = Query::new(Settings::default().max_states(200).max_depth(10).threads(1));
         (query.strategy, query.guidance) = (Strategy::Guided, Guidance::default().with_healing(done));
-        let report = query.run(&pair(beating, node(async |_| ()).with_clock(Clock::Stopped))).unwrap();
+        let report = query.run(&pair(beating, listener)).unwrap();
         (report.results.verdict.word(), report.details.reach.unwrap().healed > Some(0))
     };
-    assert_eq!(verdict(90), ("budget-states", true));
+    assert_eq!(verdict(28), ("budget-states", true));
     assert_eq!(verdict(u32::MAX), ("livelock", false));
 }

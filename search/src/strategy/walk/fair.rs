@@ -19,11 +19,14 @@ const LATENCY: (Duration, Duration) = (Duration::from_millis(1), Duration::from_
 /// otherwise keep the run from reaching its deadline.
 const STORM: usize = 5_000;
 
+/// The least advance of a node's own clock that counts as waiting. Handling an input takes less.
+const WAIT_MIN: Duration = Duration::from_millis(1);
+
 /// The clock of a node that keeps [its own time](framework::testing::AnyNode::own_time).
 struct OwnClock {
     first: Duration,
     elapsed: Duration,
-    /// The time of the agenda at the node's last event.
+    /// The time of the agenda at which the node last waited.
     active_at: Duration,
 }
 
@@ -90,8 +93,8 @@ impl FairRun {
         }
     }
 
-    /// Returns the time that has passed for every node. A clock that has had no event in the second half of the run does not count, since
-    /// its node waits for nothing.
+    /// Returns the time that has passed for every node. A node that has not waited in the second half of the run does not count, since
+    /// its clock would never get there.
     pub(crate) fn now(&self) -> Duration {
         let active = self.clocks.values().filter(|clock| clock.active_at >= self.now / 2);
         active.map(|clock| clock.elapsed).fold(self.now, Duration::min)
@@ -152,9 +155,12 @@ impl FairRun {
             return self.urgent.push_front(world.table.timer(node, option, world.rules));
         }
         if let Some(time) = world.local(node).node.own_time() {
-            let first = self.clocks.get(&node).map_or(time, |clock| clock.first);
-            self.clocks
-                .insert(node, OwnClock { first, elapsed: time.saturating_sub(first), active_at: self.now });
+            let new = OwnClock { first: time, elapsed: Duration::ZERO, active_at: self.now };
+            let clock = self.clocks.entry(node).or_insert(new);
+            let before = std::mem::replace(&mut clock.elapsed, time.saturating_sub(clock.first));
+            if clock.elapsed >= before + WAIT_MIN {
+                clock.active_at = self.now;
+            }
         }
         let is_joining = std::mem::take(&mut self.joining[node]);
         while let Some(timer) = world.local(node).timers.timers().get(self.scheduled[node].len()).cloned() {
