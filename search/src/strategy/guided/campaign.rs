@@ -71,7 +71,18 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
         let before = walker.walked.states;
         walker.walked.probes += 1;
         let careful_until = if walker.sampler.is_careful() { u64::MAX } else { CAREFUL_STEPS };
-        let walked = walk(cursor, careful_until).and_then(|()| {
+        let walked = match walk(cursor, careful_until) {
+            // Most walks of replayed nodes end at the greatest depth, and would never be healed. A pruned state must not be.
+            Err(Stop::Walk)
+                if cursor.is_replayed
+                    && cursor.walker.depth() >= plan.deepest
+                    && plan.settings.prunes.is_empty() =>
+            {
+                Ok(())
+            }
+            walked => walked,
+        };
+        let walked = walked.and_then(|()| {
             cursor.walker.care = plan.care;
             property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls))
         });
