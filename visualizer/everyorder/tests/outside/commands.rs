@@ -78,7 +78,8 @@ fn an_async_project_has_its_feature_flag_and_profile() {
     run(&dir, "everyorder new tokio --async", 64);
     run(&dir, "everyorder new mine --async", 0);
     let parts = [
-        ("Cargo.toml", r#"features = ["async"] }"#),
+        ("Cargo.toml", r#"features = ["async", "isolation"] }"#),
+        ("Cargo.toml", "\nasynchronous.opt-level = 2\n"),
         ("Cargo.toml", "\ntokio.opt-level = 2\n"),
         (".cargo/config.toml", "tokio_unstable"),
         ("src/protocol.rs", r#"Protocol::new("mine""#),
