@@ -6,19 +6,11 @@ use std::rc::Rc;
 use ahash::AHashMap;
 use framework::testing::Shape;
 
+use super::tuning::TUNING;
 use crate::strategy::walk::random::{Random, mix};
 
 /// The estimated bytes of an archive and its states at which it evicts half of them. It is fixed, because results depend on it.
 pub(super) const BYTES_MAX: usize = 56 << 20;
-
-/// The depth at which a state costs twice as much as the start.
-const DEPTH_DOUBLING: usize = 100;
-
-/// A state replaces the archived one unless it is this much deeper than the shallowest.
-const DEPTH_SLACK: usize = 10;
-
-/// The number of states of which the cheapest is drawn.
-const TOURNAMENT: usize = 10;
 
 /// The resolution of a feature. Whole states soon become too many to revisit, while the coarser features single out the
 /// few in which something unusual happened.
@@ -61,7 +53,7 @@ struct Cell<T> {
 impl<T> Cell<T> {
     /// Rare and shallow states are the best starts.
     fn cost(&self) -> usize {
-        self.uses * (self.depth + DEPTH_DOUBLING)
+        self.uses * (self.depth + TUNING.depth_doubling)
     }
 }
 
@@ -110,7 +102,7 @@ impl<T> Archive<T> {
         };
         cell.uses += 1;
         // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
-        if depth < cell.depth || replaces && depth < cell.depth + DEPTH_SLACK {
+        if depth < cell.depth || replaces && depth < cell.depth + TUNING.depth_slack {
             cell.state = save();
             cell.depth = cell.depth.min(depth);
         }
@@ -135,15 +127,15 @@ impl<T> Archive<T> {
         // Each size is a fixed factor less likely than the one before; the least has little but the start.
         let shelves = &mut self.shelves[level as usize];
         let larger = match level {
-            Level::Small => 30,
-            Level::Loss | Level::Danger => 50,
-            _ => 80,
+            Level::Small => TUNING.larger_small,
+            Level::Loss | Level::Danger => TUNING.larger_rare,
+            _ => TUNING.larger,
         };
         let rank = (1..)
             .find(|_| !random.percent(larger))
             .and_then(|rank: usize| rank.checked_rem(shelves.len()))?;
         let cells = &mut shelves.values_mut().nth(rank)?.cells;
-        let entrants = (0..cells.len().min(TOURNAMENT)).map(|_| random.below(cells.len()));
+        let entrants = (0..cells.len().min(TUNING.tournament)).map(|_| random.below(cells.len()));
         let winner = entrants.min_by_key(|place| cells[*place].cost())?;
         cells[winner].uses += 1;
         Some(Rc::clone(&cells[winner].state))

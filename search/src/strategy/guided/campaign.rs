@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering;
 use framework::testing::{Guidance, Healing};
 
 use super::archive::{Archive, Level};
-use super::cursor::{CONFINED_SERVERS, Cursor};
+use super::cursor::Cursor;
+use super::tuning::TUNING;
 use super::{healing, lookahead, phase};
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::sampler::Care;
@@ -14,45 +15,6 @@ use crate::strategy::walk::walker::{Stop, Walker};
 
 /// The number of walks in a row without a step after which a campaign gives up: the system can do nothing.
 const BARREN_MAX: u32 = 1_000;
-
-/// The share of events that goes to healing runs.
-const HEALING_PERCENT: u64 = 25;
-
-/// The share of events that goes to lookaheads.
-const LOOKAHEAD_PERCENT: u64 = 25;
-
-/// The most lookaheads after one walk.
-const LOOKAHEADS_MAX: u32 = 4;
-
-/// The share of healing runs that go on to check stability, which takes several times as many events as progress.
-const LINGER_PERCENT: usize = 30;
-
-/// The most healing runs after one walk.
-const HEALINGS_MAX: u32 = 4;
-
-/// The share of walks that begin at the start, and not in the archive.
-const FRESH_PERCENT: usize = 3;
-
-/// The share of walks that begin where a node has [lost](Level::Loss) something.
-const LOSS_PERCENT: usize = 15;
-
-/// The share of uniform walks.
-const UNIFORM_PERCENT: usize = 4;
-
-/// The factors by which confined and other walks are longer if nodes are replayed, to make up for the replay with which each begins.
-const REPLAYED_LENGTH: (usize, usize) = (4, 16);
-
-/// The share of walks of replayed nodes that go beyond their default depth, if the search allows that.
-const DEEP_PERCENT: usize = 3;
-
-/// The steps without a new abstract state after which the archive has little more to offer.
-const STAGNANT_STEPS: u64 = 400;
-
-/// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
-const STAGNANT_PERCENT: usize = 50;
-
-/// The number of first steps of a campaign that check everything.
-const CAREFUL_STEPS: u64 = 200;
 
 /// Runs a campaign for `steps` steps, or until it has a finding.
 pub(super) fn run(walker: Walker<'_>, guidance: &Guidance, steps: u64) -> Walked {
@@ -70,7 +32,7 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
         let walker = &mut *cursor.walker;
         let before = walker.walked.states;
         walker.walked.probes += 1;
-        let careful_until = if walker.sampler.is_careful() { u64::MAX } else { CAREFUL_STEPS };
+        let careful_until = if walker.sampler.is_careful() { u64::MAX } else { TUNING.careful_steps };
         let walked = match walk(cursor, careful_until) {
             // Most walks of replayed nodes end at the greatest depth, and would never be healed. A pruned state must not be.
             Err(Stop::Walk)
@@ -100,9 +62,9 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
 
 /// Looks ahead from archived dangerous states, while lookaheads are within their share of the calls.
 fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &mut u64) -> Result<(), End> {
-    for _ in 0..LOOKAHEADS_MAX {
+    for _ in 0..TUNING.lookaheads {
         let calls = cursor.walker.walked.calls;
-        if 100 * *spent > LOOKAHEAD_PERCENT * calls || !cursor.archive.has(Level::Danger) {
+        if 100 * *spent > TUNING.lookahead_calls * calls || !cursor.archive.has(Level::Danger) {
             break;
         }
         let Some(saved) = cursor.archive.draw(Level::Danger, &mut cursor.walker.random) else { break };
@@ -119,12 +81,12 @@ fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &m
 /// Heals the end of a walk, and then archived states, while healing is within its share of the calls. Those states directly follow a
 /// rare change, whose messages the healing loses.
 fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64) -> Result<(), Stop> {
-    for run in 0..HEALINGS_MAX {
+    for run in 0..TUNING.healings {
         let calls = cursor.walker.walked.calls;
-        if 100 * *healing_calls > HEALING_PERCENT * calls || run > 0 && cursor.is_spent() {
+        if 100 * *healing_calls > TUNING.healing_calls * calls || run > 0 && cursor.is_spent() {
             break;
         }
-        let lingers = property.stability().is_some() && cursor.walker.random.percent(LINGER_PERCENT);
+        let lingers = property.stability().is_some() && cursor.walker.random.percent(TUNING.linger);
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
             let random = &mut cursor.walker.random;
@@ -154,17 +116,19 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
     };
     choose_care(cursor.walker);
     let walked = &cursor.walker.walked;
-    if walked.states >= STAGNANT_STEPS
-        && !walked.survey.has_grown(walked.states - STAGNANT_STEPS)
-        && cursor.walker.random.percent(STAGNANT_PERCENT)
+    if walked.states >= TUNING.stagnant_steps
+        && !walked.survey.has_grown(walked.states - TUNING.stagnant_steps)
+        && cursor.walker.random.percent(TUNING.stagnant_walk)
     {
         cursor.enter()?;
-        return cursor.wander(20);
+        return cursor.wander(TUNING.stagnant_length);
     }
     let random = &mut cursor.walker.random;
-    let (is_large, is_after_loss) = (cursor.servers.len() >= CONFINED_SERVERS, random.percent(LOSS_PERCENT));
+    let (is_large, is_after_loss) =
+        (cursor.servers.len() >= TUNING.large_group, random.percent(TUNING.loss_walk));
     // Some systems get nowhere in the small scope, such as one that adds two servers to three.
-    let confined = is_large && is_after_loss || random.percent(if is_large { 50 } else { 25 });
+    let confined = is_large && is_after_loss
+        || random.percent(if is_large { TUNING.large_confined_walk } else { TUNING.confined_walk });
     let level = if is_after_loss {
         Level::Loss
     } else if confined {
@@ -172,26 +136,26 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
     } else {
         random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
     };
-    let saved = if random.percent(FRESH_PERCENT) {
+    let saved = if random.percent(TUNING.fresh_walk) {
         None
     } else {
         cursor.archive.draw(level, random).or_else(|| cursor.archive.draw(Level::Small, random))
     };
     let phases_max = match saved {
-        None => 10,
-        Some(_) if confined => 3,
-        Some(_) => 4,
+        None => TUNING.fresh_phases,
+        Some(_) if confined => TUNING.confined_phases,
+        Some(_) => TUNING.phases,
     };
-    let (short, long) = if cursor.is_replayed { REPLAYED_LENGTH } else { (1, 1) };
+    let (short, long) = if cursor.is_replayed { TUNING.replayed_length } else { (1, 1) };
     let phases = 1 + random.below(phases_max * if confined { short } else { long });
-    let is_shallow = cursor.is_replayed && !random.percent(DEEP_PERCENT);
+    let is_shallow = cursor.is_replayed && !random.percent(TUNING.deep_walk);
     let length = if is_shallow { REPLAYED_EVENTS_MAX as usize } else { usize::MAX };
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,
     }
-    if cursor.walker.random.percent(UNIFORM_PERCENT) {
-        return cursor.wander(length.min(phases * 10));
+    if cursor.walker.random.percent(TUNING.uniform_walk) {
+        return cursor.wander(length.min(phases * TUNING.uniform_phase));
     }
     let end = length.saturating_add(cursor.walker.world.path.len());
     for _ in 0..phases {

@@ -7,6 +7,7 @@ use framework::Address;
 use framework::testing::{AnyNode, Guidance, Shape};
 
 use super::archive::{self, Archive, Extent, Level, feature};
+use super::tuning::TUNING;
 use crate::results::Budget;
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::random::mix;
@@ -16,25 +17,8 @@ use crate::strategy::walk::walked::End;
 use crate::strategy::walk::walker::{Effects, Stop, Walker};
 use crate::strategy::walk::world::Snapshot;
 
-/// The least number of servers for which the small scope leaves out little.
-pub(super) const CONFINED_SERVERS: usize = 5;
-
 /// The number of previews that are remembered.
 const PREVIEWS: usize = 1 << 15;
-
-/// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once, and a
-/// wrong one, such as an election without a quorum, may lead to a known shape.
-const RESHAPE_WEIGHT: usize = 28;
-
-/// The share of visits at which a state may replace an archived one that is no deeper. Saving copies the nodes that have changed.
-const REPLACE_PERCENT: usize = 40;
-
-/// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
-/// much longer walk.
-const REPLAYED_DEPTH_PERCENT: usize = 30;
-
-/// The number of steps after which that greatest depth grows by one event, from its default up to the limit of the search.
-const DEEPENING_STEPS: usize = 300;
 
 /// The effect of an event on its node.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -367,14 +351,14 @@ impl<'c, 'p> Cursor<'c, 'p> {
     /// Offers the current state to the lookaheads. Depth does not count against it, since a longer past has left more old messages.
     /// Large groups have too many such states outside the [small scope](Level::Small).
     fn record_danger(&mut self, cause: u64) {
-        if self.groups.iter().any(|group| group.len() >= CONFINED_SERVERS) && self.scope().is_gt() {
+        if self.groups.iter().any(|group| group.len() >= TUNING.large_group) && self.scope().is_gt() {
             return;
         }
         let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
         let Some(suspect) = shapes.suspect.map(|node| &shapes.nodes[node]) else { return };
         let whole = feature(shapes.nodes.iter().map(Rc::as_ref), ranks);
         let extent = Extent { depth: 0, size: suspect.counters().len() };
-        let replaces = walker.random.percent(REPLACE_PERCENT);
+        let replaces = walker.random.percent(TUNING.replace);
         archive.visit(Level::Danger, mix(whole ^ cause, suspect.watched()), extent, replaces, || {
             Rc::new(Saved::of(walker, in_flight, shapes))
         });
@@ -396,8 +380,9 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let (is_small, node) = (self.scope().is_le(), step.node());
         let depth = self.walker.world.path.len();
         let left = self.walker.plan.deepest.saturating_sub(self.walker.depth()) as usize;
-        let reach = REPLAYED_EVENTS_MAX as usize + self.walker.walked.states as usize / DEEPENING_STEPS;
-        let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * REPLAYED_DEPTH_PERCENT;
+        let reach =
+            REPLAYED_EVENTS_MAX as usize + self.walker.walked.states as usize / TUNING.deepening_steps;
+        let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * TUNING.replayed_depth;
         let Self { walker, guidance, archive, in_flight, shapes, ranks, servers, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
@@ -414,10 +399,10 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let (after, whole) = (&*nodes[node], feature(nodes.iter().map(Rc::as_ref), ranks));
         // Checking first saves the walks that restart here from checking again.
         let is_new = walker.walked.survey.reach(whole, walker.walked.states);
-        if walker.sampler.checks(RESHAPE_WEIGHT) || is_new {
+        if walker.sampler.checks(TUNING.reshape_weight) || is_new {
             walker.check_invariants()?;
         }
-        let (mut saved, replaces) = (None, walker.random.percent(REPLACE_PERCENT));
+        let (mut saved, replaces) = (None, walker.random.percent(TUNING.replace));
         let mut visit = |level, feature| {
             !is_too_deep
                 && archive.visit(level, mix(feature, faults), extent, replaces, || {
@@ -436,7 +421,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         if is_small {
             visit(Level::Small, whole);
         }
-        if (is_small || servers.len() < CONFINED_SERVERS)
+        if (is_small || servers.len() < TUNING.large_group)
             && let Some(losses) = archive::losses(nodes, &shapes.peaks, ranks)
         {
             visit(Level::Loss, mix(whole, losses));

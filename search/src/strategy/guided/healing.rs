@@ -9,6 +9,7 @@ use framework::testing::{Guidance, Healing, Outcome, PendingTimer};
 
 use super::cursor::Cursor;
 use super::phase::partition;
+use super::tuning::TUNING;
 use crate::results::Verdict;
 use crate::strategy::walk::fair::FairRun;
 use crate::strategy::walk::rules::Rules;
@@ -21,12 +22,6 @@ use crate::strategy::walk::walker::{Stop, Walker};
 /// the deadline by chance.
 const CONFIRMATION: u32 = 10;
 
-/// The number of tries to draw enough connected nodes.
-const DRAWS_MAX: usize = 8;
-
-/// The chance that the latest messages of a disconnected node arrive before a run.
-const LAST_WORDS_PERCENT: usize = 50;
-
 /// The fraction of its deadline after which a run may be [excused](Healing::unless).
 const LATE: u32 = 20;
 
@@ -35,9 +30,6 @@ const EVENTS_MAX: usize = 100_000;
 
 /// A multiple of the deadline and a number of events that together confirm a stall earlier. A busy run has had many chances.
 const OVERDUE: (u32, usize) = (4, 20_000);
-
-/// The number of events for which a fast run is not judged again unless a shape changes.
-const JUDGING_PERIOD: usize = 16;
 
 /// An event of a healing run.
 pub(super) struct Taken {
@@ -99,7 +91,7 @@ fn check_drawn(
 ) -> Result<(), Stop> {
     let mut connected = draw(cursor);
     // The last draw is tried in any case, since the property may apply once servers have restarted.
-    for _ in 1..DRAWS_MAX {
+    for _ in 1..TUNING.healing_draws {
         let addresses = addresses(cursor.walker, &connected);
         // A property may assume that connected servers are up. If it panics for another reason, the run reports that.
         if cursor.walker.ask(property.name(), |view| property.applies(view, &addresses)).unwrap_or(true) {
@@ -127,7 +119,7 @@ fn check_drawn(
 /// Lets the latest messages of some disconnected nodes arrive. They may start work that their sender will never finish.
 fn deliver_last_words(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Result<(), Stop> {
     for outsider in (0..connected.len()).filter(|node| !connected[*node]) {
-        if !cursor.walker.random.percent(LAST_WORDS_PERCENT) {
+        if !cursor.walker.random.percent(TUNING.last_words) {
             continue;
         }
         for receiver in (0..connected.len()).filter(|node| connected[*node]) {
@@ -174,7 +166,7 @@ pub(super) fn run(
     let mut run = Run::begin(cursor, trial)?;
     let connected = addresses(cursor.walker, &run.fair.connected);
     let deadline = patience.min(property.patience());
-    let period = if cursor.walker.care == Care::Fast { JUDGING_PERIOD } else { 1 };
+    let period = if cursor.walker.care == Care::Fast { TUNING.judging_period } else { 1 };
     // The length of the path and the number of changes of shape at the last judgement.
     let mut judged: Option<(usize, u64)> = None;
     loop {

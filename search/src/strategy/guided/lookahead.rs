@@ -8,32 +8,10 @@
 use framework::testing::Healing;
 
 use super::cursor::{Cursor, Impact};
+use super::tuning::TUNING;
 use super::{healing, sweep, time};
 use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walker::Stop;
-
-/// The number of timeouts in a lookahead, for each server of a group.
-const TIMEOUTS: usize = 3;
-
-/// The number of messages after one timeout, for each node. Some protocols never fall silent.
-const MESSAGES_MAX: usize = 16;
-
-/// The chance that the next timeout is at another node. An election may need several in a row.
-const SWITCH_PERCENT: usize = 35;
-
-/// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
-const CUT_PERCENT: usize = 50;
-
-/// The share of lookaheads in which one peer after the other is absent, if the rest is still a majority. The two phases of a protocol
-/// then reach different majorities.
-const THIN_PERCENT: usize = 50;
-
-/// The share of lookaheads that begin with the loss of all messages in flight.
-const LOSS_PERCENT: usize = 50;
-
-/// The share of lookaheads after which the suspect fails, and the others have to make progress. With several groups it always fails,
-/// since only that shows whether it has promised another group too much.
-const HEALING_PERCENT: usize = 50;
 
 /// The network while a suspect is cut off from its group. It still talks to clients and to other groups.
 struct Cut {
@@ -54,18 +32,18 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>) -> Re
         }
     }
     sweep::run(cursor, suspect)?;
-    if !cursor.is_dangerous(suspect) && !cursor.walker.random.percent(CUT_PERCENT) {
+    if !cursor.is_dangerous(suspect) && !cursor.walker.random.percent(TUNING.cut) {
         return Ok(());
     }
     let group = cursor.groups.iter().filter(|group| group.contains(&suspect)).flatten();
     let peers: Vec<usize> = group.copied().filter(|peer| *peer != suspect).collect();
     let may_thin = peers.len() >= 4 && cursor.walker.plan.rules.links.may_lose();
-    let is_thin = may_thin && cursor.walker.random.percent(THIN_PERCENT);
+    let is_thin = may_thin && cursor.walker.random.percent(TUNING.thin_cut);
     let node = cursor.walker.random.below(cursor.walker.world.len());
     let cut = Cut { suspect, peers, is_thin, slow_client: cursor.is_client(node).then_some(node) };
     cut.drive_others(cursor)?;
     Cut { slow_client: None, is_thin: false, ..cut }.settle(cursor)?;
-    match property.filter(|_| cursor.groups.len() > 1 || cursor.walker.random.percent(HEALING_PERCENT)) {
+    match property.filter(|_| cursor.groups.len() > 1 || cursor.walker.random.percent(TUNING.cut_healing)) {
         Some(property) => healing::check_without(cursor, property, suspect),
         None => Ok(()),
     }
@@ -87,18 +65,18 @@ impl Cut {
     }
 
     fn drive_others(&self, cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
-        if cursor.walker.random.percent(LOSS_PERCENT) {
+        if cursor.walker.random.percent(TUNING.cut_loss) {
             cursor.lose_messages();
         }
-        let repeat_percent = cursor.walker.random.pick(&[0, 30, 100]);
+        let repeat_percent = cursor.walker.random.pick(&TUNING.cut_repeat);
         let clients = (0..cursor.walker.world.len()).filter(|node| cursor.is_client(*node));
         let servers = cursor.groups.concat();
         let drivers: Vec<usize> =
             servers.iter().copied().chain(clients).filter(|node| *node != self.suspect).collect();
         let mut driver = None;
-        for _ in 0..TIMEOUTS * servers.len() / cursor.groups.len() {
+        for _ in 0..TUNING.cut_timeouts * servers.len() / cursor.groups.len() {
             let random = &mut cursor.walker.random;
-            if driver.is_none() || random.percent(SWITCH_PERCENT) {
+            if driver.is_none() || random.percent(TUNING.cut_switch) {
                 driver = random.choose(drivers.iter().copied());
             }
             let Some(node) = driver else { break };
@@ -120,7 +98,7 @@ impl Cut {
     fn repeat_old_messages(&self, cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
         let is_between_peers =
             |message: Move| self.peers.contains(&message.from()) && self.peers.contains(&message.node());
-        for message in old_messages(cursor, is_between_peers).into_iter().take(MESSAGES_MAX) {
+        for message in old_messages(cursor, is_between_peers).into_iter().take(TUNING.cut_messages) {
             if !cursor.in_flight.contains(&message) {
                 cursor.deliver(message)?;
             }
@@ -131,7 +109,7 @@ impl Cut {
     /// Delivers the messages in flight, and decides open choices.
     fn settle(&self, cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
         let mut absent = self.draw_absent(cursor, cursor.last().map(Move::node));
-        for _ in 0..MESSAGES_MAX * cursor.walker.world.len() {
+        for _ in 0..TUNING.cut_messages * cursor.walker.world.len() {
             let world = &cursor.walker.world;
             if let Some(node) = (0..world.len()).find(|node| world.local(*node).is_choosing()) {
                 time_out(cursor, node)?;

@@ -12,6 +12,7 @@ mod lookahead;
 mod phase;
 mod sweep;
 mod time;
+mod tuning;
 
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -21,6 +22,7 @@ use framework::testing::Guidance;
 use serde::Serialize;
 use trace::numbers::{counted, grouped};
 
+use self::tuning::TUNING;
 use crate::config::Config;
 use crate::model::pool::Running;
 use crate::model::state::State;
@@ -33,9 +35,6 @@ use crate::strategy::walk::{Search, finish, interruption, lock, prepare, table};
 
 /// The budget of a guided search that has no limit on states or time.
 pub const GUIDED_STEPS: u64 = 1_000_000;
-
-/// The steps of the first campaigns. Later ones have up to 16 times as many.
-const FIRST_CAMPAIGN: u64 = 32_000;
 
 /// The memory that one thread may need.
 const THREAD_BYTES: usize = archive::BYTES_MAX + 2 * table::BYTES_MAX;
@@ -159,7 +158,7 @@ fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
 /// Divides a budget into campaigns. Early ones are short, to try many settings; later ones are longer, to get deeper.
 fn lengths(mut left: u64) -> impl Iterator<Item = u64> {
     (0_u64..).map_while(move |number| {
-        let steps = left.min(FIRST_CAMPAIGN << (number / 4).min(4));
+        let steps = left.min(TUNING.first_campaign << (number / 4).min(4));
         left -= steps;
         (steps > 0).then_some(steps)
     })

@@ -1,27 +1,16 @@
 //! One phase of a walk: a drawn partition and schedule, kept long enough for the protocol to make progress under it.
 //!
 //! Uniform walks fire timers so often that leaders rarely get anything done. Here messages in flight come first, and a timer
-//! mostly fires when the network is idle. Tune the probabilities with `cargo handout bugs --time-to-bug`.
+//! mostly fires when the network is idle.
 
 use framework::testing::PendingTimer;
 
 use super::cursor::Cursor;
+use super::tuning::TUNING;
 use super::{sweep, time};
 use crate::strategy::walk::random::mix;
 use crate::strategy::walk::table::{Move, Sort, Table};
 use crate::strategy::walk::walker::{Stop, Walker};
-
-/// The share of phases that begin with the loss of all messages in flight.
-const LOSS_PERCENT: usize = 35;
-
-/// The share of phases whose fruitless end is undone.
-const UNDO_PERCENT: usize = 70;
-
-/// The share of changes of shape after which the stale messages of all servers are tried.
-const STALE_PERCENT: usize = 20;
-
-/// The timeouts for each ticking node after which a phase is fruitless.
-const TIMEOUTS_MAX: usize = 4;
 
 /// The parameters of a phase. Chances are in percent.
 struct Phase {
@@ -50,7 +39,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
     let focus = focus(cursor, confined);
     let phase = Phase::draw(cursor, focus, confined);
     let rules = &cursor.walker.plan.rules;
-    if phase.crashing && cursor.walker.random.percent(50) {
+    if phase.crashing && cursor.walker.random.percent(TUNING.opening_crash) {
         let nodes = phase.connected.len();
         let last = cursor.last().map_or(focus, Move::node);
         let victims = [last, cursor.walker.random.below(nodes)];
@@ -66,19 +55,25 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             phase.take(cursor, restart)?;
         }
     }
-    if cursor.walker.random.percent(LOSS_PERCENT) {
+    if cursor.walker.random.percent(TUNING.opening_loss) {
         cursor.lose_messages();
     }
     // Sweeps and undoing go back all the time.
     let backtracks = !cursor.is_replayed;
-    if backtracks && cursor.walker.random.percent(10) {
+    if backtracks && cursor.walker.random.percent(TUNING.opening_sweep) {
         sweep::run(cursor, focus)?;
     }
     // Ending at a change of shape puts the next fault right after an election or a commit.
-    let changes = 1 << cursor.walker.random.below(if confined { 3 } else { 6 });
+    let changes = 1
+        << cursor.walker.random.below(if confined {
+            TUNING.confined_changes_log
+        } else {
+            TUNING.changes_log
+        });
     for _ in 0..changes {
         // Fruitless events mostly pile up terms and retries, which slow down all later steps.
-        let before = (backtracks && cursor.walker.random.percent(UNDO_PERCENT)).then(|| cursor.save());
+        let before =
+            (backtracks && cursor.walker.random.percent(TUNING.undo_fruitless)).then(|| cursor.save());
         let has_advanced = phase.advance(cursor)?;
         if let Some(response) =
             cursor.last().filter(|last| last.is_message() && cursor.is_client(last.node()))
@@ -95,14 +90,16 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             }
             last => last.map(Move::node).filter(|node| *node == focus && changes <= 4),
         };
-        if let Some(node) = suspect.filter(|_| backtracks && cursor.walker.random.percent(50)) {
+        if let Some(node) =
+            suspect.filter(|_| backtracks && cursor.walker.random.percent(TUNING.suspect_sweep))
+        {
             sweep::run(cursor, node)?;
         }
         if !has_advanced {
             before.inspect(|saved| cursor.restore(saved));
             break;
         }
-        if backtracks && cursor.walker.random.percent(STALE_PERCENT) {
+        if backtracks && cursor.walker.random.percent(TUNING.stale_sweep) {
             sweep::stale_messages(cursor)?;
         }
     }
@@ -114,7 +111,7 @@ fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
     let servers: Vec<usize> =
         cursor.servers.iter().copied().filter(|node| !(confined && cursor.is_bystander(*node))).collect();
     let walker = &mut *cursor.walker;
-    if walker.random.percent(30)
+    if walker.random.percent(TUNING.recent_focus)
         && let Some(last) = walker.world.path.last()
     {
         let node = walker.random.pick(&[last.node(), last.from()]);
@@ -122,7 +119,7 @@ fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
             return node;
         }
     }
-    if walker.random.percent(25) {
+    if walker.random.percent(TUNING.stale_focus) {
         let last_step = |node: &&usize| walker.world.path.iter().rposition(|step| step.node() == **node);
         if let Some(stale) = servers.iter().filter(|node| last_step(node).is_some()).min_by_key(last_step) {
             return *stale;
@@ -146,7 +143,7 @@ pub(super) fn partition(
     }
     for (node, connected) in connected.iter_mut().enumerate() {
         if cursor.is_client(node) {
-            *connected = cursor.walker.random.percent(60);
+            *connected = cursor.walker.random.percent(TUNING.connected_client);
         }
     }
     connected
@@ -160,7 +157,7 @@ impl Phase {
             let larger = if confined { [majority; 3] } else { [all.saturating_sub(1), all, all] };
             [&[2, majority, majority, majority, majority][..], &larger].concat()
         });
-        let all_tick = cursor.walker.random.percent(30);
+        let all_tick = cursor.walker.random.percent(TUNING.all_tick);
         let ticks =
             |node: &usize| *node == focus || connected[*node] && (all_tick || cursor.is_client(*node));
         let ticking = (0..connected.len()).filter(ticks).collect();
@@ -169,13 +166,13 @@ impl Phase {
             connected,
             ticking,
             confined,
-            early_timer: random.pick(&[0, 2, 15]),
-            old_message: random.pick(&[0, 0, 5, 40]),
-            holding: random.percent(25).then(|| random.next()),
-            responsive: random.percent(70),
-            in_order: random.percent(30),
-            crashing: random.percent(30),
-            bounce: random.pick(&[0, 0, 0, 60]),
+            early_timer: random.pick(&TUNING.early_timer),
+            old_message: random.pick(&TUNING.old_message),
+            holding: random.percent(TUNING.holding).then(|| random.next()),
+            responsive: random.percent(TUNING.responsive),
+            in_order: random.percent(TUNING.in_order),
+            crashing: random.percent(TUNING.crashing),
+            bounce: random.pick(&TUNING.bounce),
         }
     }
 
@@ -206,8 +203,8 @@ impl Phase {
     /// Takes steps until a shape changes. Returns `false` if none does within a few timeouts.
     fn advance(&self, cursor: &mut Cursor<'_, '_>) -> Result<bool, Stop> {
         let reshaped = cursor.reshaped;
-        let mut timeouts = TIMEOUTS_MAX * self.ticking.len();
-        for _ in 0..16 * self.connected.len() {
+        let mut timeouts = TUNING.fruitless_timeouts * self.ticking.len();
+        for _ in 0..TUNING.fruitless_steps * self.connected.len() {
             time::hasten(cursor, &self.connected).map_or(Ok(()), |step| self.take(cursor, step))?;
             while let Some(step) = time::complete(cursor, &self.connected) {
                 self.take(cursor, step)?;

@@ -2,17 +2,9 @@
 //! when that matters.
 
 use super::cursor::{Cursor, Impact};
+use super::tuning::TUNING;
 use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walker::Stop;
-
-/// The share of sweeps that are undone, since a sweep ignores the partition of its phase.
-const UNDO_PERCENT: usize = 70;
-
-/// The number of old messages that a sweep tries.
-const MESSAGES_MAX: usize = 40;
-
-/// The number of requests that a sweep completes.
-const REQUESTS_MAX: usize = 3;
 
 /// Lets a node absorb every old message that changes it without changing its shape, such as a stale acknowledgment that it counts.
 /// Then completes each of its latest requests in turn, which may make up a false quorum.
@@ -20,7 +12,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
     if !cursor.is_up(node) {
         return Ok(());
     }
-    let before = cursor.walker.random.percent(UNDO_PERCENT).then(|| cursor.save());
+    let before = cursor.walker.random.percent(TUNING.undo_sweep).then(|| cursor.save());
     let mut old = draw(cursor, |_, message| message.node() == node);
     // Requests create the state that a stale reply may then complete.
     old.sort_by_key(|message| !cursor.is_client(message.from()));
@@ -32,7 +24,9 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
                 exchange(cursor, message, node)?;
             }
             // A leader that steps down would ignore the rest.
-            Impact::Reshapes if cursor.walker.random.percent(50) => aside(cursor, message, node)?,
+            Impact::Reshapes if cursor.walker.random.percent(TUNING.sweep_aside) => {
+                aside(cursor, message, node)?
+            }
             _ => {}
         }
     }
@@ -40,7 +34,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
         let latest = cursor.in_flight.iter().rev().copied().filter(|message| message.from() == node);
         let mut requests: Vec<Move> = latest.take(2 * cursor.servers.len()).collect();
         cursor.walker.random.shuffle(&mut requests);
-        requests.iter().take(REQUESTS_MAX).try_for_each(|request| aside(cursor, *request, node))?;
+        requests.iter().take(TUNING.sweep_requests).try_for_each(|request| aside(cursor, *request, node))?;
     }
     before.inspect(|saved| cursor.restore(saved));
     Ok(())
@@ -53,7 +47,7 @@ fn draw(cursor: &mut Cursor<'_, '_>, matches: impl Fn(&Cursor<'_, '_>, Move) -> 
     let all = world.messages().iter().copied().filter(arrives);
     let mut messages: Vec<Move> = all.filter(|message| matches(cursor, *message)).collect();
     cursor.walker.random.shuffle(&mut messages);
-    messages.truncate(MESSAGES_MAX);
+    messages.truncate(TUNING.sweep_messages);
     messages
 }
 
@@ -90,7 +84,7 @@ pub(super) fn second_opinions(
         }
         let before = cursor.save();
         let questions = cursor.deliver(request)?;
-        if cursor.walker.random.percent(50) {
+        if cursor.walker.random.percent(TUNING.opinion_sweep) {
             run(cursor, server)?;
         }
         for question in questions {

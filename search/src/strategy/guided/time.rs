@@ -8,20 +8,13 @@ use framework::model::Input;
 use framework::testing::PendingTimer;
 
 use super::cursor::Cursor;
+use super::tuning::TUNING;
 use crate::model::zone::Guard;
 use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walker::Walker;
 
-/// The chances before a step, in percent, while messages are in flight and while none is. An overdue lease blocks its node.
-const OVERDUE: [usize; 2] = [90, 90];
-const HOLDING: [usize; 2] = [1, 6];
-/// The same for a wait, which may or may not make some lease overdue. One that does not is how two holders come about.
-const SPARING: [usize; 2] = [25, 60];
-const OUTLASTING: [usize; 2] = [2, 35];
-
-/// A timer of a replayed node that can be this short ends work in progress, such as a write. It fires before a step with this chance.
+/// A timer of a replayed node that can be this short ends work in progress, such as a write.
 const PROMPT: Duration = Duration::from_millis(1);
-const PROMPT_PERCENT: usize = 80;
 
 /// Draws the end of some work of a connected node, which must not wait for a phase in which that node's timeouts fire.
 pub(super) fn complete(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<Move> {
@@ -33,7 +26,7 @@ pub(super) fn complete(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Optio
     let timers = nodes.flat_map(|node| world.fireable(node).map(move |timer| (node, timer)));
     let prompt: Vec<(usize, &PendingTimer)> =
         timers.filter(|(_, timer)| !timer.is_action() && timer.length.at_least() <= PROMPT).collect();
-    let &(node, timer) = random.choose(prompt.iter()).filter(|_| random.percent(PROMPT_PERCENT))?;
+    let &(node, timer) = random.choose(prompt.iter()).filter(|_| random.percent(TUNING.prompt_timer))?;
     let timer = timer.clone();
     Some(world.table.timer(node, timer, world.rules))
 }
@@ -52,10 +45,10 @@ pub(super) fn hasten(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Option<
             let guard = Guard::of(local, Some(Input::Timer(timer)));
             let chances = match local.timers.timed().position(|it| it == timer) {
                 _ if zone.obstacle(node, guard).is_some() => continue,
-                Some(place) if zone.is_overdue(node, place) => OVERDUE,
-                _ if timer.length.is_lease() => HOLDING,
-                _ if zone.outlasts_a_lease(node, guard) => OUTLASTING,
-                _ => SPARING,
+                Some(place) if zone.is_overdue(node, place) => TUNING.overdue_lease,
+                _ if timer.length.is_lease() => TUNING.valid_lease,
+                _ if zone.outlasts_a_lease(node, guard) => TUNING.outlasting_wait,
+                _ => TUNING.sparing_wait,
             };
             drawn.extend(random.percent(chances[usize::from(is_idle)]).then(|| (node, timer.clone())));
         }
