@@ -173,6 +173,15 @@ fn edit_package(
             manifest.remove(kind);
         }
     }
+    for (_, platform) in
+        manifest.get("target").and_then(Item::as_table_like).iter().flat_map(|all| all.iter())
+    {
+        for (_, table) in platform.as_table_like().iter().flat_map(|kinds| kinds.iter()) {
+            needed.extend(
+                table.as_table_like().iter().flat_map(|all| all.iter()).map(|(name, _)| name.to_owned()),
+            );
+        }
+    }
     let text = manifest.to_string();
     if text != tree.text(&path)? {
         tree.add_text(&path, text);
@@ -288,6 +297,16 @@ mod tests {
         tree.add_text("labs/b/Cargo.toml", "[package]\nname = \"b\"\n[dependencies]\na.workspace = true\n");
         tree.add_text("tests/part1.rs", "use insta::assert_snapshot;");
         tree
+    }
+
+    #[test]
+    fn a_dependency_of_one_platform_stays() {
+        let mut tree = workspace();
+        let manifest =
+            "[package]\nname = \"b\"\n[target.'cfg(unix)'.dependencies]\nanyhow.workspace = true\n";
+        tree.add_text("labs/b/Cargo.toml", manifest);
+        edit(&mut tree).unwrap();
+        assert!(tree.text("Cargo.toml").unwrap().contains("anyhow = "));
     }
 
     #[test]
