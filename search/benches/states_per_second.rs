@@ -18,9 +18,9 @@ use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
+use allocator as _;
 use framework::testing::predicate::results_ok;
 use framework::testing::{Lab, LabOptions, Predicate, System};
-use mimalloc::MiMalloc;
 use search::{Budget, Disk, Settings, State, Stats, Verdict};
 
 mod bugs;
@@ -30,9 +30,6 @@ mod probes;
 
 use peers::world::SharedNodes;
 use peers::{naive, stateright_model};
-
-#[global_allocator]
-static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// Read by the allocator when the program starts; -1 keeps freed memory.
 const KEEP_MEMORY: &str = "MIMALLOC_PURGE_DELAY";

@@ -77,6 +77,8 @@ mod supervise;
 mod text;
 mod unit_test;
 
+use allocator as _;
+
 pub use failed::Failed;
 pub use format::{Header, Judgement, Kind, StageRecord, TestRecord, VERSION};
 pub use guided::Drawn;
