@@ -1,13 +1,13 @@
 //! The threads of a search, and the watchdog that notices when a handler on one of them does not return.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crossbeam::channel;
+use crossbeam::utils::CachePadded;
 use framework::testing::Event;
-use rayon::prelude::*;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use supervisor::{Stopwatch, Supervision};
 
@@ -119,13 +119,26 @@ impl Pool {
         self.map(small, items, work).into_iter().collect()
     }
 
-    /// Not generic, so that rayon's iterators are compiled once.
+    /// The caller is one of the threads, since waking another takes as long as a short phase. Each thread begins with its own share of
+    /// the indexes, whose shards are still in its cache, and then helps the others.
     #[inline(never)]
     fn for_each_index(&self, small: bool, count: usize, work: &(dyn Fn(usize) + Sync)) {
-        match &self.threads {
-            Some(threads) if !small => threads.install(|| (0..count).into_par_iter().for_each(work)),
-            _ => (0..count).for_each(work),
-        }
+        let shares = self.count.min(count);
+        let Some(threads) = self.threads.as_ref().filter(|_| !small && shares > 1) else {
+            return (0..count).for_each(work);
+        };
+        let start = |share: usize| share * count / shares;
+        let next = Vec::from_iter((0..shares).map(|share| CachePadded::new(AtomicUsize::new(start(share)))));
+        let take_part = &|own: usize| {
+            for share in (own..shares).chain(0..own) {
+                let indexes = std::iter::repeat_with(|| next[share].fetch_add(1, Ordering::Relaxed));
+                indexes.take_while(|index| *index < start(share + 1)).for_each(work);
+            }
+        };
+        threads.in_place_scope(|scope| {
+            (1..shares).for_each(|share| scope.spawn(move |_| take_part(share)));
+            take_part(0);
+        });
     }
 
     /// Tries all events on all nodes. If a handler does not return within `handler_time`, the pool is lost.
