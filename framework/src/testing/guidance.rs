@@ -11,6 +11,9 @@ use crate::testing::predicate::Outcome;
 use crate::testing::view::View;
 use crate::value::Value;
 
+/// Room for the counters of most shapes. One is built at every step, so it should not have to grow.
+const USUAL_COUNTERS: usize = 12;
+
 /// The abstraction of one node. A guided search treats two states as similar if their nodes have the same shapes, in any
 /// order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -115,8 +118,9 @@ impl Guidance {
     #[must_use]
     pub fn abstracting<N: Data>(mut self, describe: impl Fn(&N, &mut Shape) + Send + Sync + 'static) -> Self {
         self.abstractions.push(Arc::new(move |node| {
-            let mut shape = Shape::default();
-            describe(node.as_any().downcast_ref()?, &mut shape);
+            let node = node.as_any().downcast_ref()?;
+            let mut shape = Shape { counters: Vec::with_capacity(USUAL_COUNTERS), ..Shape::default() };
+            describe(node, &mut shape);
             Some(shape)
         }));
         self

@@ -1,5 +1,6 @@
 //! The read-only view of a whole system that predicates get, and the record of the parts they read.
 
+use std::any::Any;
 use std::cell::Cell;
 use std::fmt;
 use std::ops::ControlFlow;
@@ -60,6 +61,12 @@ pub trait Source {
     fn index_of_address(&self, address: Address) -> Option<usize> {
         (0..self.len()).find(|i| self.address(*i) == address)
     }
+    /// The fields of node `i` and whether it is up, in one virtual call.
+    #[doc(hidden)]
+    fn fields_of_node(&self, i: usize) -> (&dyn Any, bool) {
+        let is_up = self.is_up(i);
+        (self.node(i).as_any(), is_up)
+    }
 }
 
 /// A [`Source`] whose nodes are [`Local`]s, as in searches and in runs.
@@ -99,6 +106,7 @@ impl<L: Locals> Source for L {
     fn address(&self, i: usize) -> Address {
         Locals::address(self, i)
     }
+    #[inline(always)]
     fn node(&self, i: usize) -> &dyn AnyNode {
         self.local(i).node.as_ref()
     }
@@ -108,6 +116,7 @@ impl<L: Locals> Source for L {
     fn durable(&self, i: usize) -> Option<&Durable> {
         self.local(i).durable.as_ref()
     }
+    #[inline(always)]
     fn is_up(&self, i: usize) -> bool {
         // A node whose `init` or `recover` waits for a choice still has the fields of one that is down.
         let local = self.local(i);
@@ -247,21 +256,21 @@ impl<'a> View<'a> {
     /// The node at `address`, if it is an `N` and up: a node that is down has no fields. Of a client worker it is the
     /// client.
     pub fn node<N: Data>(&self, address: Address) -> Option<&'a N> {
-        let i = self.index(address)?;
-        // A node's type never changes, so a node of another type is not "read".
-        let node = self.source.node(i).as_any().downcast_ref()?;
-        self.reading(i);
-        self.source.is_up(i).then_some(node)
+        self.typed(self.index(address)?)
     }
 
     /// All nodes that are an `N` and up, with their addresses.
     pub fn nodes<N: Data>(&self) -> impl Iterator<Item = (Address, &'a N)> {
+        (0..self.source.len()).filter_map(|i| self.typed(i).map(|node| (self.source.address(i), node)))
+    }
+
+    #[inline]
+    fn typed<N: Data>(&self, i: usize) -> Option<&'a N> {
+        let (fields, is_up) = self.source.fields_of_node(i);
         // A node's type never changes, so a node of another type is not "read".
-        (0..self.source.len()).filter_map(|i| {
-            let node = self.source.node(i).as_any().downcast_ref()?;
-            self.reading(i);
-            self.source.is_up(i).then(|| (self.source.address(i), node))
-        })
+        let node = fields.downcast_ref()?;
+        self.reading(i);
+        is_up.then_some(node)
     }
 
     /// The node at `address`, of any type. While it is down, that is the node as it was first made.

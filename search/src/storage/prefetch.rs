@@ -9,3 +9,13 @@ pub(crate) fn prefetch<T: Copy>(value: &T) {
     #[cfg(not(target_arch = "x86_64"))]
     std::hint::black_box(*value);
 }
+
+/// Brings a slice into the cache.
+#[inline(always)]
+pub(crate) fn prefetch_all<T: Copy>(mut values: &[T]) {
+    const LINE_BYTES: usize = 64;
+    while let Some(first) = values.first() {
+        prefetch(first);
+        values = values.get(LINE_BYTES.div_ceil(size_of::<T>())..).unwrap_or_default();
+    }
+}

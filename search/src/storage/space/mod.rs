@@ -858,9 +858,11 @@ impl Locals for StateRef<'_> {
     fn len(&self) -> usize {
         self.space.len()
     }
+    #[inline]
     fn address(&self, i: usize) -> Address {
         self.space.addresses[i]
     }
+    #[inline(always)]
     fn local(&self, i: usize) -> &Local {
         &self.space.nodes[i].locals[self.space.local_of(i, self.ids[i]) as usize].local
     }

@@ -100,14 +100,14 @@ impl Images {
 
     /// Returns the images of the first thing in the orbit of a thing, and for each permutation the place in them of the thing's own
     /// image.
-    #[inline]
+    #[inline(always)]
     fn orbit<'a>(&'a self, group: &'a Group, (class, number): Thing) -> (usize, &'a [u8]) {
         let (orbit, from_first) =
             self.known[class][number as usize].expect("everything in a state has images");
         (orbit as usize * group.len(), &group.after[from_first as usize])
     }
 
-    #[inline]
+    #[inline(always)]
     fn image(&self, group: &Group, thing: Thing, permutation: Permutation) -> u32 {
         let (start, places) = self.orbit(group, thing);
         self.images[start + usize::from(places[permutation])]
@@ -680,15 +680,15 @@ impl Space {
                 *hash = hash.wrapping_add(of_component[usize::from(*place)]);
             }
         }
-        let mut least = (hashes[0], 0, 0);
-        for (permutation, hash) in hashes.iter().enumerate() {
-            if *hash < least.0 {
-                least = (*hash, permutation, 1);
-            } else if *hash == least.0 {
-                least.2 += 1;
-            }
+        // Which hash is least cannot be predicted, so this must not branch.
+        let (mut hash, mut permutation, mut same) = (hashes[0], 0, 0);
+        for (number, other) in hashes.iter().enumerate() {
+            permutation = std::hint::select_unpredictable(*other < hash, number, permutation);
+            hash = hash.min(*other);
         }
-        let (hash, permutation, same) = least;
+        for other in &*hashes {
+            same += u64::from(*other == hash);
+        }
         Representative {
             hash: hash.wrapping_add(self.rest_hash(ids)),
             permutation,

@@ -190,6 +190,7 @@ impl Shard {
     }
 
     /// Returns the last step to a state of the level that is being filled. It must be in memory.
+    #[inline]
     pub(crate) fn moved(&self, record: u32) -> Moved {
         self.moved.get(self.place_in_level(record)).expect("it is in memory")
     }
@@ -218,6 +219,7 @@ impl Shard {
     pub(crate) fn insert(&mut self, candidates: &[u32], hash_of_state: &impl Fn(&[ComponentId]) -> u64) {
         // The words of the states of most systems. With others the same code is slower.
         match self.records.words() {
+            3 if !self.records.has_keys() => self.insert_all::<3>(candidates, hash_of_state),
             4 if !self.records.has_keys() => self.insert_all::<4>(candidates, hash_of_state),
             5 if !self.records.has_keys() => self.insert_all::<5>(candidates, hash_of_state),
             6 if !self.records.has_keys() => self.insert_all::<6>(candidates, hash_of_state),
@@ -300,7 +302,7 @@ impl Shard {
     }
 
     /// Brings the record into the cache that the first slot for a candidate names, if it may be the same state.
-    #[inline]
+    #[inline(always)]
     fn prefetch_record(&self, places: Places, candidate: &[u32], words: usize) {
         let hash = hash_of(candidate);
         if let Some(record) = places.record(self.slots[places.home(hash)], places.tag(hash)) {

@@ -80,7 +80,7 @@ impl Records {
         self.len
     }
 
-    #[inline]
+    #[inline(always)]
     fn record(&self, record: u32) -> &[u32] {
         let stride = self.words() + 1;
         let start = (record % PIECE) as usize * stride;
@@ -89,7 +89,7 @@ impl Records {
         in_memory.unwrap_or_else(|| &self.loaded(piece).records[start..start + stride])
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn components(&self, record: u32) -> &[ComponentId] {
         &self.record(record)[..self.nodes]
     }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::storage::Storage;
 use crate::storage::disk::DiskError;
-use crate::storage::prefetch::prefetch;
+use crate::storage::prefetch::{prefetch, prefetch_all};
 use crate::storage::space::{
     ComponentId, EventId, FaultyEvents, MessageSource, Miss, Space, Successor, count_ones, hash_in, row_start,
 };
@@ -124,7 +124,7 @@ impl<'a> NodeTables<'a> {
     /// Brings a component into the cache.
     #[inline]
     fn prefetch(&self, id: ComponentId) {
-        self.record(id).iter().step_by(8).for_each(prefetch);
+        prefetch_all(self.record(id));
     }
 
     #[inline]
@@ -412,7 +412,7 @@ impl Expander<'_> {
 }
 
 /// Notes a state that was reached from `state`, where a node had the component `before`. `ids` are its words, except for that node's.
-#[inline]
+#[inline(always)]
 fn push_candidate(
     reached: &mut [Vec<u32>; SHARDS],
     (state, hash): (StateIndex, u64),
@@ -422,8 +422,8 @@ fn push_candidate(
     let reached = &mut reached[shard_of_hash(hash)];
     let start = reached.len();
     let head = [hash as u32, (hash >> 32) as u32, state, node as u32, before];
-    // For so few components a loop is faster than a call to copy them.
-    reached.extend(head.iter().chain(ids).copied());
+    reached.extend_from_slice(&head);
+    reached.extend_from_slice(ids);
     reached[start + candidate::HEAD + node] = successor;
 }
 

@@ -1,30 +1,30 @@
 //! Remembered answers of predicates: for whole states by the locals that they read, for parts by one local or two.
 
-use ahash::{AHashMap, AHashSet};
 use framework::testing::ReadSet;
 
+use super::table::Table;
 use crate::storage::space::{ComponentId, LocalId, Space};
 
 /// Remembered answers of one predicate over whole states.
 pub(crate) struct WholeMemory<A = bool> {
     /// Everything that the predicate has ever read in this evaluator; `None` before the first evaluation.
     pub(super) read: Option<ReadSet>,
-    answers: AHashMap<Box<[LocalId]>, A>,
+    answers: Table<A>,
     lookups: u64,
     hits: u64,
 }
 
 impl<A> Default for WholeMemory<A> {
     fn default() -> Self {
-        Self { read: None, answers: AHashMap::new(), lookups: 0, hits: 0 }
+        Self { read: None, answers: Table::default(), lookups: 0, hits: 0 }
     }
 }
 
 /// The number of lookups after which a memory must have proved useful.
 const TRIAL_LOOKUPS: u64 = 1 << 14;
 
-/// A memory with more answers than this no longer fits the cache, and is cleared.
-pub(super) const ANSWERS_MAX: usize = 1 << 16;
+/// The number of lookups that cost about as much as one evaluation.
+const LOOKUPS_PER_HIT: u64 = 4;
 
 impl<A: Copy> WholeMemory<A> {
     /// Returns the remembered answer for a state, or else the one from `evaluate`, which also reports what it read.
@@ -55,13 +55,14 @@ impl<A: Copy> WholeMemory<A> {
     /// the nodes that are read do not repeat.
     pub(super) fn is_useful(&self) -> bool {
         !self.read.is_some_and(ReadSet::network)
-            && (self.lookups < TRIAL_LOOKUPS || self.hits * 2 >= self.lookups)
+            && (self.lookups < TRIAL_LOOKUPS || self.hits * LOOKUPS_PER_HIT >= self.lookups)
     }
 
     /// Returns the answer for a key made of the locals in `read`.
+    #[inline]
     pub(super) fn answer(&mut self, key: &[LocalId]) -> Option<A> {
         self.lookups += 1;
-        let answer = self.answers.get(key).copied();
+        let answer = self.answers.get(key);
         self.hits += u64::from(answer.is_some());
         answer
     }
@@ -71,36 +72,16 @@ impl<A: Copy> WholeMemory<A> {
         let read = Some(self.read.unwrap_or_default().union(read));
         if read != self.read {
             // The keys of older answers have fewer locals.
-            self.answers.clear();
+            self.answers = Table::default();
             self.read = read;
         }
-        if !self.is_useful() {
-            self.answers = AHashMap::new();
+        if !self.is_useful() && !self.answers.is_empty() {
+            self.answers = Table::default();
         }
     }
 
     pub(super) fn remember(&mut self, key: &[LocalId], answer: A) {
-        if self.answers.len() >= ANSWERS_MAX {
-            self.answers.clear();
-        }
-        self.answers.insert(key.into(), answer);
-    }
-}
-
-/// The keys of one node's steps for which all properties hold that read nothing else.
-#[derive(Default)]
-pub(super) struct StepMemory(AHashSet<[u32; 4]>);
-
-impl StepMemory {
-    pub(super) fn holds(&self, key: &[u32; 4]) -> bool {
-        self.0.contains(key)
-    }
-
-    pub(super) fn remember(&mut self, key: [u32; 4]) {
-        if self.0.len() >= ANSWERS_MAX {
-            self.0.clear();
-        }
-        self.0.insert(key);
+        self.answers.insert(key, answer);
     }
 }
 
@@ -192,5 +173,14 @@ pub(super) fn key_of(key: &mut Vec<LocalId>, space: &Space, ids: &[ComponentId],
         let i = nodes.trailing_zeros() as usize;
         nodes &= nodes - 1;
         key.push(space.local_of(i, ids[i]));
+    }
+}
+
+/// Writes the locals of all nodes to `key`.
+#[inline]
+pub(super) fn locals_of(key: &mut Vec<LocalId>, space: &Space, ids: &[ComponentId]) {
+    key.clear();
+    for (i, node) in space.nodes.iter().enumerate() {
+        key.push(node.components.local(ids[i]));
     }
 }

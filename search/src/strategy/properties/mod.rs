@@ -5,12 +5,12 @@
 //! their locals, and if a step changed a node that it never reads, its answer is that of the state before.
 
 mod memory;
+mod table;
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-use ahash::AHashSet;
 use framework::Address;
 use framework::testing::{Event, Outcome, Parts, Predicate, ReadSet, Source, Step, View};
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,8 @@ use serde::{Deserialize, Serialize};
 pub(crate) use self::memory::WholeMemory;
 use supervisor::{Activity, Supervision};
 
-use self::memory::{ANSWERS_MAX, Known, NodeMemory, PairMemory, StepMemory, key_of};
+use self::memory::{Known, NodeMemory, PairMemory, key_of, locals_of};
+use self::table::Table;
 use crate::config::Config;
 use crate::model::digest;
 use crate::model::state::all_up::AllUp;
@@ -92,13 +93,17 @@ pub(crate) struct Evaluator {
     of_every_node: Vec<Vec<NodeMemory>>,
     whole: Vec<WholeMemory>,
     steps: Vec<WholeMemory>,
-    /// Of all properties of steps that are about one node.
-    node_steps: StepMemory,
+    /// The steps for which all properties hold that are about one node.
+    node_steps: Table<()>,
+    /// The locals of states without a finding, so that one lookup answers for all predicates.
+    harmless: WholeMemory<()>,
     /// The locals of states that have the same finding as all their images.
-    symmetric: AHashSet<Box<[LocalId]>>,
+    symmetric: WholeMemory<()>,
     /// Memory for an image.
     image: Vec<ComponentId>,
     key: Vec<LocalId>,
+    /// The number of its thread in the pool, in whose cache its answers are; `None` for the caller of the search.
+    thread: Option<usize>,
 }
 
 /// The predicates of a search, and the parts of a state that each is known to read.
@@ -200,7 +205,15 @@ impl<'s> Properties<'s> {
     /// Lends an evaluator to `work`.
     pub(crate) fn with_evaluator<R>(&self, work: impl FnOnce(&mut Evaluator) -> R) -> R {
         let idle = || self.idle.lock().unwrap_or_else(PoisonError::into_inner);
-        let lent = idle().pop();
+        let thread = rayon::current_thread_index();
+        let lent = {
+            let mut idle = idle();
+            let own = idle.iter().position(|evaluator| evaluator.thread == thread);
+            // Not all threads of the pool take part in a phase, so they may share.
+            let own =
+                own.or_else(|| thread.and(idle.iter().position(|evaluator| evaluator.thread.is_some())));
+            own.map(|place| idle.swap_remove(place))
+        };
         let mut evaluator = lent.unwrap_or_else(|| {
             let per_node = |_| (0..self.nodes).map(|_| NodeMemory::default()).collect();
             let pairs = if self.pair_matters.contains(&true) { self.nodes * self.nodes } else { 0 };
@@ -210,10 +223,12 @@ impl<'s> Properties<'s> {
                 of_every_node: self.predicates().map(|_| per_node(())).collect(),
                 whole: self.reads.iter().map(|_| WholeMemory::default()).collect(),
                 steps: self.settings.step_invariants.iter().map(|_| WholeMemory::default()).collect(),
-                node_steps: StepMemory::default(),
-                symmetric: AHashSet::new(),
+                node_steps: Table::default(),
+                harmless: WholeMemory::default(),
+                symmetric: WholeMemory::default(),
                 image: Vec::new(),
                 key: Vec::new(),
+                thread,
             }
         });
         let result = work(&mut evaluator);
@@ -352,6 +367,16 @@ impl Evaluator {
             let panics = |(monitor, reason)| Finding::Panics(monitor, reason);
             return Some(monitor.map_or_else(panics, |monitor| Finding::Violates(before + monitor)));
         }
+        let is_cached = matches!(changed, Changed::Local(_))
+            && role == Role::Reached
+            && properties.others.len() > 1
+            && self.harmless.is_useful();
+        if is_cached {
+            locals_of(&mut self.key, space, ids);
+            if self.harmless.answer(&self.key).is_some() {
+                return None;
+            }
+        }
         match self.all_parts_hold(properties, space, ids, changed) {
             Ok(true) => {}
             // This includes a panic: an invariant that comes first may fail.
@@ -360,7 +385,17 @@ impl Evaluator {
         if properties.others.is_empty() {
             return None;
         }
-        self.check_others(properties, space, ids, changed, role)
+        let finding = self.check_others(properties, space, ids, changed, role);
+        if is_cached && finding.is_none() && !self.has_read_network() {
+            locals_of(&mut self.key, space, ids);
+            self.harmless.remember(&self.key, ());
+        }
+        finding
+    }
+
+    /// Returns whether a predicate has read messages, and so may tell states with the same locals apart.
+    fn has_read_network(&self) -> bool {
+        self.whole.iter().any(|memory| memory.read.is_some_and(ReadSet::network))
     }
 
     /// Returns the finding, if any, of the predicates that are not invariants over one node or two.
@@ -414,8 +449,9 @@ impl Evaluator {
         changed: Changed,
         finding: Option<&Finding>,
     ) -> Option<String> {
-        let locals: Box<[LocalId]> = (0..space.len()).map(|i| space.local_of(i, ids[i])).collect();
-        if self.symmetric.contains(&locals) {
+        let is_cached = self.symmetric.is_useful();
+        locals_of(&mut self.key, space, ids);
+        if is_cached && self.symmetric.answer(&self.key).is_some() {
             return None;
         }
         let mut image = std::mem::take(&mut self.image);
@@ -427,12 +463,9 @@ impl Evaluator {
         });
         self.image = image;
         let Some(other) = other else {
-            // A predicate that reads messages may judge another state with these locals differently.
-            if !self.whole.iter().any(|memory| memory.read.is_some_and(ReadSet::network)) {
-                if self.symmetric.len() >= ANSWERS_MAX {
-                    self.symmetric.clear();
-                }
-                self.symmetric.insert(locals);
+            if is_cached && !self.has_read_network() {
+                locals_of(&mut self.key, space, ids);
+                self.symmetric.remember(&self.key, ());
             }
             return None;
         };
@@ -609,7 +642,7 @@ impl Evaluator {
             key_of(key, space, before, Option::unwrap_or_default(read));
             key.extend(node_key);
         };
-        let node_known = self.node_steps.holds(&node_key);
+        let node_known = self.node_steps.get(&node_key).is_some();
         let mut any_of_node = false;
         for (number, predicate) in properties.settings.step_invariants.iter().enumerate() {
             let of_node = predicate.is_of_node();
@@ -659,7 +692,7 @@ impl Evaluator {
             }
         }
         if any_of_node {
-            self.node_steps.remember(node_key);
+            self.node_steps.insert(&node_key, ());
         }
         None
     }
