@@ -7,6 +7,7 @@
 )]
 
 mod analyses;
+mod caches;
 mod clocks;
 mod dice;
 mod differential;

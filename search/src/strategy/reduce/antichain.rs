@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::effects::{Effects, MessageId};
 use super::network::Network;
+use crate::storage::prefetch::{prefetch, prefetch_all};
 use crate::storage::space::{ComponentId, EventId, Space};
 use crate::storage::visited::{StateIndex, mix, shard_of_hash};
 
@@ -45,6 +46,16 @@ pub(super) struct Antichain {
 impl Antichain {
     fn stride(&self) -> usize {
         self.words as usize + 1
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
+    }
+
+    /// Brings the key that is compared first into the cache.
+    #[inline]
+    pub(super) fn prefetch(&self) {
+        self.entries.last().inspect(|word| prefetch(*word));
     }
 
     /// Returns whether some state has all classes of a key.
@@ -127,6 +138,23 @@ impl Shard {
     #[inline]
     pub(super) fn find(&self, hash: u64, ids: &[ComponentId]) -> Option<u32> {
         self.table.find(mix(hash), |tuple| self.ids(*tuple).iter().zip(ids).all(|(a, b)| a == b)).copied()
+    }
+
+    /// Brings the first tuple into the cache that may have a hash, and returns it. With `None`, no tuple has the hash.
+    #[inline]
+    pub(super) fn prefetch_tuple(&self, hash: u64) -> Option<u32> {
+        let tuple = *self.table.find(mix(hash), |_| true)?;
+        prefetch_all(self.ids(tuple));
+        prefetch(&self.tuples[tuple as usize].words);
+        Some(tuple)
+    }
+
+    /// Brings the tuple and the messages of a state into the cache.
+    #[inline]
+    pub(super) fn prefetch_state(&self, record: u32) {
+        let Record { tuple, messages, .. } = &self.records[record as usize];
+        prefetch_all(self.ids(*tuple));
+        prefetch_all(messages.as_deref().unwrap_or_default());
     }
 
     pub(super) fn add_tuple(&mut self, space: &Space, ids: &[ComponentId], is_closed: bool) -> u32 {

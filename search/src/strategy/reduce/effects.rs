@@ -131,6 +131,12 @@ impl Effects {
         &mut self.rows[node][local as usize]
     }
 
+    /// Returns the bit of a key that stands for a live class at a node.
+    #[inline]
+    pub(super) fn key_bit(&self, node: usize, class: Class) -> usize {
+        (usize::from(class) - 1) * self.rows.len() + node
+    }
+
     /// Returns the message that an event of the first layer delivers, if any.
     pub(super) fn delivered_by(&self, node: usize, event: EventId) -> Option<MessageId> {
         self.by_event.get(&(node, event)).copied()

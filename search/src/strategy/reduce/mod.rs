@@ -13,6 +13,8 @@
 mod antichain;
 mod classes;
 mod effects;
+mod expand;
+mod inboxes;
 mod network;
 mod path;
 mod resume;
@@ -35,15 +37,18 @@ use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers, Share};
 use crate::storage::space::{FaultKind, Miss};
-use crate::storage::visited::{SHARD_MAX, SHARDS, mix};
+use crate::storage::visited::{SHARD_MAX, SHARDS, mix, state_index};
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
 
 /// The states of a shard that one round expands.
 const BLOCK: usize = 256;
 
+/// The states that a thread expands at a time.
+const TASK: usize = 32;
+
 /// A phase with fewer states than this runs on one thread.
-const SMALL: usize = 128;
+const SMALL: usize = 48;
 
 /// Returns the reason why a search needs every state, if it does.
 pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
@@ -130,7 +135,16 @@ impl<'s> Reduced<'s> {
             }
             let (origin, depth, hash) =
                 (Origin::Start(number), start.depth(), self.engine.space.hash_of(&ids));
-            self.visited.starts.push(Candidate { origin, depth, hash, orbit: 1, ids, messages, edge: None });
+            self.visited.starts.push(Candidate {
+                origin,
+                depth,
+                hash,
+                orbit: 1,
+                ids,
+                messages,
+                edge: None,
+                changed: None,
+            });
         }
         Ok(())
     }
@@ -142,16 +156,16 @@ impl<'s> Reduced<'s> {
 
     /// Expands some states of a rank, and admits their successors.
     fn round(&mut self, rank: Rank) -> Result<(), Stop> {
-        let blocks: Vec<Vec<u32>> =
-            self.visited.shards.iter_mut().map(|shard| shard.dequeue(rank, BLOCK)).collect();
-        let small = blocks.iter().map(Vec::len).sum::<usize>() < SMALL;
+        let mut states = Vec::new();
+        for (number, shard) in self.visited.shards.iter_mut().enumerate() {
+            states.extend(shard.dequeue(rank, BLOCK).into_iter().map(|record| state_index(number, record)));
+        }
         let expanded = loop {
             let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
-            let blocks = blocks.iter().enumerate().filter(|(_, block)| !block.is_empty());
-            let mut expanded = engine.pool.map(small, blocks, |(shard, block)| {
-                engine.properties.with_evaluator(|evaluator| {
-                    Worker { engine, effects, evaluator }.expand(shards, shard, block)
-                })
+            let mut expanded = engine.pool.map(states.len() < SMALL, states.chunks(TASK), |states| {
+                engine
+                    .properties
+                    .with_evaluator(|evaluator| Worker { engine, effects, evaluator }.expand(shards, states))
             });
             let mut unseen =
                 self.peers.concat(expanded.iter_mut().flat_map(|block| block.unseen.drain(..)).collect())?;
@@ -165,7 +179,8 @@ impl<'s> Reduced<'s> {
                 }
             }
         };
-        let (mut candidates, mut hits) = (Vec::new(), Vec::new());
+        let mut candidates = Vec::with_capacity(expanded.iter().map(|block| block.candidates.len()).sum());
+        let mut hits = Vec::new();
         for block in expanded {
             self.visited.generated += block.generated;
             candidates.extend(block.candidates);
@@ -177,7 +192,10 @@ impl<'s> Reduced<'s> {
 
     /// Adds the undominated candidates, and runs the handlers that their saturation needs.
     fn admit(&mut self, candidates: Vec<Candidate>) -> Result<(), Stop> {
-        let mut waiting = vec![Vec::new(); SHARDS];
+        // A predicate is skipped at a candidate by what it has read at the state before, which has to be known by now.
+        self.share_reads()?;
+        let mut waiting: [_; SHARDS] =
+            std::array::from_fn(|_| Vec::with_capacity(candidates.len() * 3 / 2 / SHARDS));
         candidates.into_iter().for_each(|candidate| waiting[shard_for(candidate.hash)].push(candidate));
         let mut active: Vec<usize> = (0..SHARDS).collect();
         while !active.is_empty() {
@@ -217,6 +235,14 @@ impl<'s> Reduced<'s> {
             }
             self.learn(&unknown)?;
         }
+        Ok(())
+    }
+
+    /// Merges what the predicates have read on all threads and in all processes.
+    fn share_reads(&mut self) -> Result<(), Lost> {
+        let properties = &mut self.engine.properties;
+        properties.settle();
+        properties.join(self.peers.all(properties.reads.clone())?);
         Ok(())
     }
 
@@ -337,11 +363,10 @@ impl<'s> Reduced<'s> {
 
     /// Gives the engine the numbers of the search. Returns the number of tuples, and the part of each process.
     pub(crate) fn count(&mut self) -> Result<(u64, Vec<Share>), Lost> {
+        self.share_reads()?;
         let Visited { shards, levels, states, generated, .. } = &self.visited;
         self.engine.stats.bytes = self.peers.sum(self.bytes())?;
-        let Engine { stats, properties, begun, .. } = &mut self.engine;
-        properties.settle();
-        properties.join(self.peers.all(properties.reads.clone())?);
+        let Engine { stats, begun, .. } = &mut self.engine;
         (stats.states, stats.generated) = (*states, self.peers.sum(*generated)?);
         stats.depth = levels.len().saturating_sub(1) as u32;
         (stats.levels, stats.represented, stats.digests) =

@@ -1,6 +1,6 @@
 //! The messages of one state: their saturation, and the key by which subsumption compares them.
 
-use super::effects::{DEAD, Effect, Effects, Input, MessageId, UNKNOWN};
+use super::effects::{Class, DEAD, Effect, Effects, Input, MessageId, UNKNOWN};
 use crate::storage::space::{ComponentId, EventId, Space};
 
 /// The number of new messages after which saturation stops: two stateless nodes can answer each other forever. The silent
@@ -14,14 +14,39 @@ pub(super) struct Bits(pub(super) Vec<u64>);
 impl Bits {
     /// Adds a number. Returns whether it is new.
     #[inline]
-    fn insert(&mut self, bit: usize) -> bool {
-        if self.0.len() <= bit / 64 {
-            self.0.resize(bit / 64 + 1, 0);
-        }
-        let (word, mask) = (&mut self.0[bit / 64], 1 << (bit % 64));
+    pub(super) fn insert(&mut self, bit: usize) -> bool {
+        let (word, mask) = (self.word(bit), 1 << (bit % 64));
         let is_new = *word & mask == 0;
         *word |= mask;
         is_new
+    }
+
+    /// Adds a class of a node to a key, unless it is dead. That cannot be predicted, so it is no branch, and the key has to be
+    /// [trimmed](Self::trim) in the end.
+    #[inline(always)]
+    pub(super) fn insert_class(&mut self, effects: &Effects, node: usize, class: Class) {
+        let bit = effects.key_bit(node, class.max(1));
+        *self.word(bit) |= u64::from(class != DEAD) << (bit % 64);
+    }
+
+    #[inline]
+    pub(super) fn trim(&mut self) {
+        while self.0.last() == Some(&0) {
+            self.0.pop();
+        }
+    }
+
+    #[inline(always)]
+    fn word(&mut self, bit: usize) -> &mut u64 {
+        while self.0.len() <= bit / 64 {
+            self.0.push(0);
+        }
+        &mut self.0[bit / 64]
+    }
+
+    #[inline]
+    pub(super) fn contains(&self, bit: usize) -> bool {
+        self.0.get(bit / 64).is_some_and(|word| word & (1 << (bit % 64)) != 0)
     }
 }
 
@@ -49,8 +74,7 @@ impl Network {
             UNKNOWN => Err(((node, ids[node]), Some(id))),
             DEAD => Ok(None),
             class => {
-                let class = usize::from(class);
-                Ok(self.key.insert((class - 1) * effects.rows.len() + node).then(|| &row.classes[class]))
+                Ok(self.key.insert(effects.key_bit(node, class)).then(|| &row.classes[usize::from(class)]))
             }
         }
     }
@@ -64,45 +88,21 @@ impl Network {
         messages: &[MessageId],
     ) -> bool {
         self.key.0.clear();
-        messages.iter().all(|id| self.add(effects, ids, *id).is_ok())
-    }
-
-    /// Collects the steps of a visited state: its own events, and one message of each class.
-    pub(super) fn steps<'e>(
-        &mut self,
-        effects: &'e Effects,
-        ids: &[ComponentId],
-        messages: &[MessageId],
-        steps: &mut Vec<(usize, EventId, &'e Effect)>,
-    ) {
-        self.begin(messages);
-        for (node, local) in ids.iter().take(effects.rows.len()).enumerate() {
-            for (event, all) in effects.row((node, *local)).own.iter().flatten() {
-                steps.extend(all.iter().map(|effect| (node, *event, effect)));
-            }
-        }
         for id in messages {
-            if let Some(all) =
-                self.add(effects, ids, *id).expect("the messages of a visited state have classes")
-            {
-                let message = effects.messages[usize::from(*id)];
-                steps.extend(all.iter().map(|effect| (message.to.into(), message.event, effect)));
+            let message = effects.messages[usize::from(*id)];
+            let node = usize::from(message.to);
+            match effects.row((node, ids[node])).class(message.slot.into()) {
+                UNKNOWN => return false,
+                class => self.key.insert_class(effects, node, class),
             }
         }
+        self.key.trim();
+        true
     }
 
-    /// Returns whether the state whose [`steps`](Self::steps) were collected lacks a message.
-    #[inline]
+    /// Returns whether the state that was saturated last lacks a message.
     pub(super) fn lacks(&self, id: MessageId) -> bool {
-        self.present.0.get(usize::from(id / 64)).is_none_or(|word| word & (1 << (id % 64)) == 0)
-    }
-
-    fn begin(&mut self, messages: &[MessageId]) {
-        self.key.0.clear();
-        self.present.0.clear();
-        for id in messages {
-            self.present.insert((*id).into());
-        }
+        !self.present.contains(id.into())
     }
 
     /// Takes all silent steps, which send a new message and leave their local state and the monitors unchanged, and computes the key. Calls
@@ -115,16 +115,20 @@ impl Network {
         unknown: &mut Vec<Input>,
         mut taken: impl FnMut((usize, EventId), usize),
     ) {
-        self.begin(messages);
+        self.key.0.clear();
+        self.present.0.clear();
+        for id in &*messages {
+            self.present.insert((*id).into());
+        }
         let limit = messages.len() + SATURATION_MAX;
         let mut take = |present: &mut Bits,
                         messages: &mut Vec<MessageId>,
                         (node, event): (usize, EventId),
                         all: &[Effect]| {
-            let before = messages.len();
             if let Some(effect) = all.first()
                 && effect.to == Some(ids[node])
-                && before < limit
+                && messages.len() < limit
+                && effect.sent.iter().any(|id| !present.contains((*id).into()))
                 && !space.may_begin_command(ids, node, event)
             {
                 for &id in &effect.sent {
@@ -132,9 +136,7 @@ impl Network {
                         messages.push(id);
                     }
                 }
-                if messages.len() > before {
-                    taken((node, event), messages.len());
-                }
+                taken((node, event), messages.len());
             }
         };
         for place @ (node, _) in ids.iter().copied().take(effects.rows.len()).enumerate() {

@@ -66,7 +66,7 @@ impl Reduced<'_> {
             path.push(Taken { step, messages: messages.len(), is_needed: true });
             space.advance(&mut ids, node, event, effect.to.expect("a faulty handler has no successor"));
             // Every permutation keeps the start, so the image of a path is a path.
-            let (_, permutation, _) = canonical(space, &ids.clone(), &mut Vec::new(), &mut ids);
+            let (_, permutation, _) = canonical(space, &std::mem::take(&mut ids), &mut Vec::new(), &mut ids);
             messages.iter_mut().for_each(|id| *id = effects.images[permutation][usize::from(*id)]);
             path.iter_mut().for_each(|taken| taken.step = space.event_image(taken.step, permutation));
         }

@@ -8,6 +8,7 @@ use super::round::{Hit, Worker};
 use super::stop::Stop;
 use super::{Reduced, Visited};
 use crate::storage::space::{Miss, Space};
+use crate::storage::visited::state_index;
 use crate::strategy::checkpoint::is_crash_point;
 use crate::strategy::properties::{Changed, Finding, Role};
 
@@ -74,12 +75,13 @@ impl Reduced<'_> {
                 let record = &shard.records[*number as usize];
                 !record.is_queued && !shard.tuples[record.tuple as usize].is_closed
             };
-            let records: Vec<u32> = (0..shard.records.len() as u32).filter(is_expanded).collect();
+            let records = (0..shard.records.len() as u32).filter(is_expanded);
+            let states = Vec::from_iter(records.map(|record| state_index(number, record)));
             engine.properties.with_evaluator(|evaluator| {
                 let mut worker = Worker { engine, effects, evaluator };
-                let hits = records.chunks(1 << 10).flat_map(|block| {
+                let hits = states.chunks(1 << 10).flat_map(|block| {
                     engine.settings.supervision.still_works();
-                    worker.expand(shards, number, block).hits
+                    worker.expand(shards, block).hits
                 });
                 hits.filter(|(hit, _)| !matches!(hit, Hit::Fault(..))).min()
             })

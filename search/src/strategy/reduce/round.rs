@@ -1,12 +1,11 @@
-//! The two parallel phases of a round: expanding states, and admitting their successors to the visited set.
+//! What the two parallel phases of a round share, and the second of them: admitting successors to the visited set.
 
 use serde::{Deserialize, Serialize};
 
-use super::antichain::{Origin, Shard, shard_for};
+use super::antichain::{Origin, Shard};
 use super::effects::{Effects, Input, MessageId, Place};
 use super::network::Network;
-use crate::storage::space::{ComponentId, EventId, FaultKind, Miss, Space};
-use crate::storage::visited::state_index;
+use crate::storage::space::{ComponentId, FaultKind, Space};
 use crate::strategy::engine::Engine;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
 
@@ -22,6 +21,9 @@ pub(super) struct Candidate {
     pub(super) messages: Vec<MessageId>,
     /// The step between local states that led to it, unless that is noted already.
     pub(super) edge: Option<(Place, ComponentId)>,
+    /// The only node at which it differs from a tuple without a finding. Checkpoints have no room for it, and it only saves work.
+    #[serde(skip)]
+    pub(super) changed: Option<u8>,
 }
 
 /// A reason to end the search, the most serious first.
@@ -35,18 +37,6 @@ pub(super) enum Hit {
     Panic(String, String),
     Violation(usize),
     Goal(usize),
-}
-
-/// A step that the monitors have not seen: the tuple before it, the node, the event, and the next local state.
-pub(super) type Unseen = (Origin, Vec<ComponentId>, usize, EventId, ComponentId);
-
-/// The result of expanding some states of a shard.
-#[derive(Default)]
-pub(super) struct Expanded {
-    pub(super) candidates: Vec<Candidate>,
-    pub(super) hits: Vec<(Hit, Origin)>,
-    pub(super) unseen: Vec<Unseen>,
-    pub(super) generated: u64,
 }
 
 /// The result of admitting candidates to a shard. All processes need it.
@@ -63,7 +53,7 @@ pub(super) struct Admitted {
     pub(super) waits: bool,
 }
 
-/// Writes the image of a tuple that stands for its orbit. Returns its hash, the permutation, and the size of the orbit.
+/// Appends the image of a tuple that stands for its orbit. Returns its hash, the permutation, and the size of the orbit.
 #[inline]
 pub(super) fn canonical(
     space: &Space,
@@ -71,7 +61,6 @@ pub(super) fn canonical(
     hashes: &mut Vec<u64>,
     image: &mut Vec<ComponentId>,
 ) -> (u64, usize, u8) {
-    image.clear();
     let Some(symmetry) = &space.symmetry else {
         image.extend_from_slice(ids);
         return (space.hash_of(ids), 0, 1);
@@ -89,87 +78,6 @@ pub(super) struct Worker<'a> {
 }
 
 impl Worker<'_> {
-    /// Returns the successors of states of a shard, except those that this process knows to be dominated.
-    pub(super) fn expand(&mut self, shards: &[Shard], number: usize, records: &[u32]) -> Expanded {
-        let (space, effects, shard) = (&self.engine.space, self.effects, &shards[number]);
-        let mut out = Expanded::default();
-        let (mut before, mut network) = (Network::default(), Network::default());
-        let (mut steps, mut after, mut hashes, mut image, mut messages) =
-            (Vec::new(), Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for &record in records {
-            let (from, record) = (state_index(number, record), &shard.records[record as usize]);
-            let Some(sent) = &record.messages else { continue };
-            let ids = shard.ids(record.tuple);
-            before.steps(effects, ids, sent, &mut steps);
-            for (node, event, effect) in steps.drain(..) {
-                let event = space.in_layer(event, effect.layer.into());
-                if !space.allows(ids, event) {
-                    continue;
-                }
-                let origin = Origin::Step { from, node: node as u8, event };
-                let Some(to) = effect.to else {
-                    let fault = &effects.faults[&Miss { node: node as u32, component: ids[node], event }];
-                    out.hits.push((Hit::Fault(fault.kind, fault.problem.clone()), origin));
-                    continue;
-                };
-                if !self.engine.settings.step_invariants.is_empty() {
-                    out.hits.extend(self.check_step(ids, (node, event), to).map(|hit| (hit, origin)));
-                }
-                if to == ids[node] && !effect.sent.iter().any(|id| before.lacks(*id)) {
-                    continue;
-                }
-                after.clear();
-                after.extend_from_slice(ids);
-                if !space.advance(&mut after, node, event, to) {
-                    out.unseen.push((origin, ids.to_vec(), node, event, to));
-                    continue;
-                }
-                out.generated += 1;
-                let (hash, permutation, orbit) = canonical(space, &after, &mut hashes, &mut image);
-                let target = &shards[shard_for(hash)];
-                let known = target.find(hash, &image).map(|tuple| &target.tuples[tuple as usize]);
-                if known.is_some_and(|tuple| tuple.is_closed) {
-                    continue;
-                }
-                let images = &effects.images[permutation];
-                messages.clear();
-                messages.extend(sent.iter().map(|id| images[usize::from(*id)]));
-                for &id in &effect.sent {
-                    if before.lacks(id) {
-                        messages.push(images[usize::from(id)]);
-                    }
-                }
-                let edge = Some(((node, ids[node]), to)).filter(|(from, to)| !effects.has_edge(*from, *to));
-                let is_dominated = known.is_some_and(|tuple| {
-                    network.classify(effects, &image, &messages) && tuple.covers(&network.key.0)
-                });
-                if edge.is_some() || !is_dominated {
-                    let (depth, ids, messages) = (record.depth + 1, image.clone(), messages.clone());
-                    out.candidates.push(Candidate { origin, depth, hash, orbit, ids, messages, edge });
-                }
-            }
-        }
-        out
-    }
-
-    fn check_step(&mut self, ids: &[ComponentId], step: (usize, EventId), to: ComponentId) -> Option<Hit> {
-        let Engine { properties, space, settings, .. } = self.engine;
-        let (name, hit) = match self.evaluator.check_step(properties, space, ids, step, to)? {
-            Ok(number) => (
-                settings.step_invariants[number].name().to_owned(),
-                Hit::Violation(settings.invariants.len() + number),
-            ),
-            Err((predicate, panic)) => (predicate.clone(), Hit::Panic(predicate, panic)),
-        };
-        // Such a step counts only where its messages are new, and those states were dropped.
-        let is_silent = to == ids[step.0];
-        Some(if is_silent {
-            Hit::Unsound(format!("the predicate `{name}` rejects a step that only sends messages"))
-        } else {
-            hit
-        })
-    }
-
     /// Adds at most `room` undominated candidates to a shard, saturated. Leaves those that have to wait.
     pub(super) fn admit(
         &mut self,
@@ -190,7 +98,7 @@ impl Worker<'_> {
                 Some(tuple) => tuple,
                 None if is_full => return true,
                 None => {
-                    let is_closed = self.check(ids, origin, &mut out);
+                    let is_closed = self.check(candidate, &mut out);
                     out.states.extend(is_closed.then_some((depth, hash, orbit)));
                     shard.add_tuple(space, ids, is_closed)
                 }
@@ -200,7 +108,10 @@ impl Worker<'_> {
                 return false;
             }
             out.edges.extend(candidate.edge.take());
-            if network.classify(effects, ids, &candidate.messages) && antichain.covers(&network.key.0) {
+            if !antichain.is_empty()
+                && network.classify(effects, ids, &candidate.messages)
+                && antichain.covers(&network.key.0)
+            {
                 return false;
             }
             messages.clone_from(&candidate.messages);
@@ -220,17 +131,14 @@ impl Worker<'_> {
     }
 
     /// Checks a new tuple. Returns whether it has a finding or is pruned.
-    fn check(&mut self, ids: &[ComponentId], origin: Origin, out: &mut Admitted) -> bool {
+    fn check(&mut self, candidate: &Candidate, out: &mut Admitted) -> bool {
+        let (ids, origin) = (&candidate.ids, candidate.origin);
+        let changed = candidate.changed.map_or(Changed::Everything, |node| Changed::Local(node.into()));
         let Engine { properties, space, settings, .. } = self.engine;
-        let finding = self.evaluator.check(properties, space, ids, Changed::Everything, Role::Reached);
+        let finding = self.evaluator.check(properties, space, ids, changed, Role::Reached);
         if let Some(symmetry) = space.symmetry.as_deref() {
-            let difference = self.evaluator.difference(
-                properties,
-                (space, symmetry),
-                ids,
-                Changed::Everything,
-                finding.as_ref(),
-            );
+            let difference =
+                self.evaluator.difference(properties, (space, symmetry), ids, changed, finding.as_ref());
             out.hits.extend(difference.map(|difference| (Hit::Asymmetry(difference), origin)));
         }
         let is_start = matches!(origin, Origin::Start(_));
