@@ -1,14 +1,12 @@
 //! The results of clients, compared with the logs.
 
-use std::collections::BTreeSet;
-
 use clientserver::{KvCommand, KvResponse};
 use framework::testing::{Outcome, Predicate};
 use framework::{Address, Node};
 
-use crate::inspect::{EntryKind, Inspect};
-use crate::predicates::Group;
+use crate::inspect::{EntryKind, EntryView, Inspect};
 use crate::predicates::quorum::is_quorum;
+use crate::predicates::{Group, Seen};
 
 /// If a client has the result of a write, a majority has the write in its logs, at the same index and with the same term, so
 /// that every later leader has it. (Section 8)
@@ -18,60 +16,73 @@ use crate::predicates::quorum::is_quorum;
 pub fn results_are_committed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("finished writes are in the logs of a majority", move |view| {
-        let writes: Vec<(Address, usize)> = view
-            .workers()
-            .flat_map(|worker| {
-                let results = worker.results::<KvResponse>().unwrap_or_default().iter().enumerate();
-                results
-                    .filter(|(_, r)| matches!(r, KvResponse::PutOk | KvResponse::AppendResult { .. }))
-                    .map(move |(i, _)| (worker.address(), i))
-            })
-            .collect();
-        if writes.is_empty() {
-            return Outcome::holds();
-        }
-        let servers = group.look_at_all(view);
-        let discarded: BTreeSet<Address> =
-            servers.iter().filter(|(_, node)| node.first_index() > 1).map(|(server, _)| *server).collect();
-        let is_hidden = |configuration| is_quorum(configuration, |server| discarded.contains(&server));
-        if !discarded.is_empty()
-            && (is_hidden(&group.bootstrap)
-                || servers.iter().any(|(_, node)| is_hidden(group.latest_configuration(node))))
-        {
-            return Outcome::holds();
-        }
-        let mut places = BTreeSet::new();
-        for (_, node) in &servers {
-            for index in node.first_index()..=node.last_index() {
-                let Some(entry) = node.entry(index) else { continue };
-                if let EntryKind::Command(command) = entry.kind {
-                    places.insert(((command.sequence, command.client), (index, entry.term)));
+        let mut servers = None;
+        for worker in view.workers() {
+            let (client, mut next) = (worker.address(), 1);
+            for (i, result) in worker.results::<KvResponse>().unwrap_or_default().iter().enumerate() {
+                if !matches!(result, KvResponse::PutOk | KvResponse::AppendResult { .. }) {
+                    continue;
                 }
-            }
-        }
-        let copies = |(index, term): (u64, u64)| Group::holders(&servers, index, term);
-        for (client, index) in writes {
-            // The first command of a client has number 1.
-            let id = (index as u64 + 1, client);
-            let places = places.range((id, (0, 0))..=(id, (u64::MAX, u64::MAX))).map(|(_, place)| *place);
-            // Logs that have the entry are the same up to there, so any of them shows its configuration.
-            let committed = places.clone().any(|(index, term)| {
-                let mut holders = servers.iter().map(|(_, node)| node);
-                let holder = holders.find(|node| node.entry(index).is_some_and(|entry| entry.term == term));
-                holder.is_some_and(|node| group.is_stored(&servers, node, index, term))
-            });
-            if !committed {
-                let most = places.map(|place| copies(place).len()).max().unwrap_or(discarded.len());
-                let reason = format!(
-                    "{client} has the result of its command {}, but only {most} of {} servers have it in their logs",
-                    index + 1,
-                    servers.len()
-                );
-                return Outcome::fails(reason).blaming(client, format!("results[{index}]"));
+                let servers = servers.get_or_insert_with(|| group.look_at_all(view));
+                // The first command of a client has number 1.
+                match committed_at(&group, servers, (client, i as u64 + 1), next) {
+                    Ok(index) => next = index + 1,
+                    Err(_) if a_majority_has_discarded(&group, servers) => return Outcome::holds(),
+                    Err(most) => {
+                        let reason = format!(
+                            "{client} has the result of its command {}, but only {most} of {} servers have it in their logs",
+                            i + 1,
+                            servers.len()
+                        );
+                        return Outcome::fails(reason).blaming(client, format!("results[{i}]"));
+                    }
+                }
             }
         }
         Outcome::holds()
     })
+}
+
+/// Returns an index at which a command is committed, or else the most servers that may have it at one place. The scan begins
+/// at `likely`, so that one pass over the logs finds all commands of a client.
+fn committed_at<N: Node + Inspect>(
+    group: &Group<N>,
+    servers: &[(Address, Seen<'_, N>)],
+    (client, sequence): (Address, u64),
+    likely: u64,
+) -> Result<u64, usize> {
+    let (mut first, mut last, mut most) = (u64::MAX, 0, None);
+    for (_, node) in servers {
+        (first, last) = (first.min(node.first_index()), last.max(node.last_index()));
+    }
+    for index in (likely.max(first)..=last).chain(first..likely) {
+        let mut judged = Vec::new();
+        for (_, node) in servers {
+            if index < node.first_index() || index > node.last_index() {
+                continue;
+            }
+            let Some(EntryView { term, kind: EntryKind::Command(command) }) = node.entry(index) else {
+                continue;
+            };
+            // Logs that have the entry are the same up to there, so the first of them shows its configuration.
+            if command.sequence != sequence || command.client != client || judged.contains(&term) {
+                continue;
+            }
+            if group.is_stored(servers, node, index, term) {
+                return Ok(index);
+            }
+            judged.push(term);
+            most = most.max(Some(Group::holders(servers, index, term).len()));
+        }
+    }
+    Err(most.unwrap_or_else(|| servers.iter().filter(|(_, node)| node.first_index() > 1).count()))
+}
+
+fn a_majority_has_discarded<N: Node + Inspect>(group: &Group<N>, servers: &[(Address, Seen<'_, N>)]) -> bool {
+    let has_discarded =
+        |address| servers.iter().any(|(server, node)| *server == address && node.first_index() > 1);
+    is_quorum(&group.bootstrap, has_discarded)
+        || servers.iter().any(|(_, node)| is_quorum(group.latest_configuration(node), has_discarded))
 }
 
 /// No log contains a read: with [`read_index`](crate::Options::read_index) every read is answered without an entry, also one

@@ -119,10 +119,14 @@ pub fn leader_completeness<N: Node + Inspect>() -> Predicate {
 pub fn committed_on_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("committed entries are in the logs of a majority", move |view| {
-        let mut all = None;
+        let (mut all, mut judged) = (None, None);
         for (server, node) in view.nodes::<N>() {
             let index = node.commit_index();
-            let Some(term) = term_at(node, index).filter(|_| index > 0) else { continue };
+            let Some(term) = (index > 0).then(|| term_at(node, index)).flatten() else { continue };
+            // Servers mostly agree on what is committed.
+            if node.configuration().is_none() && judged.replace((index, term)) == Some((index, term)) {
+                continue;
+            }
             let servers = all.get_or_insert_with(|| group.look_at_all(view));
             if group.is_stored(servers, node, index, term) {
                 continue;

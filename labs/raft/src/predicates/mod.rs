@@ -23,7 +23,7 @@ mod steps;
 mod store;
 mod transfer;
 
-use std::borrow::Cow;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use framework::testing::predicate::with_first_options;
@@ -73,6 +73,29 @@ pub struct Group<N> {
     bootstrap: Configuration,
 }
 
+/// A server as properties judge it. A `Cow` would be as large as a server, and costly to move.
+pub(crate) enum Seen<'a, N> {
+    Up(&'a N),
+    Restarted(Box<N>),
+}
+
+impl<N> Deref for Seen<'_, N> {
+    type Target = N;
+
+    fn deref(&self) -> &N {
+        match self {
+            Self::Up(node) => node,
+            Self::Restarted(node) => node,
+        }
+    }
+}
+
+impl<N> AsRef<N> for Seen<'_, N> {
+    fn as_ref(&self) -> &N {
+        self
+    }
+}
+
 impl<N: Node + Inspect> Group<N> {
     /// Returns whether a server leads the group as it was created. A deployed group can change without an administrator among its nodes.
     fn leads_first_members(&self, node: &N) -> bool {
@@ -116,24 +139,23 @@ impl<N: Node + Inspect> Group<N> {
 
     /// Returns a server as it is, or, if it is down, as it will be after its restart: that server has to keep the promises
     /// of this one.
-    pub(crate) fn look<'a>(&self, view: &View<'a>, address: Address) -> Option<Cow<'a, N>> {
+    pub(crate) fn look<'a>(&self, view: &View<'a>, address: Address) -> Option<Seen<'a, N>> {
         match view.node::<N>(address) {
-            Some(node) => Some(Cow::Borrowed(node)),
-            None => self.restarted(address, view.durable(address)).map(Cow::Owned),
+            Some(node) => Some(Seen::Up(node)),
+            None => {
+                self.restarted(address, view.durable(address)).map(|node| Seen::Restarted(Box::new(node)))
+            }
         }
     }
 
     /// Returns all servers, as [`look`](Self::look) shows them.
-    pub(crate) fn look_at_all<'a>(&self, view: &View<'a>) -> Vec<(Address, Cow<'a, N>)> {
-        // One pass over the view, since a lookup by address is linear.
-        let mut up = view.nodes::<N>().peekable();
+    pub(crate) fn look_at_all<'a>(&self, view: &View<'a>) -> Vec<(Address, Seen<'a, N>)> {
         let mut all = Vec::with_capacity(self.servers.len());
-        all.extend(self.addresses().filter_map(
-            |address| match up.next_if(|(server, _)| *server == address) {
-                Some((_, node)) => Some((address, Cow::Borrowed(node))),
-                None => Some((address, self.look(view, address)?)),
-            },
-        ));
+        for (address, _) in &*self.servers {
+            if let Some(server) = self.look(view, *address) {
+                all.push((*address, server));
+            }
+        }
         all
     }
 

@@ -1,13 +1,12 @@
 //! Majorities: the configuration that governs an election or an entry, as the logs show it.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use framework::{Address, Node};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect};
-use crate::predicates::Group;
+use crate::predicates::{Group, Seen};
 
 /// Returns whether these servers are a majority of a configuration; of both halves if it is joint. Learners do not count,
 /// and an empty set has no majority.
@@ -17,7 +16,14 @@ pub(crate) fn is_quorum(configuration: &Configuration, contains: impl Fn(Address
 }
 
 fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address) -> bool) -> bool {
-    voters.iter().filter(|voter| contains(**voter)).nth(voters.len() / 2).is_some()
+    let mut missing = voters.len() / 2 + 1;
+    for voter in voters {
+        missing -= usize::from(contains(*voter));
+        if missing == 0 {
+            return true;
+        }
+    }
+    false
 }
 
 /// Returns all configurations in a log with the indexes of their entries, from the newest back. That of the snapshot is the
@@ -63,7 +69,7 @@ impl<N: Node + Inspect> Group<N> {
     /// needs a majority of the new voters, too.
     pub(crate) fn is_stored(
         &self,
-        servers: &[(Address, Cow<'_, N>)],
+        servers: &[(Address, Seen<'_, N>)],
         node: &N,
         index: u64,
         term: u64,
@@ -130,7 +136,7 @@ impl<N: Node + Inspect> Group<N> {
 
     /// Returns a test for whether a server has the entry with this index and term. It allocates nothing, since it runs at every step.
     pub(crate) fn holds(
-        servers: &[(Address, Cow<'_, N>)],
+        servers: &[(Address, Seen<'_, N>)],
         index: u64,
         term: u64,
     ) -> impl Fn(Address) -> bool {
@@ -142,7 +148,7 @@ impl<N: Node + Inspect> Group<N> {
     }
 
     /// Returns the addresses of those servers that have the entry with this index and term.
-    pub(crate) fn holders(servers: &[(Address, Cow<'_, N>)], index: u64, term: u64) -> BTreeSet<Address> {
+    pub(crate) fn holders(servers: &[(Address, Seen<'_, N>)], index: u64, term: u64) -> BTreeSet<Address> {
         let have = servers.iter().filter(|(_, server)| super::has_entry(server.as_ref(), index, term));
         have.map(|(address, _)| *address).collect()
     }

@@ -1,6 +1,6 @@
 //! The key-value stores of the servers, compared with the logs and with each other.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use clientserver::{KvCommand, KvResponse, KvStore};
 use framework::testing::{Outcome, Predicate, encode};
@@ -33,36 +33,32 @@ pub(super) fn wrong_value(
     entries: &mut dyn Iterator<Item = EntryView<'_>>,
     store: &KvStore,
 ) -> Option<String> {
-    let mut expected: BTreeMap<&str, String> = BTreeMap::new();
-    let mut latest: BTreeMap<Address, u64> = BTreeMap::new();
-    let mut keys: BTreeSet<&str> = BTreeSet::new();
+    // The value of each key that a command names.
+    let mut expected: BTreeMap<&str, Option<String>> = BTreeMap::new();
+    let mut latest: Vec<(Address, u64)> = Vec::new();
     for entry in entries {
         let EntryKind::Command(command) = entry.kind else { continue };
-        keys.insert(command.command.key());
-        if latest.get(&command.client).is_some_and(|latest| command.sequence <= *latest) {
-            continue;
+        let current = expected.entry(command.command.key()).or_default();
+        match latest.iter_mut().find(|(client, _)| *client == command.client) {
+            Some((_, sequence)) if command.sequence <= *sequence => continue,
+            Some((_, sequence)) => *sequence = command.sequence,
+            None => latest.push((command.client, command.sequence)),
         }
-        latest.insert(command.client, command.sequence);
         match &command.command {
             KvCommand::Get { .. } => {}
-            KvCommand::Put { key, value } => {
-                expected.insert(key, value.clone());
-            }
-            KvCommand::Append { key, value } => {
-                expected.entry(key).or_default().push_str(value);
-            }
+            KvCommand::Put { value, .. } => *current = Some(value.clone()),
+            KvCommand::Append { value, .. } => current.get_or_insert_default().push_str(value),
         }
     }
     let mut store = store.clone();
-    keys.into_iter().find_map(|key| {
+    expected.into_iter().find_map(|(key, expected)| {
         let found = match store.execute(&KvCommand::Get { key: key.to_owned() }) {
             KvResponse::GetResult { value } => Some(value),
             _ => None,
         };
-        let text = |value: Option<&String>| value.map_or("no value".to_owned(), |v| format!("`{v}`"));
-        (found.as_ref() != expected.get(key)).then(|| {
-            format!("gives `{key}` {}, but its store has {}", text(expected.get(key)), text(found.as_ref()))
-        })
+        let text = |value: Option<String>| value.map_or("no value".to_owned(), |v| format!("`{v}`"));
+        (found != expected)
+            .then(|| format!("gives `{key}` {}, but its store has {}", text(expected), text(found)))
     })
 }
 
