@@ -53,24 +53,23 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     lines
 }
 
-/// Less is better. A named wrong step says most, then a violation, then the way to the state nearest to a goal, and then a run whose
-/// time was up. A staged scenario tells a better story than a guided search.
+/// Less is better. A named wrong step says most.
 fn rank((record, diagnosis): Failing<'_>) -> impl Ord {
+    (!diagnosis.is_named, record.steps.is_none(), !diagnosis.is_located, clarity(record))
+}
+
+/// The order of the failures with one cause, the clearest first.
+pub(crate) type Clarity = (u8, bool, usize, Option<u32>);
+
+/// A violation says most, then the way to the state nearest to a goal, and then a run whose time was up. A staged scenario tells a
+/// better story than a guided search.
+pub(crate) fn clarity(record: &TestRecord) -> Clarity {
     let says_little = match record.cause.as_deref() {
         Some("time-up" | "waited" | "too-many-events" | "check-failed" | "refused" | "panicked") => 2,
         Some("goal-not-found") => 1,
         _ => 0,
     };
-    let (is_guided, steps) = (record.test.contains("_guided"), record.steps.unwrap_or(usize::MAX));
-    (
-        !diagnosis.is_named,
-        record.steps.is_none(),
-        !diagnosis.is_located,
-        says_little,
-        is_guided,
-        steps,
-        record.number,
-    )
+    (says_little, record.test.contains("_guided"), record.steps.unwrap_or(usize::MAX), record.number)
 }
 
 /// `fails t08, t11 and t19: 15 points`.

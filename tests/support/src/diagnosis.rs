@@ -8,6 +8,7 @@ use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded};
 use trace::{Model, TraceFile};
 
+use crate::causes::clarity;
 use crate::context::command;
 use crate::failed::{Failure, WIDTH};
 use crate::lines::Locator;
@@ -75,8 +76,8 @@ impl Diagnoser<'_> {
         let mut remark = None;
         if let (Some(locator), Some(trace), true) = (self.locator, &trace, is_inferred) {
             locating();
-            remark = locator.refine(trace, &cause).err();
-            loaded = load().or(loaded);
+            remark = locator.refine(trace, &cause, clarity(record)).err();
+            loaded = remark.is_none().then(load).flatten().or(loaded);
         }
         let (explanation, model) = loaded.unzip();
         let mut explanation = explanation.unwrap_or_default().with_source(&self.places.root);
@@ -115,14 +116,21 @@ pub(crate) fn short_name(record: &TestRecord) -> &str {
 /// The broken rule, else the line that panicked, else the verdict without the numbers of nodes.
 fn cause(failure: &Failure, explanation: Option<&Explanation>) -> String {
     if let Some(rule) = explanation.and_then(|explanation| explanation.rule.as_ref()) {
-        return format!("rule {rule}");
+        return cause_of_rule(rule);
     }
     let first = explanation.and_then(|explanation| explanation.places.first());
     if let Some(panic) = first.filter(|place| place.site.kind == SiteKind::Panic) {
         return format!("panic {}", panic.site);
     }
-    let about = failure.detector.as_ref().unwrap_or(&failure.message);
-    format!("{} {}", failure.cause, about.replace(|c: char| c.is_ascii_digit(), ""))
+    cause_of_verdict(&failure.cause, failure.detector.as_ref().unwrap_or(&failure.message))
+}
+
+pub(crate) fn cause_of_rule(rule: &str) -> String {
+    format!("rule {rule}")
+}
+
+pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
+    format!("{word} {}", about.replace(|c: char| c.is_ascii_digit(), ""))
 }
 
 fn head(record: &TestRecord, failure: &Failure) -> Vec<String> {

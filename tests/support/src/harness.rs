@@ -1,6 +1,6 @@
 //! The `main` of a suite: chooses the tests, and runs each in a process of its own, with one line and one record.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
@@ -114,6 +114,8 @@ struct Session {
     store: Store,
     channel: Option<Channel>,
     locator: Option<Locator>,
+    /// See [`Request::explained`]. `None` if every failure is read by itself.
+    explained: Option<Mutex<BTreeSet<String>>>,
     seed: Option<u64>,
     time: f64,
     threads: Option<usize>,
@@ -148,6 +150,7 @@ impl Session {
         Ok(Self {
             store,
             locator: Locator::wanted(&places.root, part.lab).filter(|_| channel.is_none()),
+            explained: (channel.is_none() && !args.show_output && !args.nocapture).then(Mutex::default),
             channel,
             seed: number("TESTKIT_SEED")?,
             time: number("TESTKIT_TIME")?.unwrap_or(1.0),
@@ -267,6 +270,7 @@ impl Session {
             notes: self.notes,
             verdict_only: env::var_os("TESTKIT_TRACES").is_some_and(|word| word == "off"),
             graded: self.channel.is_some(),
+            explained: self.explained.as_ref().map(|causes| locked(causes).clone()).unwrap_or_default(),
         };
         let outcome = supervise::run(&request, test.backstop.mul_f64(self.time), progress.clone());
         if let Some(live) = live {
@@ -343,6 +347,9 @@ impl Session {
                 progress("failed; finding the lines that ran (the first time, this compiles)")
             });
         });
+        if let Some(causes) = self.explained.as_ref().filter(|_| record.trace.is_some()) {
+            locked(causes).insert(diagnosis.cause.clone());
+        }
         record.block = diagnosis.block(record.trace.is_some());
         (record, Some(diagnosis))
     }

@@ -5,6 +5,7 @@ use std::thread;
 use std::time::Duration;
 
 use framework::Address;
+use framework::testing::predicate::Rule;
 use framework::testing::{Event, HandlerFault, guard};
 use runner::{FailureKind, TimedEvent, Wait};
 use search::{Budget, Coverage, Results, Settings, State, Stats, Trace, Verdict};
@@ -13,6 +14,7 @@ use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
 use crate::context::Context;
+use crate::diagnosis::{cause_of_rule, cause_of_verdict};
 use crate::failed::Failure;
 use crate::judge::{events_of, save_trace};
 use crate::run_test::RunTest;
@@ -34,6 +36,14 @@ const COMMAND_MAX: usize = 200;
 /// The greatest number of waiting clients that are described.
 const WAITS_SHOWN: usize = 2;
 
+/// The events that lead to a violation.
+struct Shown {
+    verdict: Verdict,
+    trace: Trace,
+    /// If an earlier test has explained the cause: the rules that say so, and the number of last events that show it.
+    repeated: Option<(Vec<Rule>, usize)>,
+}
+
 /// Makes the failure of a test from that of its run.
 pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
     let kind = run.kind();
@@ -46,7 +56,7 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
     };
     let shown =
         verdict.filter(|_| !test.context.verdict_only).and_then(|verdict| shortened(test, run, verdict));
-    let message = shown.as_ref().map_or_else(|| kind.to_string(), |(verdict, _)| verdict.to_string());
+    let message = shown.as_ref().map_or_else(|| kind.to_string(), |shown| shown.verdict.to_string());
     let mut failure = Failure::fail(word(kind), message);
     failure.detector = detector(kind);
     failure.cluster = Some(format!("run/{}/{}", failure.cause, failure.detector.clone().unwrap_or_default()));
@@ -62,12 +72,7 @@ pub(crate) fn failed_check(test: &RunTest, failure: Failure) -> Failure {
 }
 
 /// Adds the events of a run to its failure, and saves them. `shown` is the shortened trace of a violation.
-fn describe(
-    test: &RunTest,
-    run: &runner::Failure,
-    shown: Option<(Verdict, Trace)>,
-    mut failure: Failure,
-) -> Failure {
+fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut failure: Failure) -> Failure {
     let kind = run.kind();
     let events = run.trace().len() as u64 + run.trace().left_out;
     let after = counted(events, "event");
@@ -77,8 +82,20 @@ fn describe(
     }
     let settings = settings(test);
     match shown {
-        Some((verdict, trace)) => {
-            let file = save_end(&mut failure, test, &settings, verdict, trace);
+        Some(Shown { verdict, trace, repeated }) => {
+            let file = match repeated {
+                None => save_end(&mut failure, test, &settings, verdict, trace),
+                Some((rules, steps)) => {
+                    failure.say("An earlier test has the same cause. To have this trace shortened, run this test alone.");
+                    save_steps(
+                        &mut failure,
+                        &Context { rules, ..test.context.clone() },
+                        &settings,
+                        (verdict, trace),
+                        steps,
+                    )
+                }
+            };
             failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
         }
         None if run.trace().is_empty() && violation(kind).is_some() => {}
@@ -154,18 +171,22 @@ pub(crate) fn settings(test: &RunTest) -> Settings {
 }
 
 /// The events of the run without those that the failure does not need, and the failure at their end. `None` for a run that is too long.
-fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<(Verdict, Trace)> {
+fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<Shown> {
     if run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX {
         return None;
     }
     let mut trace = repeatable(test, run)?;
     if test.avoided.get().is_some() {
         // Shortening would run the fatal handler.
-        return Some((verdict, trace));
+        return Some(Shown { verdict, trace, repeated: None });
     }
     let settings = settings(test);
     if let Some(end) = first_violation(&trace, &verdict, &settings) {
         trace.events.truncate(end);
+    }
+    if let repeated @ Some(_) = repeated_cause(&test.context, run.kind(), &trace) {
+        trace.found_len = trace.events.len();
+        return Some(Shown { verdict, trace, repeated });
     }
     let cancel = settings.cancel.clone();
     let limit = SHORTEN_HANDLER_TIMES * test.context.handler_time;
@@ -174,7 +195,20 @@ fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<
         thread::sleep(limit);
         cancel.cancel();
     });
-    Some(search::shorten(verdict, trace, &settings))
+    let (verdict, trace) = search::shorten(verdict, trace, &settings);
+    Some(Shown { verdict, trace, repeated: None })
+}
+
+/// Looks for a cause that is already explained in a trace so long that shortening it would take seconds; see [`Shown::repeated`].
+fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Option<(Vec<Rule>, usize)> {
+    let explained = &context.traces.as_ref().filter(|_| trace.events.len() > STEPS_MAX)?.explained;
+    let mut rules = context.rules.clone();
+    if detector(kind).is_some_and(|detector| explained.contains(&cause_of_verdict(word(kind), &detector))) {
+        return Some((rules, STEPS_MIN));
+    }
+    rules.retain(|rule| explained.contains(&cause_of_rule(rule.name())));
+    let wrong = replayer::first_wrong_step(trace.start.clone(), &trace.events, &rules, context.supervision)?;
+    Some((rules, STEPS_MAX.min(trace.events.len() - wrong.event + STEPS_MIN)))
 }
 
 /// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and continue for a while.
@@ -225,9 +259,20 @@ fn save_end(
                 .unwrap_or(steps);
         }
     }
+    save_steps(failure, &test.context, settings, (verdict, trace), steps)
+}
+
+/// Saves a trace with its last `steps` events as steps.
+fn save_steps(
+    failure: &mut Failure,
+    context: &Context,
+    settings: &Settings,
+    (verdict, mut trace): (Verdict, Trace),
+    steps: usize,
+) -> Option<TraceFile> {
     let mut file = None;
     // Large nodes may exceed the size limit of a file; then fewer steps have to do.
-    let mut tries = vec![steps, STEPS_MAX, STEPS_MIN];
+    let mut tries = vec![steps, steps.min(STEPS_MAX), STEPS_MIN];
     tries.dedup();
     for steps in tries {
         let wanted = trace.events.len().saturating_sub(steps);
@@ -240,7 +285,7 @@ fn save_end(
         }
         trace.events.drain(..before);
         trace.events.truncate(steps);
-        file = save_trace(failure, &test.context, settings, &results(verdict.clone(), trace.clone()), "run");
+        file = save_trace(failure, context, settings, &results(verdict.clone(), trace.clone()), "run");
         if failure.trace.is_some() {
             break;
         }

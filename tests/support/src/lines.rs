@@ -1,26 +1,24 @@
 //! Replaces the inferred locations in a saved trace by the lines that ran. `cargo lab locate` does the work, so that nothing of it is
 //! compiled before a test fails.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
 
 use trace::text::one_line;
 
-/// The time after which further failures with a known cause keep their inferred locations. The first, which compiles, does not count.
-const PATIENCE: Duration = Duration::from_secs(15);
+use crate::causes::Clarity;
 
 /// Finds the executed lines for the failures of one run of a suite.
 #[derive(Debug)]
 pub(crate) struct Locator {
     cargo: OsString,
     root: PathBuf,
-    /// The time spent, and the causes for which it was spent.
-    spent: Mutex<(Duration, BTreeSet<String>)>,
+    /// For each cause, the clearest failure that was located.
+    clearest: Mutex<BTreeMap<String, Clarity>>,
 }
 
 impl Locator {
@@ -31,20 +29,18 @@ impl Locator {
         let cargo = env::var_os("CARGO").filter(|_| {
             is_wanted && root.join("labs").join(lab).is_dir() && root.join("visualizer/lab").is_dir()
         })?;
-        Some(Self { cargo, root: root.to_owned(), spent: Mutex::default() })
+        Some(Self { cargo, root: root.to_owned(), clearest: Mutex::default() })
     }
 
-    /// Stores the lines that ran in the file `trace`. The first failure with each `cause` always gets them. An error is a
-    /// remark for the explanation that says why the locations are only inferred.
-    pub(crate) fn refine(&self, trace: &str, cause: &str) -> Result<(), String> {
-        let (spent, causes) = &mut *self.spent.lock().unwrap_or_else(PoisonError::into_inner);
-        let is_first = causes.is_empty();
-        if !causes.insert(cause.to_owned()) && *spent > PATIENCE {
+    /// Stores the lines that ran in the file `trace`, unless a clearer failure with the same `cause` has them: the summary shows
+    /// only that one. An error is a remark for the explanation that says why the locations are only inferred.
+    pub(crate) fn refine(&self, trace: &str, cause: &str, clarity: Clarity) -> Result<(), String> {
+        let mut clearest = self.clearest.lock().unwrap_or_else(PoisonError::into_inner);
+        if clearest.get(cause).is_some_and(|other| *other <= clarity) {
             return Err(format!(
                 "the locations are inferred; for the lines that ran: cargo lab locate {trace}"
             ));
         }
-        let began = Instant::now();
         let mut cargo = Command::new(&self.cargo);
         cargo.args(["run", "--quiet", "--bin", "lab", "--", "locate", trace]).current_dir(&self.root);
         // Build scripts watch some of the variables that cargo has set for this test.
@@ -56,12 +52,11 @@ impl Locator {
                 cargo.env_remove(name);
             }
         }
-        let output = cargo.stdin(Stdio::null()).output();
-        if !is_first {
-            *spent += began.elapsed();
-        }
-        let problem = match output {
-            Ok(output) if output.status.success() => return Ok(()),
+        let problem = match cargo.stdin(Stdio::null()).output() {
+            Ok(output) if output.status.success() => {
+                clearest.insert(cause.to_owned(), clarity);
+                return Ok(());
+            }
             Ok(output) => {
                 String::from_utf8_lossy(&output.stderr).lines().last().map(one_line).unwrap_or_default()
             }

@@ -1,5 +1,6 @@
 //! The request of the harness to the process of a test, and the answer.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use format::StageRecord;
@@ -34,6 +35,8 @@ pub(crate) struct Request {
     pub(crate) verdict_only: bool,
     /// Whether the outcome goes to a grader that does not trust the tested code.
     pub(crate) graded: bool,
+    /// The causes for which an earlier test of this run has saved a trace.
+    pub(crate) explained: BTreeSet<String>,
 }
 
 /// The result of a test.

@@ -385,6 +385,22 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
 }
 
 #[test]
+fn a_long_run_is_shortened_once_for_each_cause() {
+    let is_passed_over =
+        |record: &TestRecord| record.block.concat().contains("An earlier test has the same cause");
+    assert!(!is_passed_over(record(33)) && is_passed_over(record(34)));
+    let trace = trace::TraceFile::load(&whole().root.join(record(34).trace.as_ref().unwrap())).unwrap();
+    assert_eq!(
+        trace.steps.iter().position(|step| step.truth[0].holds == Some(false)),
+        Some(trace.steps.len() - 1)
+    );
+
+    let dir = folder();
+    suite(dir.path(), &["t34"]).output().unwrap();
+    assert!(!is_passed_over(&records(&dir.path().join("target/grades/fixture"))[0]));
+}
+
+#[test]
 fn a_failing_trace_is_tried_first_next_time() {
     let dir = folder();
     let root = dir.path();
