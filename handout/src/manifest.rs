@@ -173,20 +173,19 @@ fn edit_package(
             manifest.remove(kind);
         }
     }
-    for (_, platform) in
-        manifest.get("target").and_then(Item::as_table_like).iter().flat_map(|all| all.iter())
-    {
-        for (_, table) in platform.as_table_like().iter().flat_map(|kinds| kinds.iter()) {
-            needed.extend(
-                table.as_table_like().iter().flat_map(|all| all.iter()).map(|(name, _)| name.to_owned()),
-            );
-        }
+    let platforms = manifest.get("target").into_iter().flat_map(entries);
+    for (_, table) in platforms.flat_map(|(_, platform)| entries(platform)) {
+        needed.extend(entries(table).map(|(name, _)| name.to_owned()));
     }
     let text = manifest.to_string();
     if text != tree.text(&path)? {
         tree.add_text(&path, text);
     }
     Ok(needed)
+}
+
+fn entries(table: &Item) -> impl Iterator<Item = (&str, &Item)> {
+    table.as_table_like().into_iter().flat_map(|table| table.iter())
 }
 
 /// The package that a file belongs to: the one with the longest folder.

@@ -14,6 +14,13 @@ use std::borrow::Cow;
 use std::path::Path;
 use std::{fs, io};
 
+/// The environment in which a program on `mimalloc` keeps to a memory limit.
+///
+/// By default, freed memory stays resident for another second, so that a search which has just spilled seems to be past its limit.
+/// And the first allocation reserves 1 GiB of address space, which may leave none for threads.
+pub const ALLOCATOR_VARIABLES: [(&str, &str); 2] =
+    [("MIMALLOC_PURGE_DELAY", "0"), ("MIMALLOC_ARENA_RESERVE", "32MiB")];
+
 /// Reads a text file as [`decode`] does. Use it in place of [`fs::read_to_string`] for any file that a person may have saved.
 ///
 /// # Errors

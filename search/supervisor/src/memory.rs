@@ -7,10 +7,6 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// The memory that is assumed if the system does not report it.
 const UNKNOWN_MACHINE: u64 = 4 << 30;
 
-/// The variable and its value with which `mimalloc` returns freed memory at once. Otherwise that memory counts toward the resident
-/// size for another second, and a search that has just spilled seems to be past its limit.
-pub const RETURN_FREED_MEMORY: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "0");
-
 /// Returns three quarters of the memory that is available to this process now.
 pub fn default_limit() -> u64 {
     let available = available().unwrap_or(UNKNOWN_MACHINE);

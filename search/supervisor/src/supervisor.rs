@@ -182,7 +182,7 @@ impl Supervisor {
             .stderr(Stdio::piped())
             .process_group(0)
             .env(SUPERVISED, "1")
-            .envs([crate::RETURN_FREED_MEMORY])
+            .envs(portable::ALLOCATOR_VARIABLES)
             .spawn()?;
         // The command would keep the other end open.
         command.stdin(Stdio::null());

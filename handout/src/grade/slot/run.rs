@@ -78,6 +78,8 @@ impl Slot {
         ]
         .map(|(name, value)| (name.to_owned(), value))
         .to_vec();
+        variables
+            .extend(portable::ALLOCATOR_VARIABLES.map(|(name, value)| (name.to_owned(), value.to_owned())));
         if !self.processors.is_empty() {
             variables.push(("RAYON_NUM_THREADS".to_owned(), self.processors.len().to_string()));
         }
