@@ -6,6 +6,7 @@ use search::{Settings, State};
 use serde::{Deserialize, Serialize};
 
 use crate::reduced::{reduce_in_all_ways, tuples};
+use crate::resumes::resume_after;
 
 const LAST: u8 = 3;
 
@@ -53,7 +54,9 @@ fn known_local_states_with_a_new_message_are_checked() {
 
 #[test]
 fn a_reduced_search_follows_a_predicate_that_reads_more_nodes_later() {
-    for (order, symmetry, way) in [([1, 2, 3], false, 0), ([3, 1, 2], false, 1), ([2, 3, 1], true, 2)] {
+    for (order, symmetry, way) in
+        [([1, 2, 3], false, 0), ([3, 1, 2], false, 1), ([2, 3, 1], true, 2), ([1, 3, 2], true, 1)]
+    {
         let unfinished = Predicate::holds("unfinished", move |view| {
             order.iter().any(|number| view.node::<Counter>(Address::server(*number)).unwrap().0 < LAST)
         });
@@ -61,5 +64,18 @@ fn a_reduced_search_follows_a_predicate_that_reads_more_nodes_later() {
         let searched = reduce_in_all_ways(&[counters(3)], &settings, way);
         assert_eq!(searched.results.verdict.word(), "violated");
         assert!(tuples(&searched).is_some(), "{:?}", searched.reduction);
+    }
+}
+
+#[test]
+fn a_resumed_search_checks_the_images_of_its_states() {
+    // Only one of the two is stored.
+    for forbidden in [[1, 0], [0, 1]] {
+        resume_after("images", |is_edited| {
+            let avoided = Predicate::holds("avoided", move |view| {
+                !is_edited || view.nodes::<Counter>().map(|(_, node)| node.0).ne(forbidden)
+            });
+            (counters(2), Settings { symmetry: true, ..Settings::default() }.invariant(avoided))
+        });
     }
 }

@@ -58,7 +58,7 @@ fn epochs(view: &View<'_>) -> u8 {
 }
 
 /// Searches before an edit, and resumes both without the edit and after it. The edit must make a new search fail.
-fn resume_after(name: &str, version: impl Fn(bool) -> (State, Settings)) {
+pub(crate) fn resume_after(name: &str, version: impl Fn(bool) -> (State, Settings)) {
     for reduce in [false, true] {
         let folder = tempfile::tempdir().unwrap();
         let disk = Disk { interval: Duration::ZERO, ..Disk::new(folder.path()) };

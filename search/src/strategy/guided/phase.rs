@@ -64,12 +64,8 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
         sweep::run(cursor, focus)?;
     }
     // Ending at a change of shape puts the next fault right after an election or a commit.
-    let changes = 1
-        << cursor.walker.random.below(if confined {
-            TUNING.confined_changes_log
-        } else {
-            TUNING.changes_log
-        });
+    let exponents = if confined { TUNING.confined_changes_log } else { TUNING.changes_log };
+    let changes = 1 << cursor.walker.random.below(exponents);
     for _ in 0..changes {
         // Fruitless events mostly pile up terms and retries, which slow down all later steps.
         let before =

@@ -60,7 +60,7 @@ pub(super) struct Tuning {
     // Phases
     /// The share of phases that a server of the last step drives.
     pub(super) recent_focus: usize,
-    /// The share of the other phases that the server drives which has been idle longest.
+    /// The share of the other phases that are driven by the server which has been idle longest.
     pub(super) stale_focus: usize,
     /// The chance that a client is connected.
     pub(super) connected_client: usize,

@@ -1,7 +1,7 @@
 //! A hash table for short keys of one length. The keys are in the slots, so a lookup reads one cache line and nothing is allocated.
 
-/// The number of keys at which a table no longer fits the cache, and is cleared.
-pub(super) const KEYS_MAX: usize = 1 << 16;
+/// The size at which a table no longer fits the cache, and is cleared instead of doubled.
+const WORDS_MAX: usize = 1 << 19;
 
 const SLOTS_MIN: usize = 16;
 
@@ -36,10 +36,11 @@ impl<V: Copy> Table<V> {
 
     /// Adds a value, perhaps in place of all others.
     pub(super) fn insert(&mut self, key: &[u32], value: V) {
-        if self.values.len() == KEYS_MAX {
+        let is_full = self.values.len() * 2 == self.slots;
+        if is_full && self.words.len() >= WORDS_MAX {
             self.words.fill(0);
             self.values.clear();
-        } else if self.values.len() * 2 == self.slots {
+        } else if is_full {
             self.slots = SLOTS_MIN.max(self.slots * 2);
             let old = std::mem::replace(&mut self.words, vec![0; self.slots * (key.len() + 1)]);
             for slot in old.chunks_exact(key.len() + 1).filter(|slot| slot[0] != 0) {
@@ -81,6 +82,7 @@ mod tests {
 
     #[test]
     fn it_keeps_every_value_until_it_is_full() {
+        const KEYS_MAX: usize = WORDS_MAX / 8;
         let key = |number: usize| [number as u32 % 40, number as u32 / 40, 0];
         let mut table = Table::default();
         for number in 0..KEYS_MAX {

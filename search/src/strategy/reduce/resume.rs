@@ -28,7 +28,7 @@ impl Reduced<'_> {
         if resumed.faults != self.visited.effects.faults.len() {
             return Err(files.other_handlers().into());
         }
-        // Checking all tuples again also restores what the predicates read, and how much each prune has cut.
+        // Checking all tuples and their images again also restores what the predicates read, and how much each prune has cut.
         let (engine, properties) = (&self.engine, &self.engine.properties);
         let pruned = engine.pool.map(false, &mut self.visited.shards, |shard| {
             engine.settings.supervision.still_works();
@@ -36,13 +36,16 @@ impl Reduced<'_> {
             properties.with_evaluator(|evaluator| {
                 let mut pruned = Vec::new();
                 for (number, tuple) in (0..).zip(&shard.tuples) {
-                    match evaluator.check(
-                        properties,
-                        &engine.space,
-                        shard.ids(number),
-                        Changed::Everything,
-                        Role::Reached,
-                    ) {
+                    let (space, ids, all) = (&engine.space, shard.ids(number), Changed::Everything);
+                    let finding = evaluator.check(properties, space, ids, all, Role::Reached);
+                    if let Some(symmetry) = space.symmetry.as_deref()
+                        && evaluator
+                            .difference(properties, (space, symmetry), ids, all, finding.as_ref())
+                            .is_some()
+                    {
+                        return None;
+                    }
+                    match finding {
                         None if !tuple.is_closed => {}
                         Some(Finding::Pruned(prune)) if tuple.is_closed => pruned.push(prune),
                         _ => return None,
