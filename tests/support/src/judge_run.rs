@@ -86,14 +86,9 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             let file = match repeated {
                 None => save_end(&mut failure, test, &settings, verdict, trace),
                 Some((rules, steps)) => {
-                    failure.say("An earlier test has the same cause. To have this trace shortened, run this test alone.");
-                    save_steps(
-                        &mut failure,
-                        &Context { rules, ..test.context.clone() },
-                        &settings,
-                        (verdict, trace),
-                        steps,
-                    )
+                    failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
+                    let context = Context { rules, ..test.context.clone() };
+                    save_steps(&mut failure, &context, &settings, (verdict, trace), steps)
                 }
             };
             failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
@@ -171,7 +166,7 @@ pub(crate) fn settings(test: &RunTest) -> Settings {
 }
 
 /// The events of the run without those that the failure does not need, and the failure at their end. `None` for a run that is too long.
-fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<Shown> {
+fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verdict) -> Option<Shown> {
     if run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX {
         return None;
     }
@@ -181,7 +176,7 @@ fn shortened(test: &RunTest, run: &runner::Failure, verdict: Verdict) -> Option<
         return Some(Shown { verdict, trace, repeated: None });
     }
     let settings = settings(test);
-    if let Some(end) = first_violation(&trace, &verdict, &settings) {
+    if let Some(end) = first_violation(&trace, &mut verdict, &settings) {
         trace.events.truncate(end);
     }
     if let repeated @ Some(_) = repeated_cause(&test.context, run.kind(), &trace) {
@@ -212,20 +207,24 @@ fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Optio
 }
 
 /// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and continue for a while.
-fn first_violation(trace: &Trace, verdict: &Verdict, settings: &Settings) -> Option<usize> {
-    let Verdict::Violated { invariant, .. } = verdict else { return None };
+/// The verdict gets the reason at that event.
+fn first_violation(trace: &Trace, verdict: &mut Verdict, settings: &Settings) -> Option<usize> {
+    let Verdict::Violated { invariant, outcome } = verdict else { return None };
     let invariant = settings.invariants.iter().find(|known| known.name() == invariant)?;
     let (mut state, mut good, mut bad) = (trace.start.clone(), 0, trace.events.len());
+    let mut at_bad = outcome.clone();
     while good + 1 < bad {
         let middle = good.midpoint(bad);
         let step = |state: State, event| state.step(event, &settings.delivery).ok();
         let next = trace.events[good..middle].iter().try_fold(state.clone(), step)?;
-        if guard::catch(|| invariant.check(&next.view()).is_ok()).ok()? {
+        let found = guard::catch(|| invariant.explained(&next.view())).ok()?;
+        if found.is_ok() {
             (state, good) = (next, middle);
         } else {
-            bad = middle;
+            (at_bad, bad) = (found, middle);
         }
     }
+    *outcome = at_bad;
     Some(bad)
 }
 

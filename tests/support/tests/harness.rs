@@ -309,11 +309,11 @@ fn a_filter_and_a_list_work_as_usual() {
         (output.status.code(), text(&output))
     };
     let (code, list) = run(&["--list", "--format", "terse"]);
-    assert_eq!((code, list.lines().count()), (Some(0), 33));
+    assert_eq!((code, list.lines().count()), (Some(0), 34));
     assert_eq!(list.lines().next(), Some("t01_unit_passes: test"));
     let (code, output) = run(&["t12"]);
     assert_eq!(code, Some(0), "{output}");
-    assert!(output.contains("32 filtered out; 10/10 points"), "{output}");
+    assert!(output.contains("33 filtered out; 10/10 points"), "{output}");
     let (code, output) = run(&["passes", "--skip", "search", "--test-threads", "2"]);
     assert_eq!(code, Some(0));
     assert!(output.contains("2 passed; 0 failed"), "{output}");
@@ -322,7 +322,7 @@ fn a_filter_and_a_list_work_as_usual() {
     assert!(output.contains("1 passed; 0 failed"), "{output}");
     let (code, output) = run(&["no_such_test"]);
     assert_eq!(code, Some(0));
-    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 33 filtered out"), "{output}");
+    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 34 filtered out"), "{output}");
 }
 
 #[test]
@@ -387,7 +387,7 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
 #[test]
 fn a_long_run_is_shortened_once_for_each_cause() {
     let is_passed_over =
-        |record: &TestRecord| record.block.concat().contains("An earlier test has the same cause");
+        |record: &TestRecord| record.block.concat().contains("An earlier test failed in the same way");
     assert!(!is_passed_over(record(33)) && is_passed_over(record(34)));
     let trace = trace::TraceFile::load(&whole().root.join(record(34).trace.as_ref().unwrap())).unwrap();
     assert_eq!(
