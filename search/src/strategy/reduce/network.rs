@@ -21,7 +21,7 @@ impl Bits {
         is_new
     }
 
-    /// Adds a class of a node to a key, unless it is dead. That cannot be predicted, so it is no branch, and the key has to be
+    /// Adds a class of a node to a key, unless it is dead. A branch on that would be mispredicted, so the key has to be
     /// [trimmed](Self::trim) in the end.
     #[inline(always)]
     pub(super) fn insert_class(&mut self, effects: &Effects, node: usize, class: Class) {

@@ -1,4 +1,4 @@
-//! What the two parallel phases of a round share, and the second of them: admitting successors to the visited set.
+//! The types of a round, and its second parallel phase, which admits successors to the visited set.
 
 use serde::{Deserialize, Serialize};
 
