@@ -146,8 +146,9 @@ fn the_packed_tool_compiles() {
     let dir = tempfile::tempdir().unwrap();
     let source = repository().display().to_string();
     let container = Container::packed(dir.path(), false, &["--source", &source, "--labs", "pingpong"]);
+    // With the times in the archive, cargo would reuse what it has compiled of an earlier version.
     let unpacked = Command::new("tar")
-        .arg("-xzf")
+        .arg("-xzmf")
         .arg(container.path("source/tool.tar.gz"))
         .current_dir(dir.path())
         .status();

@@ -19,7 +19,7 @@ jobs:
       # The labs, with tests of your own. The libraries under them were tested before you got them.
       - name: tests
         run: >
-          cargo test --locked --no-fail-fast --workspace --exclude framework --exclude runner --exclude trace --exclude deploy
+          cargo test --locked --no-fail-fast --workspace --exclude allocator --exclude framework --exclude runner --exclude trace --exclude deploy
           --exclude search --exclude models --exclude supervisor --exclude visualizer --exclude driver --exclude lab
           --exclude shell --exclude testkit --exclude paxoskit --exclude raftkit --exclude shardkit --exclude storekit --exclude format
           --exclude dataflow --exclude etcd --exclude etcd-api --exclude etcd-bench --exclude etcd-driver --exclude etcd-raft
