@@ -45,7 +45,7 @@ pub(super) struct Tuning {
     pub(super) depth_slack: usize,
     /// The number of states of which the cheapest is drawn.
     pub(super) tournament: usize,
-    /// The share of visits at which a state may replace an archived one that is no deeper. Saving copies the nodes that have changed.
+    /// The share of visits at which a state may replace an archived one of at most its depth. Saving copies the nodes that have changed.
     pub(super) replace: usize,
     /// The chance that a draw passes over a size of states, to the next larger one.
     pub(super) larger: usize,
@@ -142,7 +142,7 @@ pub(super) struct Tuning {
     pub(super) healing_calls: u64,
     /// The most healing runs after one walk.
     pub(super) healings: u32,
-    /// The share of healing runs that go on to check stability, which takes several times as many events as progress.
+    /// The share of healing runs that also check stability, which takes several times as many events as progress.
     pub(super) linger: usize,
     /// The number of tries to draw enough connected nodes.
     pub(super) healing_draws: usize,
