@@ -23,7 +23,7 @@ pub enum Omission {
     Pruned(String),
     /// The events of links or timers that are switched off.
     SwitchedOff,
-    /// The executions with more crashes than this.
+    /// The executions with more crashes than this, or with a write that a crash loses or tears.
     Crashes(u16),
     /// A field that serde skips, so that states which differ in it count as one.
     SkippedField(String),
@@ -84,7 +84,9 @@ impl fmt::Display for Omission {
             Self::Pruned(prune) => write!(f, "states after `{prune}`"),
             Self::SwitchedOff => f.write_str("links and timers that are switched off"),
             Self::Crashes(0) => f.write_str("crashes"),
-            Self::Crashes(count) => write!(f, "crashes beyond {count}"),
+            Self::Crashes(count) => {
+                write!(f, "crashes beyond {count}, and any inside `persist`, which is atomic and immediate")
+            }
             Self::SkippedField(field) => write!(f, "the field `{field}`, which serde skips"),
             Self::Undecodable(sentence) => write!(f, "decoding ({sentence})"),
             Self::Vacuous(name) => write!(f, "the property `{name}`, which applied to nothing"),

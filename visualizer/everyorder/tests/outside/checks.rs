@@ -110,7 +110,10 @@ fn a_pass_says_what_it_left_out() {
     };
     let check = || Check::new(counter()).accept_bound();
     assert_eq!(left_out(check().max_depth(5)), "states beyond depth 5; crashes");
-    assert_eq!(left_out(check().max_states(5).crashes(1)), "all but the first 5 states; crashes beyond 1");
+    assert_eq!(
+        left_out(check().max_states(5).crashes(1)),
+        "all but the first 5 states; crashes beyond 1, and any inside `persist`, which is atomic and immediate"
+    );
     assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
     let vacuous = counter().invariant(Predicate::always()).invariant(Predicate::always().named("yes"));
