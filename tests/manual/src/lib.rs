@@ -10,6 +10,9 @@ mod model {}
 #[doc = include_str!("../../../docs/clocks.md")]
 mod clocks {}
 
+#[doc = include_str!("../../../docs/disks.md")]
+mod disks {}
+
 #[doc = include_str!("../../../docs/simulation.md")]
 mod simulation {}
 
