@@ -306,3 +306,47 @@ fn a_vote_that_is_sent_before_it_is_saved_elects_two_leaders() {
     }
     assert!(cluster.was_fifo());
 }
+
+/// Returns a follower that has begun to write its leader's snapshot, and the number of that Ready.
+fn syncing_a_snapshot() -> (Node, u64) {
+    let mut cluster = Cluster::new(3);
+    cluster.call(1, &[2], campaign);
+    cluster.call(1, &[2], propose("missed"));
+    cluster.call(1, &[], |node| node.store().wl().compact(2).unwrap());
+    cluster.call(1, &[], Node::ping);
+    cluster.deliver(cluster.latest(MsgHeartbeat, 1, 3));
+    cluster.deliver(cluster.latest(MsgHeartbeatResponse, 3, 1));
+    let snapshot = cluster.arrival(cluster.latest(MsgSnapshot, 1, 3));
+    assert!(cluster.was_fifo());
+
+    let mut node = cluster.servers.remove(&3).unwrap().node;
+    node.step(snapshot).unwrap();
+    let ready = node.ready();
+    let number = ready.number();
+    node.store().wl().apply_snapshot(ready.snapshot().clone()).unwrap();
+    node.store().wl().set_hardstate(ready.hs().unwrap().clone());
+    node.advance_append_async(ready);
+    (node, number)
+}
+
+fn time_out(node: &mut Node) {
+    for _ in 0..node.raft.randomized_election_timeout() {
+        node.tick();
+    }
+}
+
+#[test]
+fn a_timeout_during_the_sync_of_a_snapshot_panics() {
+    let (mut node, _) = syncing_a_snapshot();
+    assert_eq!(panic_line(|| time_out(&mut node)), Some(1543));
+
+    // The application cannot avoid it by reporting the snapshot as applied.
+    let (mut node, _) = syncing_a_snapshot();
+    assert!(panic_line(|| node.advance_apply()).is_some());
+
+    let (mut node, number) = syncing_a_snapshot();
+    node.on_persist_ready(number);
+    node.advance_apply();
+    time_out(&mut node);
+    assert_eq!(node.raft.state, StateRole::Candidate);
+}

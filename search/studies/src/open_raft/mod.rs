@@ -13,6 +13,7 @@ use framework::testing::{Action, Guidance, Links, Predicate, System, SystemError
 use search::Settings;
 
 use self::server::{Call, Command, SERVERS, Server, address};
+use self::storage::Flush;
 use self::view::{Change, Replica, digits};
 use crate::scenario::{Scenario, some_node};
 
@@ -31,6 +32,7 @@ struct Cluster {
     reads_locally: bool,
     has_fixed_timeout: bool,
     is_isolated: bool,
+    flush: Flush,
 }
 
 const QUIET: Cluster = Cluster {
@@ -44,6 +46,7 @@ const QUIET: Cluster = Cluster {
     reads_locally: false,
     has_fixed_timeout: false,
     is_isolated: true,
+    flush: Flush::AtOnce,
 };
 
 fn when(call: Call, times: u32, guard: impl Fn(&Replica) -> bool + Send + Sync + 'static) -> Action {
@@ -58,6 +61,7 @@ impl Cluster {
                 id,
                 reads_locally: self.reads_locally,
                 has_fixed_timeout: self.has_fixed_timeout,
+                flush: self.flush,
             });
             let server = if self.is_isolated { server } else { server.without_isolation() };
             host.add(&mut system, address(id), server.with_clock(self.clock).with_seeds(2))?;
@@ -124,6 +128,10 @@ pub fn scenarios() -> Vec<Scenario> {
         changed.clone(),
     );
     let fixed = Cluster { writes: 2, has_fixed_timeout: true, ..QUIET };
+    let slow = Cluster { writes: 2, crashes: 2, flush: Flush::Later, ..QUIET };
+    let flushing = some_node("a write is acknowledged, and another is being flushed", |node: &Replica| {
+        !node.acked.is_empty() && node.unflushed > 0
+    });
     vec![
         Cluster { crashes: 2, ..QUIET }.scenario("elections", "elections and two crashes", second_leader),
         Cluster { writes: 2, ..QUIET }.scenario("writes", "elections and two writes", acknowledged.clone()),
@@ -135,7 +143,7 @@ pub fn scenarios() -> Vec<Scenario> {
         Cluster { is_isolated: false, ..fixed }.scenario(
             "plain",
             "the same search without isolation",
-            acknowledged,
+            acknowledged.clone(),
         ),
         Cluster { crashes: 1, ..reads }.scenario(
             "reads",
@@ -147,6 +155,25 @@ pub fn scenarios() -> Vec<Scenario> {
             "joint consensus removes a voter",
             changed.clone(),
         ),
+        slow.scenario("slow-writes", "flushes end later, with two writes and two crashes", flushing),
+        Cluster { writes: 1, changes: &[&[1, 2]], ..slow }.scenario(
+            "slow-joint",
+            "flushes end later, and joint consensus removes a voter",
+            changed.clone(),
+        ),
+        Cluster { flush: Flush::Later, crashes: 1, ..snapshots }.scenario(
+            "slow-snapshots",
+            "flushes end later, servers compact their logs, and one crashes",
+            installed.clone(),
+        ),
+        Scenario {
+            findings: &["no acknowledged write is lost"],
+            ..Cluster { flush: Flush::ReportedEarly, ..slow }.scenario(
+                "early-flush",
+                "a seeded bug: the storage reports a flush when it begins",
+                acknowledged,
+            )
+        },
         Scenario {
             findings: &["a leader applies its whole log"],
             guidance: leaderless.guidance.clone().with_healing(properties::progress()),

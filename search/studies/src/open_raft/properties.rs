@@ -72,7 +72,7 @@ impl Specification for Register {
 
 pub fn shape(node: &Replica, shape: &mut Shape) {
     shape.fact(node.leads).counter(node.vote.0 << 8 | node.vote.1);
-    for count in [node.purged, node.applied.len(), node.snapshot, node.acked.len()] {
+    for count in [node.purged, node.unflushed, node.applied.len(), node.snapshot, node.acked.len()] {
         shape.fact(count as u64);
     }
     for Item((term, leader), change) in node.entries() {

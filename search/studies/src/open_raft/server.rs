@@ -15,7 +15,7 @@ use openraft::raft::{
 use openraft::{Config, EmptyNode, Raft, RaftNetwork, RaftNetworkFactory};
 use serde::{Deserialize, Serialize};
 
-use super::storage::{Disk, Storage, Types};
+use super::storage::{Disk, Flush, Storage, Types};
 use super::view::{Ack, Change, Item, Replica, ballot, register};
 
 pub const SERVERS: [u64; 3] = [1, 2, 3];
@@ -134,6 +134,7 @@ pub struct Server {
     pub reads_locally: bool,
     /// Whether the election timeout has one value, which makes the library deterministic without isolation.
     pub has_fixed_timeout: bool,
+    pub flush: Flush,
 }
 
 pub struct Running {
@@ -176,12 +177,12 @@ impl Service for Server {
     type View = Replica;
 
     async fn start(&self, io: Io<Self>, disk: Option<Disk>) -> Running {
-        let (&Self { id, reads_locally, has_fixed_timeout }, is_new) = (self, disk.is_none());
+        let (&Self { id, reads_locally, has_fixed_timeout, flush }, is_new) = (self, disk.is_none());
         let mut config = Config { max_in_snapshot_log_to_keep: 0, ..Config::default() };
         if has_fixed_timeout {
             config.election_timeout_max = config.election_timeout_min + 1;
         }
-        let storage = Storage::new(io.clone(), disk.unwrap_or_default());
+        let storage = Storage::new(io.clone(), disk.unwrap_or_default(), flush);
         let raft = Raft::new(id, Arc::new(config), Link { io, peer: id }, storage.clone(), storage.clone());
         let raft = raft.await.expect("the storage never fails");
         if is_new && id == SERVERS[0] {

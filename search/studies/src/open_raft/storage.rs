@@ -1,4 +1,4 @@
-//! The disk of a server, and the library's two storage traits on it. Each write is durable when it returns.
+//! The disk of a server, and the library's two storage traits on it. Only the writes of the log store can be slow.
 
 use std::io::Cursor;
 use std::ops::RangeBounds;
@@ -56,6 +56,8 @@ pub struct Disk {
     vote: Option<Vote>,
     pub purged: Option<LogId>,
     pub log: Vec<Arc<Entry>>,
+    /// The number of last entries that can be read, but are not yet durable.
+    pub unflushed: usize,
     pub machine: Arc<Machine>,
     pub snapshot: Option<Arc<Machine>>,
     /// The number of snapshots that came from a leader; only for the goals.
@@ -64,15 +66,25 @@ pub struct Disk {
     pub acked: Vec<Ack>,
 }
 
+/// When the writes of the log store end.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Flush {
+    AtOnce,
+    Later,
+    /// Later, with a seeded bug: an append is reported as flushed when it begins.
+    ReportedEarly,
+}
+
 #[derive(Clone)]
 pub struct Storage {
+    flush: Flush,
     io: Io<Server>,
     disk: Arc<Mutex<Disk>>,
 }
 
 impl Storage {
-    pub fn new(io: Io<Server>, disk: Disk) -> Self {
-        Self { io, disk: Arc::new(Mutex::new(disk)) }
+    pub fn new(io: Io<Server>, disk: Disk, flush: Flush) -> Self {
+        Self { flush, io, disk: Arc::new(Mutex::new(disk)) }
     }
 
     pub fn disk(&self) -> MutexGuard<'_, Disk> {
@@ -82,7 +94,26 @@ impl Storage {
     pub fn write(&self, change: impl FnOnce(&mut Disk)) {
         let mut disk = self.disk();
         change(&mut disk);
-        self.io.persist(&disk);
+        if disk.unflushed == 0 {
+            return self.io.persist(&disk);
+        }
+        let log = disk.log[..disk.log.len() - disk.unflushed].to_vec();
+        self.io.persist(&Disk { log, unflushed: 0, ..disk.clone() });
+    }
+
+    /// Changes the vote or the log. The library wants such writes in order, so this also flushes earlier appends.
+    async fn write_log(&self, change: impl FnOnce(&mut Disk)) {
+        if self.flush != Flush::AtOnce {
+            self.io.pause().await;
+        }
+        self.disk().unflushed = 0;
+        self.write(change);
+    }
+
+    fn buffer(&self, entry: Entry) {
+        let mut disk = self.disk();
+        disk.log.push(Arc::new(entry));
+        disk.unflushed += 1;
     }
 }
 
@@ -114,7 +145,7 @@ impl RaftLogStorage<Types> for Storage {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Outcome<()> {
-        self.write(|disk| disk.vote = Some(*vote));
+        self.write_log(|disk| disk.vote = Some(*vote)).await;
         Ok(())
     }
 
@@ -126,21 +157,39 @@ impl RaftLogStorage<Types> for Storage {
     where
         I: IntoIterator<Item = Entry> + Send,
     {
-        self.write(|disk| disk.log.extend(entries.into_iter().map(Arc::new)));
-        flushed.log_io_completed(Ok(()));
+        entries.into_iter().for_each(|entry| self.buffer(entry));
+        let storage = self.clone();
+        let flush = async move { storage.write_log(|_| {}).await };
+        match self.flush {
+            Flush::AtOnce => {
+                flush.await;
+                flushed.log_io_completed(Ok(()));
+            }
+            Flush::Later => {
+                tokio::spawn(async move {
+                    flush.await;
+                    flushed.log_io_completed(Ok(()));
+                });
+            }
+            Flush::ReportedEarly => {
+                flushed.log_io_completed(Ok(()));
+                tokio::spawn(flush);
+            }
+        }
         Ok(())
     }
 
     async fn truncate(&mut self, first: LogId) -> Outcome<()> {
-        self.write(|disk| disk.log.retain(|entry| entry.log_id.index < first.index));
+        self.write_log(|disk| disk.log.retain(|entry| entry.log_id.index < first.index)).await;
         Ok(())
     }
 
     async fn purge(&mut self, last: LogId) -> Outcome<()> {
-        self.write(|disk| {
+        self.write_log(|disk| {
             disk.purged = Some(last);
             disk.log.retain(|entry| entry.log_id.index > last.index);
-        });
+        })
+        .await;
         Ok(())
     }
 }

@@ -73,6 +73,8 @@ pub struct Replica {
     /// The number of entries before `log`.
     pub purged: usize,
     pub log: Vec<Item>,
+    /// The number of its last entries that are not yet durable.
+    pub unflushed: usize,
     pub applied: Vec<Item>,
     /// The number of entries in the snapshot.
     pub snapshot: usize,
@@ -91,6 +93,7 @@ impl Replica {
             members: members.log_id().map(|_| Change::of(members.membership())),
             purged: disk.purged.map_or(0, |last| last.index as usize + 1),
             log: disk.log.iter().map(|entry| Item::of(entry)).collect(),
+            unflushed: disk.unflushed,
             applied: disk.machine.applied.clone(),
             snapshot: disk.snapshot.as_ref().map_or(0, |snapshot| snapshot.applied.len()),
             installs: disk.installs,

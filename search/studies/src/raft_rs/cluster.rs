@@ -22,6 +22,8 @@ pub enum Feature {
     Transfers,
     /// The seeded misuse of Ready.
     EarlySend,
+    /// Asynchronous Ready. It does not combine with `Reads`.
+    SlowDisk,
 }
 
 #[derive(Clone, Copy)]
@@ -49,14 +51,14 @@ fn when(call: Call, guard: impl Fn(&Replica) -> bool + Send + Sync + 'static) ->
 impl Cluster {
     pub fn system(self, host: &Host) -> Result<System, SystemError> {
         let (Self { servers, voters, .. }, mut system) = (self, System::new());
-        let [pre_vote, ticks, reads, sends_early] =
-            [Feature::PreVote, Feature::Ticks, Feature::Reads, Feature::EarlySend]
+        let [pre_vote, ticks, reads, sends_early, slow_disk] =
+            [Feature::PreVote, Feature::Ticks, Feature::Reads, Feature::EarlySend, Feature::SlowDisk]
                 .map(|feature| self.features.contains(&feature));
         for id in 1..=servers {
             host.add(
                 &mut system,
                 address(id),
-                Server { id, servers, voters, pre_vote, ticks, reads, sends_early },
+                Server { id, servers, voters, pre_vote, ticks, reads, sends_early, slow_disk },
             )?;
         }
         self.actions().into_iter().try_for_each(|action| system.add_action(action))?;
@@ -85,7 +87,11 @@ impl Cluster {
         for feature in self.features {
             let peers = 1..=self.servers;
             match feature {
-                Feature::PreVote | Feature::Ticks | Feature::Reads | Feature::EarlySend => {}
+                Feature::PreVote
+                | Feature::Ticks
+                | Feature::Reads
+                | Feature::EarlySend
+                | Feature::SlowDisk => {}
                 Feature::Heartbeats => actions.push(when(Call::Ping, Replica::leads)),
                 Feature::Batching => actions.push(when(Call::QueueProposal, may_propose)),
                 Feature::Compaction => {

@@ -3,6 +3,7 @@
 mod cluster;
 mod message;
 mod properties;
+mod ready;
 mod server;
 mod storage;
 mod view;
@@ -13,7 +14,8 @@ use search::Settings;
 
 use self::cluster::Cluster;
 use self::cluster::Feature::{
-    Batching, Compaction, EarlySend, Heartbeats, PreVote, Reads, Reports, SnapshotRequests, Ticks, Transfers,
+    Batching, Compaction, EarlySend, Heartbeats, PreVote, Reads, Reports, SlowDisk, SnapshotRequests, Ticks,
+    Transfers,
 };
 use self::storage::Change::{AddLearner, AddVoter, Remove};
 use crate::scenario::Scenario;
@@ -35,7 +37,7 @@ fn scenario(
         findings,
         goal: properties::goal(name),
         links: Links::Duplicating,
-        identity: Identity::View,
+        identity: if cluster.features.contains(&SlowDisk) { Identity::History } else { Identity::View },
         build: Box::new(move |host| cluster.system(host)),
         settings: settings.crashes(cluster.crashes).restarts(cluster.crashes),
         guidance: Guidance::default().abstracting(properties::shape),
@@ -101,6 +103,18 @@ pub fn scenarios() -> Vec<Scenario> {
                 ..LARGE
             },
             &[],
+        ),
+        scenario(
+            "slow-writes",
+            "writes end later, with leader transfer and two crashes",
+            Cluster { crashes: 2, features: &[SlowDisk, Heartbeats, Transfers], ..LARGE },
+            &[],
+        ),
+        scenario(
+            "slow-snapshot",
+            "writes end later, and servers compact their logs",
+            Cluster { features: &[SlowDisk, Heartbeats, Compaction], ..SMALL },
+            &["raft.rs:1543:"],
         ),
         next_index,
         scenario(

@@ -70,7 +70,10 @@ pub fn goal(scenario: &str) -> Predicate {
         "elections" | "ticks" => ("entries of two terms are committed", |node| {
             node.disk.committed().windows(2).any(|pair| pair[0].term < pair[1].term)
         }),
-        "snapshots" => {
+        "slow-writes" => ("a leader commits an entry that it has not yet synced", |node| {
+            node.leads() && node.disk.commit > node.persisted
+        }),
+        "snapshots" | "slow-snapshot" => {
             ("a leader sends a snapshot", |node| node.progress.iter().any(|peer| peer.flow == Flow::Snapshot))
         }
         "request-snapshot" => {
@@ -91,6 +94,7 @@ pub fn goal(scenario: &str) -> Predicate {
 pub fn shape(node: &Replica, shape: &mut Shape) {
     let disk = &node.disk;
     shape.fact(node.leads()).fact(disk.commit).fact(disk.compacted).fact(node.requested_snapshot);
+    shape.fact(node.writes > 0);
     shape.fact(node.promotable).fact(disk.members.auto_leave).fact(node.pending_reads.len() as u64);
     shape.fact(node.application.read.map_or(0, |read| 1 + u8::from(read.index.is_some())));
     for entry in disk.log.iter() {

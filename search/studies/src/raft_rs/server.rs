@@ -1,14 +1,15 @@
-//! The application around a `RawNode`: its calls and its Ready loop.
+//! The application around a `RawNode`: its messages and its calls.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use foreign::{Foreign, Opaque, Outputs};
 use framework::Address;
-use protobuf::Message as _;
-use raft::{RawNode, SnapshotStatus, StateRole, eraftpb as pb};
+use raft::{RawNode, SnapshotStatus, StateRole};
 use serde::{Deserialize, Serialize};
 
 use super::message::Message;
+use super::ready::Write;
 use super::storage::{Change, Disk, Members, joint};
 use super::view::{Application, Read, Replica};
 
@@ -28,6 +29,8 @@ pub enum Call {
     ReportSnapshotFailure(u64),
     TransferLeader(u64),
     Tick,
+    /// The oldest write in flight has become durable.
+    Synced,
 }
 
 #[derive(Debug)]
@@ -43,88 +46,23 @@ pub struct Server {
     pub reads: bool,
     /// A seeded misuse of Ready: all messages leave before the write.
     pub sends_early: bool,
+    /// Whether writes end in later events.
+    pub slow_disk: bool,
 }
 
 pub struct Live {
-    node: RawNode<Disk>,
-    application: Application,
+    pub node: RawNode<Disk>,
+    pub application: Application,
+    pub writes: VecDeque<Write>,
 }
 
 pub fn address(id: u64) -> Address {
     Address::server(id as u16)
 }
 
-fn send(mut messages: Vec<pb::Message>, out: &mut Outputs<Server>) {
-    // The library broadcasts in the order of a hash map, which the view hides. A stable sort keeps the order of each link.
-    messages.sort_by_key(|message| message.to);
-    for message in messages {
-        out.send(address(message.to), Opaque(Message::Raft(message)));
-    }
-}
-
 impl Server {
-    /// Handles every Ready in the order of the library's documentation, with synchronous writes.
-    fn drain(&self, Live { node, application }: &mut Live, out: &mut Outputs<Self>) {
-        while node.has_ready() {
-            let mut ready = node.ready();
-            let writes = ready.must_sync() || ready.hs().is_some() || !ready.committed_entries().is_empty();
-            send(ready.take_messages(), out);
-            if self.sends_early {
-                send(ready.take_persisted_messages(), out);
-            }
-            if !ready.snapshot().is_empty() {
-                node.mut_store().install(ready.snapshot());
-            }
-            self.apply(node, ready.committed_entries(), out);
-            let disk = node.mut_store();
-            disk.append(ready.entries());
-            if let Some(&pb::HardState { term, vote, commit, .. }) = ready.hs() {
-                (disk.term, disk.vote, disk.commit) = (term, vote, commit);
-            }
-            if writes {
-                out.persist(disk);
-            }
-            send(ready.take_persisted_messages(), out);
-            if let Some(read) = &mut application.read
-                && let Some(answer) =
-                    ready.read_states().iter().find(|state| state.request_ctx == self.context(disk))
-            {
-                read.index.get_or_insert(answer.index);
-            }
-
-            let mut light = node.advance_append(ready);
-            if let Some(commit) = light.commit_index() {
-                node.mut_store().commit = commit;
-            }
-            send(light.take_messages(), out);
-            if !light.committed_entries().is_empty() {
-                self.apply(node, light.committed_entries(), out);
-                out.persist(node.store());
-            }
-            node.advance_apply();
-        }
-    }
-
-    fn apply(&self, node: &mut RawNode<Disk>, entries: &[pb::Entry], out: &mut Outputs<Self>) {
-        for entry in entries {
-            if entry.entry_type == pb::EntryType::EntryConfChangeV2 {
-                let change =
-                    pb::ConfChangeV2::parse_from_bytes(&entry.data).expect("the entry holds a change");
-                let members = node.apply_conf_change(&change).expect("the leader has validated the change");
-                node.mut_store().members = Members::of(members);
-            }
-            // Only now: `apply_conf_change` may take a snapshot, whose index and members must agree.
-            node.mut_store().applied = entry.index;
-            if self.reads && node.raft.state == StateRole::Leader {
-                for other in (1..=self.servers).filter(|other| *other != self.id) {
-                    out.send(address(other), Opaque(Message::Read { after: entry.index }));
-                }
-            }
-        }
-    }
-
     /// Returns the context of the latest read, such as `2.1`.
-    fn context(&self, disk: &Disk) -> [u8; 3] {
+    pub fn context(&self, disk: &Disk) -> [u8; 3] {
         [b'0' + self.id as u8, b'.', b'0' + disk.reads]
     }
 
@@ -154,13 +92,13 @@ impl Foreign for Server {
         }
         let logger = slog::Logger::root(slog::Discard, slog::o!());
         let node = RawNode::new(&config, disk, &logger).expect("the configuration is valid");
-        let mut live = Live { node, application: Application::default() };
+        let mut live = Live { node, application: Application::default(), writes: VecDeque::new() };
         self.drain(&mut live, out);
         live
     }
 
     fn on_message(&self, live: &mut Live, _: Address, message: &Self::Message, out: &mut Outputs<Self>) {
-        let Live { node, application } = live;
+        let Live { node, application, .. } = live;
         match message.0 {
             // An error says that the library ignores the message.
             Message::Raft(ref message) => drop(node.step(message.clone())),
@@ -192,12 +130,16 @@ impl Foreign for Server {
             Call::Compact => {
                 let disk = node.mut_store();
                 disk.compacted = disk.applied;
-                out.persist(disk);
+                // Otherwise this would make the writes in flight durable early. The next write includes the compaction.
+                if live.writes.is_empty() {
+                    out.persist(disk);
+                }
             }
             Call::RequestSnapshot => drop(node.request_snapshot()),
             Call::ReportUnreachable(id) => node.report_unreachable(id),
             Call::ReportSnapshotFailure(id) => node.report_snapshot(id, SnapshotStatus::Failure),
             Call::TransferLeader(id) => node.transfer_leader(id),
+            Call::Synced => live.end_write(out),
             Call::Tick => {
                 node.tick();
                 out.set_timer(Call::Tick, TICK);
@@ -220,6 +162,6 @@ impl Foreign for Server {
     }
 
     fn view(&self, live: &Live) -> Replica {
-        Replica::of(&live.node, live.application)
+        Replica::of(&live.node, live.application, live.writes.len())
     }
 }

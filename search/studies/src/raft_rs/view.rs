@@ -64,7 +64,9 @@ pub struct Replica {
     pub leader: u64,
     pub disk: Disk,
     pub promotable: bool,
-    persisted: u64,
+    pub persisted: u64,
+    /// The number of writes in flight. The view lacks their contents, so a slow disk needs history identity.
+    pub writes: usize,
     votes: Vec<(u64, bool)>,
     /// Only that of a leader; an election resets it.
     pub progress: Vec<Progress>,
@@ -82,7 +84,7 @@ fn sorted<T>(items: impl Iterator<Item = T>, id: impl Fn(&T) -> u64) -> Vec<T> {
 }
 
 impl Replica {
-    pub fn of(RawNode { raft, .. }: &RawNode<Disk>, application: Application) -> Self {
+    pub fn of(RawNode { raft, .. }: &RawNode<Disk>, application: Application, writes: usize) -> Self {
         let role = match raft.state {
             StateRole::Follower => Role::Follower,
             StateRole::PreCandidate => Role::PreCandidate,
@@ -118,6 +120,7 @@ impl Replica {
             disk: raft.store().clone(),
             promotable: raft.promotable(),
             persisted: raft.raft_log.persisted,
+            writes,
             votes: sorted(raft.prs().votes().iter().map(|(id, granted)| (*id, *granted)), |vote| vote.0),
             progress: if role == Role::Leader { sorted(progress, |peer| peer.id) } else { Vec::new() },
             pending_conf_index: raft.pending_conf_index,
