@@ -66,12 +66,13 @@ fn nothing_lost() -> Predicate {
     })
 }
 
-/// Guided search restarts from new shapes, so the shape has to show a sync in progress and a damaged file.
+/// Guided search restarts from new shapes, so the shape has to show unsynced and damaged records. Terms are few, so they count exactly.
 fn shape(server: &Server, shape: &mut Shape) {
-    shape.fact(server.leads()).fact(server.command).counter(server.term.into());
-    shape.fact(server.disk.is_syncing()).fact(server.disk.records().iter().any(Option::is_none));
+    let records = server.disk.records();
+    shape.fact(server.leads()).fact(server.command).fact(server.term);
+    shape.fact((records.len() - server.disk.synced()) as u64).fact(records.iter().any(Option::is_none));
     for entry in &server.log {
-        shape.counter(entry.term.into());
+        shape.fact(entry.term);
     }
 }
 
