@@ -33,7 +33,7 @@ const ROOT: [&str; 7] = [
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
 /// Prefixes of the paths that serve only readers and protocols outside the course.
-const OUTSIDE: [&str; 10] = [
+const OUTSIDE: [&str; 11] = [
     "search/asynchronous/",
     "search/foreign/",
     "search/isolation/",
@@ -41,6 +41,7 @@ const OUTSIDE: [&str; 10] = [
     "visualizer/everyorder/",
     "visualizer/screen.svg",
     "docs/async",
+    "docs/disks.md",
     "docs/foreign.md",
     "docs/library.md",
     "docs/tutorial.md",
