@@ -18,14 +18,14 @@ fn guided_search_finds_the_known_findings() {
     run("raft next-index read-index request-snapshot removed-reader removed-leader early-send", 0);
     run("raft slow-snapshot", 0);
     run("omnipaxos", 0);
-    run("openraft leaderless hole purge removed local-read early-flush", 0);
+    run("openraft leaderless hole purge removed local-read slow-snapshots early-flush", 0);
     run("chitchat deletes", 0);
 }
 
 #[test]
 fn the_other_scenarios_raise_no_alarm() {
     run("raft replication elections ticks snapshots learners joint slow-writes --max-states 30000", 0);
-    run("openraft elections writes reads joint slow-writes slow-joint slow-snapshots --max-states 30000", 0);
+    run("openraft elections writes reads joint slow-writes slow-joint --max-states 30000", 0);
     run("chitchat sets --max-states 30000", 0);
 }
 

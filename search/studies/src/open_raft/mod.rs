@@ -161,11 +161,14 @@ pub fn scenarios() -> Vec<Scenario> {
             "flushes end later, and joint consensus removes a voter",
             changed.clone(),
         ),
-        Cluster { flush: Flush::Later, crashes: 1, ..snapshots }.scenario(
-            "slow-snapshots",
-            "flushes end later, servers compact their logs, and one crashes",
-            installed.clone(),
-        ),
+        Scenario {
+            findings: &["following_handler/mod.rs"],
+            ..Cluster { flush: Flush::Later, crashes: 1, ..snapshots }.scenario(
+                "slow-snapshots",
+                "flushes end later, servers compact their logs, and one crashes",
+                installed.clone(),
+            )
+        },
         Scenario {
             findings: &["no acknowledged write is lost"],
             ..Cluster { flush: Flush::ReportedEarly, ..slow }.scenario(
