@@ -130,7 +130,7 @@ impl Foreign for Server {
             Call::Compact => {
                 let disk = node.mut_store();
                 disk.compacted = disk.applied;
-                // Otherwise this would make the writes in flight durable early. The next write includes the compaction.
+                // Otherwise this would make the writes in flight durable early. The next Ready saves the compaction.
                 if live.writes.is_empty() {
                     out.persist(disk);
                 }
