@@ -48,6 +48,13 @@ pub(crate) fn all_labs_answer() {
         let mut arena = Arena::start(lab, None);
         let answer = ask(&arena.cluster, lab, command);
         assert!(answer.contains(response), "{}: {answer}", lab.name());
+        // The answer needed only a majority of one group, so other servers may have had nothing to persist yet.
+        let begun = Instant::now();
+        while !arena.cluster.without_durable_state().is_ok_and(|found| found.len() <= forgetful.len())
+            && begun.elapsed() < LONG
+        {
+            thread::sleep(Duration::from_millis(10));
+        }
         arena.cluster.stop();
         let found = arena.cluster.without_durable_state().unwrap();
         assert_eq!(found.iter().map(Address::to_string).collect::<Vec<_>>(), forgetful, "{}", lab.name());
