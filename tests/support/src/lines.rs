@@ -65,3 +65,20 @@ impl Locator {
         Err(format!("the locations are inferred from the source text; `cargo lab locate` says: {problem}"))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cause_is_located_again_only_for_a_clearer_failure_or_after_an_error() {
+        let mut locator = Locator { cargo: "false".into(), root: ".".into(), clearest: Mutex::default() };
+        let refine =
+            |locator: &Locator, cause, steps| locator.refine("t.json", cause, (0, false, steps, None));
+        assert!(refine(&locator, "a", 1).unwrap_err().contains("`cargo lab locate` says"));
+        locator.cargo = "true".into();
+        assert_eq!(refine(&locator, "a", 5), Ok(()));
+        assert!(refine(&locator, "a", 6).unwrap_err().ends_with("cargo lab locate t.json"));
+        assert_eq!([refine(&locator, "a", 4), refine(&locator, "b", 9)], [Ok(()), Ok(())]);
+    }
+}
