@@ -1,5 +1,6 @@
 //! Completes the recorded locations of each event with its handler and with the writes to the fields that it changed.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -136,10 +137,15 @@ fn fields_of<'a>(pool: &'a Values, value: ValueId, kind: &str) -> Option<Vec<&'a
 /// A part of a function that an event may have executed.
 type Reached<'i, 'a> = (&'i Function<'a>, &'i [Token<'a>]);
 
+/// The receiver and the name of a call.
+type Call<'a> = (&'a str, &'a str);
+
 /// The functions of a lab by name; namesakes in files with effects come first, then those of the lab itself.
 struct Index<'a> {
     files: &'a BTreeMap<String, String>,
     functions: BTreeMap<&'a str, Vec<Function<'a>>>,
+    /// A cache, by the address and length of tokens in `functions`: most events reach the same code.
+    calls: RefCell<BTreeMap<(usize, usize), Vec<Call<'a>>>>,
 }
 
 impl<'a> Index<'a> {
@@ -152,7 +158,7 @@ impl<'a> Index<'a> {
         for function in ordered.into_iter().flat_map(|(file, text)| scan::functions(file, text)) {
             functions.entry(function.name).or_default().push(function);
         }
-        Self { files, functions }
+        Self { files, functions, calls: RefCell::default() }
     }
 
     fn named(&self, name: &str) -> &[Function<'a>] {
@@ -164,12 +170,24 @@ impl<'a> Index<'a> {
         named.filter(|function| function.owner == handling.node_type).collect()
     }
 
+    /// The distinct calls in some code that may be of a mutating function.
+    fn calls(&self, body: &[Token<'a>]) -> Vec<Call<'a>> {
+        let find = || {
+            let (mut calls, mut known) = (scan::calls(body), BTreeSet::new());
+            calls
+                .retain(|call| self.named(call.1).iter().any(|callee| callee.mutates) && known.insert(*call));
+            calls
+        };
+        self.calls.borrow_mut().entry((body.as_ptr().addr(), body.len())).or_insert_with(find).clone()
+    }
+
     /// The code, and the mutating functions that it may call, breadth first. Calls are resolved by name.
     fn reach<'i>(&'i self, mut reached: Vec<Reached<'i, 'a>>) -> Vec<Reached<'i, 'a>> {
         let mut at = 0;
         while let Some(&(caller, body)) = reached.get(at) {
-            for (receiver, name) in scan::calls(body) {
-                let callees = || self.named(name).iter().filter(|callee| callee.mutates);
+            for (receiver, name) in self.calls(body) {
+                let named = self.named(name);
+                let callees = || named.iter().filter(|callee| callee.mutates);
                 let is_near = |callee: &Function<'_>| {
                     callee.file.split("/src/").next() == caller.file.split("/src/").next()
                 };
