@@ -25,7 +25,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
         .hint("\"The rules\" in labs/paxos/docs/members.md");
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(17, "guided", GUIDED_CLAIM, guided::changes::<D>).points(4).states(400_000))
+        .test(Test::search(17, "guided", GUIDED_CLAIM, guided::changes::<D>).points(4).states(200_000))
 }
 
 fn runs<D: Reconfigurable + Default>(part: Part) -> Part {

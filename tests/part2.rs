@@ -172,7 +172,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             .states(1_000_000),
         )
     .section(WITHOUT_SCENARIO)
-    .test(Test::search(15, "guided", GUIDED_CLAIM, guided::elections::<D>).points(3).states(80_000))
+    .test(Test::search(15, "guided", GUIDED_CLAIM, guided::elections::<D>).points(3).states(40_000))
 }
 
 const fn secs(secs: u64) -> Duration {

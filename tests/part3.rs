@@ -29,7 +29,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
         .hint("Figure 2, AppendEntries RPC and Rules for Servers, sections 5.3 and 5.4 of the Raft paper, and labs/raft/docs/part3.md");
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(26, "guided", GUIDED_CLAIM, guided::replication::<D, 3>).points(5).states(300_000))
+        .test(Test::search(26, "guided", GUIDED_CLAIM, guided::replication::<D, 3>).points(5).states(150_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {

@@ -25,7 +25,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     );
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(14, "guided", GUIDED_CLAIM, guided::replication::<D, 4>).points(4).states(90_000))
+        .test(Test::search(14, "guided", GUIDED_CLAIM, guided::replication::<D, 4>).points(4).states(45_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {

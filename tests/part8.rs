@@ -36,7 +36,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
         .hint("section 6 of the Raft paper, chapter 4 of Ongaro's dissertation, and labs/raft/docs/part8.md");
     logs::<D>(handovers::<D>(majorities::<D>(small::<D>(runs::<D>(part)))))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(47, "guided", GUIDED_CLAIM, guided::changes::<D, false>).points(4).states(200_000))
+        .test(Test::search(47, "guided", GUIDED_CLAIM, guided::changes::<D, false>).points(4).states(100_000))
         .test(
             Test::search(
                 48,
@@ -45,7 +45,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 guided::changes::<D, true>,
             )
             .points(2)
-            .states(320_000),
+            .states(160_000),
         )
 }
 

@@ -31,7 +31,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     crashes::<D>(searches::<D>(unreliable_runs::<D>(runs::<D>(part))))
         .section(WITHOUT_SCENARIO)
         .test(
-            Test::search(31, "guided", GUIDED_CLAIM, guided::replication::<D, 0>).points(20).states(900_000),
+            Test::search(31, "guided", GUIDED_CLAIM, guided::replication::<D, 0>).points(20).states(450_000),
         )
         .test(
             Test::search(
@@ -40,7 +40,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
                 "The same while servers crash and restart, for courses that want it",
                 guided::replication::<D, 6>,
             )
-            .states(200_000),
+            .states(100_000),
         )
 }
 

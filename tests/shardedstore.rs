@@ -28,11 +28,11 @@ pub(crate) fn part<D: Design>() -> Part {
             .hint("\"A protocol between groups\" in labs/shardedstore/docs/shardedstore.md"),
     ))
     .section(WITHOUT_SCENARIO)
-    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, false>).points(12).states(120_000))
+    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, false>).points(12).states(60_000))
     .test(
         Test::search(18, "guided_failover", guided::FAILOVER_CLAIM, guided::failover::<D, false>)
             .points(8)
-            .states(200_000),
+            .states(100_000),
     )
 }
 

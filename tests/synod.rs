@@ -27,7 +27,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
     let claim = "Random systems are safe under random faults, and proposers decide after healing";
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(100_000))
+        .test(Test::search(10, "guided", claim, guided::<D>).points(4).states(50_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {

@@ -26,11 +26,11 @@ pub(crate) fn part<D: Design>() -> Part {
             .hint("\"Two phases\" in labs/shardedstore/docs/transactions.md"),
     ))
     .section(WITHOUT_SCENARIO)
-    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, true>).points(12).states(240_000))
+    .test(Test::search(17, "guided", GUIDED_CLAIM, guided::movement::<D, true>).points(12).states(120_000))
     .test(
         Test::search(18, "guided_failover", guided::FAILOVER_CLAIM, guided::failover::<D, true>)
             .points(8)
-            .states(240_000),
+            .states(120_000),
     )
 }
 

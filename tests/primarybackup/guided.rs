@@ -11,7 +11,7 @@ use testkit::{Drawn, Failed, Part, Reached, SearchTest, Test};
 
 pub(crate) fn tests<D: Design>(part: Part) -> Part {
     part.section(WITHOUT_SCENARIO)
-        .test(Test::search(25, "guided", GUIDED_CLAIM, drawn::<D, 0>).points(10).states(250_000))
+        .test(Test::search(25, "guided", GUIDED_CLAIM, drawn::<D, 0>).points(10).states(125_000))
         .test(
             Test::search(
                 26,
@@ -20,7 +20,7 @@ pub(crate) fn tests<D: Design>(part: Part) -> Part {
                 drawn::<D, 6>,
             )
             .points(5)
-            .states(200_000),
+            .states(100_000),
         )
 }
 

@@ -14,7 +14,7 @@ use super::{Query, Strategy};
 use crate::results::{Budget, Verdict};
 
 /// The steps of a system's first search.
-const FIRST_STEPS: u64 = 4_000;
+const FIRST_STEPS: u64 = 2_000;
 
 /// The share of the budget for each length of search, from the shortest. Most bugs fall in the first search of a system that has them.
 const SHARES: [u64; 4] = [4, 3, 2, 1];
@@ -180,7 +180,7 @@ mod tests {
 
     #[test]
     fn growing_systems_get_the_budget_and_the_others_a_breadth_first_search() {
-        let (mut allocation, mut turns) = (Allocation::new(1_000_000), Vec::new());
+        let (mut allocation, mut turns) = (Allocation::new(500_000), Vec::new());
         while let Some(turn) = allocation.next_turn() {
             let is_growing = (turn.strategy == Strategy::Guided).then_some(turn.system % 2 == 1);
             allocation.account(turn, turn.states, is_growing);
@@ -191,14 +191,14 @@ mod tests {
                 turns.iter().filter(|turn| turn.system == system).map(|turn| (turn.strategy, turn.states)),
             )
         };
-        assert_eq!(of(0), [(Strategy::Guided, 4_000), (Strategy::Bfs, 4_000)]);
-        assert_eq!(of(1)[..3], [4_000, 16_000, 64_000].map(|steps| (Strategy::Guided, steps)));
+        assert_eq!(of(0), [(Strategy::Guided, 2_000), (Strategy::Bfs, 2_000)]);
+        assert_eq!(of(1)[..3], [2_000, 8_000, 32_000].map(|steps| (Strategy::Guided, steps)));
         assert!(allocation.left == 0 && allocation.drawn > 20, "{allocation:?}");
     }
 
     #[test]
     fn a_single_system_that_is_never_exhausted_gets_the_whole_budget() {
-        let mut allocation = Allocation::new(200_000);
+        let mut allocation = Allocation::new(100_000);
         let mut turns = Vec::new();
         while let Some(turn) = allocation.next_turn() {
             if turn.system > 0 {
@@ -211,10 +211,7 @@ mod tests {
             }
             turns.push(format!("{} {}", turn.strategy, turn.states / 1_000));
         }
-        assert_eq!(
-            turns.join(", "),
-            "guided 4, bfs 4, guided 4, bfs 16, guided 8, bfs 64, guided 32, bfs 68"
-        );
+        assert_eq!(turns.join(", "), "guided 2, bfs 2, guided 2, bfs 8, guided 4, bfs 32, guided 16, bfs 34");
     }
 
     #[test]

@@ -25,7 +25,7 @@ use crate::study::{Log, Study};
 
 /// The default budgets, in states, of a scenario with known findings and of one without.
 const HUNT: u64 = 5_000_000;
-const SURVEY: u64 = 300_000;
+const SURVEY: u64 = 150_000;
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Library {

@@ -22,8 +22,8 @@ pub fn replication<D: Design + Default, const CRASHES: u16>(
         |search, plan| {
             // What a crash loses shows in small groups. Without crashes, the deepest bugs need five servers.
             let steps = match (CRASHES, plan.members) {
-                (0, ..5) => 16_000,
-                (1.., 4..) => 4_000,
+                (0, ..5) => 8_000,
+                (1.., 4..) => 2_000,
                 _ => u64::MAX,
             };
             drawn(search, plan, &Setup::<D>::new(plan.members, workloads(&plan.clients))?, steps)

@@ -43,7 +43,7 @@ fn build<D: Design>(search: &mut SearchTest, plan: &Plan) -> Result<Drawn, Faile
         search.leave_undecided("progress after a failover (needs Inspect::awaits_command)");
     }
     let description = described(&plan.options(&LabOptions::default()));
-    let steps = if plan.layout.servers < 3 { 8_000 } else { 16_000 };
+    let steps = if plan.layout.servers < 3 { 4_000 } else { 8_000 };
     let drawn = Drawn::new(description, start, layout_guidance::<D>(plan.layout), steps);
     Ok(plan.layout.masters().into_iter().fold(drawn.crashes(plan.crashes), Drawn::sparing))
 }

@@ -23,7 +23,7 @@ const HUNT: &str = "TESTKIT_HUNT";
 const REPLAYED_MAX: usize = 2_000;
 
 /// The steps for a required system that the budget did not reach.
-const REQUIRED_STEPS: u64 = 4_000;
+const REQUIRED_STEPS: u64 = 2_000;
 
 type DrawSystem<'a> = &'a mut dyn FnMut(&mut SearchTest, &mut Random, usize) -> Result<Drawn, Failed>;
 

@@ -16,8 +16,6 @@ pub(super) const BYTES_MAX: usize = 56 << 20;
 /// few in which something unusual happened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
-    /// The kind of a message that changed a shape.
-    Kind,
     /// The change of one node, with the kind of its cause.
     Step,
     /// The shapes of two nodes.
@@ -65,7 +63,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 7],
+    shelves: [BTreeMap<usize, Shelf<T>>; 6],
     cells: usize,
 }
 
@@ -90,7 +88,7 @@ impl<T> Archive<T> {
         save: impl FnOnce() -> Rc<T>,
     ) -> bool {
         let Extent { depth, size } = extent;
-        let size = if matches!(level, Level::Kind | Level::Step | Level::Pair) { 0 } else { size };
+        let size = if matches!(level, Level::Step | Level::Pair) { 0 } else { size };
         let shelf = self.shelves[level as usize].entry(size);
         let Shelf { cells, places } =
             shelf.or_insert_with(|| Shelf { cells: Vec::new(), places: AHashMap::new() });

@@ -45,7 +45,7 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
             walked => walked,
         };
         let walked = walked.and_then(|()| {
-            cursor.walker.care = plan.care;
+            cursor.walker.care = Care::Exact;
             property.map_or(Ok(()), |property| heal(cursor, property, &mut healing_calls))
         });
         if let Err(Stop::Search(end)) = walked {
@@ -90,13 +90,9 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
             let random = &mut cursor.walker.random;
-            // A server that is cut off right after a rare kind of message is the likeliest to misbehave.
-            let levels = if lingers {
-                [Level::Kind, Level::Kind, Level::Step]
-            } else {
-                [Level::Step, Level::Pair, Level::Whole]
-            };
-            let level = random.pick(&levels);
+            // A server that is cut off right after a rare step is the likeliest to misbehave.
+            let level =
+                if lingers { Level::Step } else { random.pick(&[Level::Step, Level::Pair, Level::Whole]) };
             let Some(saved) = cursor.archive.draw(level, random) else { break };
             cursor.restore(&saved);
         }
@@ -112,7 +108,7 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
 /// Takes one walk. Phases that begin before step `careful_until` of the campaign check everything.
 fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
     let choose_care = |walker: &mut Walker<'_>| {
-        walker.care = if walker.walked.states < careful_until { Care::Full } else { walker.plan.care };
+        walker.care = if walker.walked.states < careful_until { Care::Full } else { Care::Exact };
     };
     choose_care(cursor.walker);
     let walked = &cursor.walker.walked;
@@ -153,9 +149,6 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,
-    }
-    if cursor.walker.random.percent(TUNING.uniform_walk) {
-        return cursor.wander(length.min(phases * TUNING.uniform_phase));
     }
     let end = length.saturating_add(cursor.walker.world.path.len());
     for _ in 0..phases {

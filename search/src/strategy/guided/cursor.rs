@@ -314,8 +314,10 @@ impl<'c, 'p> Cursor<'c, 'p> {
         if !self.is_up(node) || self.within_limits().is_err() {
             return Ok(());
         }
-        let shape = self.shape(&*self.walker.world.local(node).node)?;
-        if shape != *self.shapes.nodes[node] {
+        if effects.changed
+            && let shape = self.shape(&*self.walker.world.local(node).node)?
+            && shape != *self.shapes.nodes[node]
+        {
             let shapes = Rc::make_mut(&mut self.shapes);
             shapes.involved[node] = !self.clients[node] && !shape.resembles(&self.initial[node]);
             let before = std::mem::replace(&mut shapes.nodes[node], Rc::new(shape));
@@ -383,7 +385,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         let reach =
             REPLAYED_EVENTS_MAX as usize + self.walker.walked.states as usize / TUNING.deepening_steps;
         let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * TUNING.replayed_depth;
-        let Self { walker, guidance, archive, in_flight, shapes, ranks, servers, .. } = self;
+        let Self { walker, archive, in_flight, shapes, ranks, servers, .. } = self;
         let (world, nodes) = (&walker.world, &shapes.nodes);
         let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
         // Shapes hide what a node has lost in a crash, and its next step may repair that.
@@ -415,9 +417,6 @@ impl<'c, 'p> Cursor<'c, 'p> {
             is_novel |= visit(Level::Pair, feature([after, &nodes[other]].into_iter(), ranks));
         }
         visit(Level::Whole, whole);
-        if guidance.healing().is_some_and(|property| property.stability().is_some()) {
-            visit(Level::Kind, cause);
-        }
         if is_small {
             visit(Level::Small, whole);
         }

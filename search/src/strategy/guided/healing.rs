@@ -13,7 +13,6 @@ use super::tuning::TUNING;
 use crate::results::Verdict;
 use crate::strategy::walk::fair::FairRun;
 use crate::strategy::walk::rules::Rules;
-use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::survey::Trial;
 use crate::strategy::walk::table::{self, Move, Sort};
 use crate::strategy::walk::walker::{Stop, Walker};
@@ -31,6 +30,15 @@ const EVENTS_MAX: usize = 100_000;
 /// A multiple of the deadline and a number of events that together confirm a stall earlier. A busy run has had many chances.
 const OVERDUE: (u32, usize) = (4, 20_000);
 
+/// How closely a run is followed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Judging {
+    /// The goal is evaluated now and then, so a stall is only suspected.
+    Sampled,
+    /// It is evaluated after every change, and the events are recorded.
+    Exact,
+}
+
 /// An event of a healing run.
 pub(super) struct Taken {
     pub(super) step: Move,
@@ -43,7 +51,7 @@ pub(super) struct Taken {
 /// A healing run that missed its deadline, or ran out of events to perform.
 pub(super) struct Stall {
     pub(super) outcome: Outcome,
-    /// Empty for a [fast](Care::Fast) run.
+    /// Empty for a [sampled](Judging::Sampled) run.
     pub(super) events: Vec<Taken>,
     pub(super) deadlocked: bool,
 }
@@ -101,10 +109,9 @@ fn check_drawn(
     }
     deliver_last_words(cursor, &connected)?;
     let trial = Trial { connected, lingers, seed: cursor.walker.random.next() };
-    let (prefix, patience) =
-        (cursor.walker.world.path.len(), property.patience().saturating_mul(CONFIRMATION));
-    if run(cursor, property, &trial, patience)?.is_some() {
-        return confirm(cursor, property, trial, prefix);
+    let prefix = cursor.walker.world.path.len();
+    if run(cursor, property, &trial, property.patience(), Judging::Sampled)?.is_some() {
+        confirm(cursor, property, trial, prefix)?;
     }
     let walker = &mut *cursor.walker;
     if walker.world.path.len() > prefix {
@@ -138,19 +145,20 @@ fn addresses(walker: &Walker<'_>, connected: &[bool]) -> Vec<Address> {
     addresses.filter(|(_, is)| **is).map(|(address, _)| *address).collect()
 }
 
-/// Replays the events before a stall with all checks, and repeats the run, judging it after every change.
+/// Replays the events before a stall with all checks, and repeats the run with more patience. Returns `Ok` if it then
+/// reaches its goal.
 #[cold]
 fn confirm(cursor: &mut Cursor<'_, '_>, property: &Healing, trial: Trial, prefix: usize) -> Result<(), Stop> {
     let walker = &mut *cursor.walker;
     walker.check_invariants()?;
     walker.world.path.truncate(prefix);
     walker.replay(&walker.world.events())?;
-    let (care, before) = (std::mem::replace(&mut walker.care, Care::Exact), walker.world.snapshot(0));
+    let before = walker.world.snapshot(0);
     // Without a budget, a cursor archives nothing.
     let (states, patience) = (walker.walked.states, property.patience().saturating_mul(CONFIRMATION));
-    let stall = run(&mut Cursor::new(walker, cursor.guidance, 0), property, &trial, patience);
-    (walker.care, walker.walked.states) = (care, states);
-    let Stall { outcome, .. } = stall?.ok_or(Stop::Walk)?;
+    let stall = run(&mut Cursor::new(walker, cursor.guidance, 0), property, &trial, patience, Judging::Exact);
+    walker.walked.states = states;
+    let Some(Stall { outcome, .. }) = stall? else { return Ok(()) };
     walker.jump(&before);
     walker.walked.survey.stalled = Some(trial);
     Err(walker.end(Verdict::Livelock { goal: property.name().to_owned(), outcome, round: 0 }).into())
@@ -162,25 +170,27 @@ pub(super) fn run(
     property: &Healing,
     trial: &Trial,
     patience: Duration,
+    judging: Judging,
 ) -> Result<Option<Stall>, Stop> {
-    let mut run = Run::begin(cursor, trial)?;
+    let mut run = Run::begin(cursor, trial, judging)?;
     let connected = addresses(cursor.walker, &run.fair.connected);
     let deadline = patience.min(property.patience());
-    let period = if cursor.walker.care == Care::Fast { TUNING.judging_period } else { 1 };
-    // The length of the path and the number of changes of shape at the last judgement.
-    let mut judged: Option<(usize, u64)> = None;
+    let period = if judging == Judging::Sampled { TUNING.judging_period } else { 1 };
+    // The numbers of steps, of events and of changes of shape at the last judgement.
+    let mut judged: Option<(usize, usize, u64)> = None;
     loop {
         let (next, walker) = (run.fair.pop(), &*cursor.walker);
         let events_max = if run.fair.now() / OVERDUE.0 > deadline { OVERDUE.1 } else { EVENTS_MAX };
         let is_spent = run.fair.events >= events_max || is_full(walker);
         let is_over = next.is_none() || run.fair.now() > if is_spent { deadline } else { patience };
         // Judging only before timers saves most evaluations, and skips states in the middle of an exchange.
-        let is_due = judged.is_none_or(|(steps, reshaped)| {
+        let is_due = judged.is_none_or(|(steps, events, reshaped)| {
             next.is_some_and(|next| next.sort == Sort::Timer)
-                && (walker.world.path.len() >= steps + period || cursor.reshaped > reshaped)
+                && (walker.world.path.len() > steps || judging == Judging::Sampled)
+                && (run.fair.events >= events + period || cursor.reshaped > reshaped)
         });
         if is_over || is_due {
-            judged = Some((walker.world.path.len(), cursor.reshaped));
+            judged = Some((walker.world.path.len(), run.fair.events, cursor.reshaped));
             if !walker.ask(property.name(), |view| property.applies(view, &connected))? {
                 return Err(Stop::Walk);
             }
@@ -233,12 +243,13 @@ struct Run {
     fair: FairRun,
     /// For each connected client, the number of the command that is outstanding or about to be invoked.
     awaited: Vec<Option<usize>>,
+    judging: Judging,
     events: Vec<Taken>,
 }
 
 impl Run {
     /// Restarts the connected servers that are down, and schedules all pending timers.
-    fn begin(cursor: &mut Cursor<'_, '_>, trial: &Trial) -> Result<Self, Stop> {
+    fn begin(cursor: &mut Cursor<'_, '_>, trial: &Trial, judging: Judging) -> Result<Self, Stop> {
         let awaited = trial.connected.iter().enumerate().map(|(node, connected)| {
             let local = cursor.walker.world.local(node);
             let worker = local.node.as_worker().filter(|_| *connected && local.up)?;
@@ -251,7 +262,7 @@ impl Run {
         let connected = (0..awaited.len()).map(takes_part).collect();
         cursor.lose_messages();
         let fair = FairRun::new(&mut cursor.walker.world, connected, &cursor.in_flight, trial.seed);
-        let mut run = Self { fair, awaited, events: Vec::new() };
+        let mut run = Self { fair, awaited, judging, events: Vec::new() };
         run.fair.pop_urgent().map_or(Ok(()), |step| run.take(cursor, step))?;
         Ok(run)
     }
@@ -310,7 +321,7 @@ impl Run {
     fn take(&mut self, cursor: &mut Cursor<'_, '_>, first: Move) -> Result<(), Stop> {
         let mut next = Some(first);
         while let Some(step) = next {
-            let (node, is_recorded) = (step.node(), cursor.walker.care > Care::Fast);
+            let (node, is_recorded) = (step.node(), self.judging == Judging::Exact);
             let before = if is_recorded { cursor.walker.fingerprint(node)? } else { 0 };
             // Archived states of this run need only what its latest events sent.
             cursor.in_flight.drain(..cursor.in_flight.len().saturating_sub(self.awaited.len()));

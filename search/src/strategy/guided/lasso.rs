@@ -8,7 +8,7 @@ use ahash::{AHashMap, AHashSet};
 use framework::testing::{Event, Guidance, Healing};
 
 use super::cursor::Cursor;
-use super::healing::{self, Stall, Taken};
+use super::healing::{self, Judging, Stall, Taken};
 use crate::config::Config;
 use crate::counterexample::minimize::{self, Alive};
 use crate::model::pool::Running;
@@ -52,19 +52,19 @@ fn minimized(
     let (way, guidance) = (Way::default(), Guidance::default());
     let running: &Running = &alive.running;
     let walker = RefCell::new(Walker::new(&plan, 0, &way, running));
-    let heal = |state: &State, patience: Duration, care: Care| {
+    let heal = |state: &State, patience: Duration, judging: Judging| {
         let mut walker = walker.borrow_mut();
         walker.load(state, &sizes(state).ok()?);
-        walker.care = care;
+        walker.care = if judging == Judging::Exact { Care::Exact } else { Care::Fast };
         // Without a budget, the cursor archives nothing.
-        healing::run(&mut Cursor::new(&mut walker, &guidance, 0), property, trial, patience).ok()?
+        healing::run(&mut Cursor::new(&mut walker, &guidance, 0), property, trial, patience, judging).ok()?
     };
     let confirmed = |events: Vec<Event>| {
         let end =
             events.iter().try_fold(trace.start.clone(), |state, event| state.step(event, &settings.delivery));
-        Some((heal(&end.ok()?, property.patience(), Care::Exact)?, events))
+        Some((heal(&end.ok()?, property.patience(), Judging::Exact)?, events))
     };
-    let stalls = |state: &State| heal(state, property.patience() / HASTE, Care::Fast).is_some();
+    let stalls = |state: &State| heal(state, property.patience() / HASTE, Judging::Sampled).is_some();
     let short = minimize::ending_in(trace.clone(), &stalls, settings, alive);
     let (Stall { outcome, events: taken, deadlocked }, mut events) =
         confirmed(short.events).or_else(|| confirmed(trace.events.clone()))?;

@@ -1,4 +1,4 @@
-//! Guided search: phased walks, restarts from novel states, uniform walks, and checks of progress after healing.
+//! Guided search: phased walks, restarts from novel states, and checks of progress after healing.
 //!
 //! The budget is divided into campaigns. Each has its own seed and archive and runs on one thread, and results are added in
 //! the order of the campaigns. So the number of threads changes no result.
@@ -83,8 +83,8 @@ impl fmt::Display for Reach {
 /// With a [`Healing`](framework::testing::Healing) property, some walks end with a fair run that must make progress. A failure is a
 /// [`Verdict::Livelock`](crate::Verdict::Livelock), whose `round` is 0 if the run has no exact cycle.
 ///
-/// [`max_states`](Settings::max_states) counts steps; without it or a time limit, the budget is [`GUIDED_STEPS`]. A healing run that
-/// has begun is finished, even past that budget or [`max_depth`](Settings::max_depth). State invariants and the determinism of
+/// [`max_states`](Settings::max_states) counts the steps that change the state; without it or a time limit, the budget is [`GUIDED_STEPS`].
+/// A healing run that has begun is finished, even past that budget or [`max_depth`](Settings::max_depth). State invariants and the determinism of
 /// handlers are checked on a sample of the steps, and a finding is confirmed by a replay with all checks. The result depends on the
 /// seed and not on the number of threads. A search without a finding proves nothing, and ends with a spent budget.
 ///

@@ -8,8 +8,7 @@ use framework::testing::PendingTimer;
 use super::cursor::Cursor;
 use super::tuning::TUNING;
 use super::{sweep, time};
-use crate::strategy::walk::random::mix;
-use crate::strategy::walk::table::{Move, Sort, Table};
+use crate::strategy::walk::table::{Move, Sort};
 use crate::strategy::walk::walker::{Stop, Walker};
 
 /// The parameters of a phase. Chances are in percent.
@@ -22,8 +21,6 @@ struct Phase {
     early_timer: usize,
     /// The chance of any message that was ever sent.
     old_message: usize,
-    /// A salt that selects the kinds of messages that are held back on each link.
-    holding: Option<u64>,
     in_order: bool,
     /// Whether responses reach their clients at once.
     responsive: bool,
@@ -58,7 +55,7 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
     if cursor.walker.random.percent(TUNING.opening_loss) {
         cursor.lose_messages();
     }
-    // Sweeps and undoing go back all the time.
+    // Sweeps go back all the time.
     let backtracks = !cursor.is_replayed;
     if backtracks && cursor.walker.random.percent(TUNING.opening_sweep) {
         sweep::run(cursor, focus)?;
@@ -67,9 +64,6 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
     let exponents = if confined { TUNING.confined_changes_log } else { TUNING.changes_log };
     let changes = 1 << cursor.walker.random.below(exponents);
     for _ in 0..changes {
-        // Fruitless events mostly pile up terms and retries, which slow down all later steps.
-        let before =
-            (backtracks && cursor.walker.random.percent(TUNING.undo_fruitless)).then(|| cursor.save());
         let has_advanced = phase.advance(cursor)?;
         if let Some(response) =
             cursor.last().filter(|last| last.is_message() && cursor.is_client(last.node()))
@@ -92,7 +86,6 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             sweep::run(cursor, node)?;
         }
         if !has_advanced {
-            before.inspect(|saved| cursor.restore(saved));
             break;
         }
         if backtracks && cursor.walker.random.percent(TUNING.stale_sweep) {
@@ -164,7 +157,6 @@ impl Phase {
             confined,
             early_timer: random.pick(&TUNING.early_timer),
             old_message: random.pick(&TUNING.old_message),
-            holding: random.percent(TUNING.holding).then(|| random.next()),
             responsive: random.percent(TUNING.responsive),
             in_order: random.percent(TUNING.in_order),
             crashing: random.percent(TUNING.crashing),
@@ -218,11 +210,6 @@ impl Phase {
         Ok(cursor.reshaped > reshaped)
     }
 
-    fn passes(&self, message: Move, table: &Table) -> bool {
-        let is_held = |salt| mix(salt ^ table.kind_hash(message), message.node() as u64).is_multiple_of(4);
-        self.connected[message.from()] && self.connected[message.node()] && !self.holding.is_some_and(is_held)
-    }
-
     /// Draws the next event, if any is enabled.
     fn next(&self, cursor: &mut Cursor<'_, '_>) -> Option<Move> {
         let (Walker { world, random, .. }, in_flight) = (&mut *cursor.walker, &mut cursor.in_flight);
@@ -240,16 +227,13 @@ impl Phase {
         {
             return Some(message);
         }
-        let passes = |message: Move| self.passes(message, &world.table);
+        let passes = |message: Move| self.connected[message.from()] && self.connected[message.node()];
         let mut ready =
             (0..in_flight.len()).filter(|at| passes(in_flight[*at]) && world.is_up(in_flight[*at].node()));
         let mut message = if self.in_order { ready.next() } else { random.choose(ready) };
         if let Some(at) = message.filter(|_| rules.links.keep_order()) {
-            // Overtaking drops messages, which is only meant for the kinds that are held back.
-            let is_lossy = rules.links.may_lose();
-            let is_next =
-                |other: &Move| other.link() == in_flight[at].link() && (!is_lossy || passes(*other));
-            message = in_flight.iter().position(is_next);
+            // Overtaking would drop messages.
+            message = in_flight.iter().position(|other| other.link() == in_flight[at].link());
         }
         if message.is_none() || random.percent(self.early_timer) {
             let timers =

@@ -13,8 +13,6 @@ pub(super) struct Tuning {
     // Walks
     /// The share of walks that begin at the start, and not in the archive.
     pub(super) fresh_walk: usize,
-    /// The share of uniform walks.
-    pub(super) uniform_walk: usize,
     /// The steps without a new abstract state after which the archive has little more to offer.
     pub(super) stagnant_steps: u64,
     /// The share of walks that are then short, uniform and from the start: they try the orders that phases avoid.
@@ -35,8 +33,6 @@ pub(super) struct Tuning {
     pub(super) confined_phases: usize,
     /// The most phases of any other walk.
     pub(super) phases: usize,
-    /// The steps that a uniform walk takes in place of a phase.
-    pub(super) uniform_phase: usize,
 
     // The archive
     /// The depth at which a state costs twice as much as the start.
@@ -72,8 +68,6 @@ pub(super) struct Tuning {
     pub(super) old_message: [usize; 4],
     /// The same for a crash and a restart right after a reply.
     pub(super) bounce: [usize; 4],
-    /// The share of phases that hold back some kinds of messages.
-    pub(super) holding: usize,
     /// The share of phases in which responses reach their clients at once.
     pub(super) responsive: usize,
     /// The share of phases that deliver the oldest message first.
@@ -92,8 +86,6 @@ pub(super) struct Tuning {
     pub(super) fruitless_timeouts: usize,
     /// The steps for each node after which it is fruitless, too.
     pub(super) fruitless_steps: usize,
-    /// The share of phases whose fruitless end is undone.
-    pub(super) undo_fruitless: usize,
 
     // Sweeps
     /// The share of phases that begin with a sweep.
@@ -148,7 +140,7 @@ pub(super) struct Tuning {
     pub(super) healing_draws: usize,
     /// The chance that the latest messages of a disconnected node arrive before a run.
     pub(super) last_words: usize,
-    /// The number of events for which a fast run is not judged again unless a shape changes.
+    /// The number of events for which a sampled run is not judged again unless a shape changes.
     pub(super) judging_period: usize,
 
     // Leases and waits
@@ -177,13 +169,12 @@ pub(super) struct Tuning {
 
 pub(super) const TUNING: Tuning = Tuning {
     // Campaigns
-    first_campaign: 32_000,
+    first_campaign: 16_000,
     careful_steps: 200,
 
     // Walks
     fresh_walk: 3,
-    uniform_walk: 4,
-    stagnant_steps: 400,
+    stagnant_steps: 200,
     stagnant_walk: 50,
     stagnant_length: 20,
     loss_walk: 15,
@@ -193,7 +184,6 @@ pub(super) const TUNING: Tuning = Tuning {
     fresh_phases: 10,
     confined_phases: 3,
     phases: 4,
-    uniform_phase: 10,
 
     // The archive
     depth_doubling: 100,
@@ -213,17 +203,15 @@ pub(super) const TUNING: Tuning = Tuning {
     early_timer: [0, 2, 15],
     old_message: [0, 0, 5, 40],
     bounce: [0, 0, 0, 60],
-    holding: 25,
     responsive: 70,
     in_order: 30,
-    crashing: 30,
+    crashing: 45,
     opening_crash: 50,
     opening_loss: 35,
     changes_log: 6,
     confined_changes_log: 3,
     fruitless_timeouts: 4,
     fruitless_steps: 16,
-    undo_fruitless: 70,
 
     // Sweeps
     opening_sweep: 10,

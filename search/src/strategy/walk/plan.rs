@@ -43,7 +43,7 @@ pub(crate) struct Plan {
     pub(crate) observed: Vec<bool>,
     /// The depth at which walks end.
     pub(crate) deepest: u32,
-    /// The least care of any walk.
+    /// The least care of a uniform walk. Guided walks are always exact.
     pub(crate) care: Care,
     /// Blocks of walks with this number or a greater one do not matter any more.
     pub(crate) blocks: AtomicU64,

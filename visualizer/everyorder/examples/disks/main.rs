@@ -69,7 +69,7 @@ fn breadth_first_search_finds_each_mistake() {
 fn guided_search_finds_each_mistake() {
     for case in CASES {
         for seed in 1..=3 {
-            // Every counterexample fits in this depth, and walks this short skip the events that change nothing.
+            // Every counterexample fits in this depth.
             let report = case.check(Syncs::Later).guided(seed).max_depth(32).max_states(100_000).run();
             assert_eq!(report.results.verdict.word(), "violated", "{:?}: {report}", case.mistake);
         }
