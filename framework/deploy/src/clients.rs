@@ -6,7 +6,7 @@ use std::io::{self, Read, Seek, Write};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver as Inbox};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use framework::linearizability::{History, HistoryError};
 use framework::testing::{AnyNode, AnyWorker, HandlerFault, Local, Stimulus, guard};
@@ -132,6 +132,27 @@ impl Clients {
             self.fire()?;
         }
         Ok(())
+    }
+
+    /// Lets the clients work until one has the result with this index, and returns it as text. Returns `None` if it has no such command,
+    /// or the time is up.
+    ///
+    /// # Errors
+    ///
+    /// When a client's handler is faulty.
+    pub fn wait_for_result(
+        &mut self,
+        name: Address,
+        index: usize,
+        time: Duration,
+    ) -> Result<Option<String>, ClientError> {
+        let begun = Instant::now();
+        let is_pending = |worker: &dyn AnyWorker| {
+            worker.result_count() <= index && worker.command_count().is_none_or(|count| count > index as u64)
+        };
+        self.run_until(|clients| !clients.worker(name).is_some_and(is_pending) || begun.elapsed() > time)?;
+        let worker = self.worker(name).filter(|worker| worker.result_count() > index);
+        Ok(worker.map(|worker| worker.result(index).text()))
     }
 
     /// Fires the overdue leases of a client, which comes before its other events.

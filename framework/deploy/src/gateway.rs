@@ -117,6 +117,11 @@ pub struct Entrance {
 }
 
 impl Entrance {
+    /// Returns the number of file descriptors that the gateway may use for its own clients.
+    pub fn descriptors(&self) -> usize {
+        crate::descriptors::for_gateway(&self.plan)
+    }
+
     /// Sets the function that answers the [questions](Callers::question) of other gateways. The first call counts.
     pub fn respond(&self, answer: impl Fn(&[u8]) -> Vec<u8> + Send + Sync + 'static) {
         self.responder.get_or_init(|| Box::new(answer));
@@ -132,7 +137,7 @@ impl Entrance {
         receive: impl Fn(Address, Address, &Payload) + Send + Sync + 'static,
     ) -> Callers {
         let receive = Arc::new(receive);
-        let caller = Caller::Clients(names.clone());
+        let caller = Caller::Gateway(names.clone());
         // Nothing else may arrive on the connections that ask for states.
         let hello = Hello::new(&self.plan, Caller::Clients(Vec::new()));
         let of_others = Arc::clone(&receive);

@@ -97,6 +97,7 @@ mod clients;
 mod clock;
 mod cluster;
 mod credentials;
+mod descriptors;
 mod desk;
 mod disk;
 mod exit;

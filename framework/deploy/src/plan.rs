@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::credentials::{PeerCertificates, Secret};
+use crate::log::logs;
 use crate::private;
 
 /// The size limit of a node's recording in a new cluster.
@@ -30,7 +31,7 @@ pub struct Plan {
     pub lab: String,
     /// The options of its system.
     pub options: LabOptions,
-    /// A random number, by which the nodes of a cluster know each other.
+    /// The id of the cluster, which never changes.
     pub cluster: u64,
     /// A hash of the program that runs the nodes.
     pub program: u64,
@@ -55,6 +56,9 @@ pub struct Plan {
     pub restored: bool,
     #[serde(default, with = "by_name")]
     pub(crate) links: Links,
+    /// On several machines, the [`fingerprint`] of the group. It differs from the id if an earlier release created the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) group: Option<u64>,
     #[serde(skip)]
     pub(crate) secret: Secret,
 }
@@ -113,6 +117,18 @@ pub enum PlanError {
         /// The links of the system.
         now: Links,
     },
+    /// The folder has the disks of nodes, and no plan.
+    #[error(
+        "`{}` has the disk of {node}, but no `{FILE}`; a new cluster could lose its writes. Bring the file back, or see \
+         \"A lost cluster.json\" in docs/clusters.md",
+        folder.display()
+    )]
+    Orphaned {
+        /// The folder.
+        folder: PathBuf,
+        /// One of the nodes.
+        node: Address,
+    },
 }
 
 impl Plan {
@@ -131,7 +147,7 @@ impl Plan {
         Ok(Self::of(lab, options, random(), 0, hosts, links))
     }
 
-    /// Makes a plan for nodes on several machines: equal arguments give the same cluster.
+    /// Makes a plan for nodes on several machines: equal arguments give the same cluster, whatever the `free` options are.
     ///
     /// # Errors
     ///
@@ -139,6 +155,7 @@ impl Plan {
     pub(crate) fn with_hosts(
         lab: &dyn Lab,
         options: LabOptions,
+        free: &[&str],
         program: u64,
         hosts: BTreeMap<Address, String>,
     ) -> Result<Self, PlanError> {
@@ -151,8 +168,8 @@ impl Plan {
             let (nodes, hosts) = (names(&mut nodes.into_iter()), names(&mut hosts.into_keys()));
             return Err(PlanError::OtherNodes { nodes, hosts });
         }
-        let identity = encode(&(lab.name(), &options, &hosts)).expect("options have plain fields");
-        Ok(Self::of(lab, options, xxh3_64(&identity), program, hosts, links))
+        let group = fingerprint(lab, &options, free, &hosts);
+        Ok(Self { group: Some(group), ..Self::of(lab, options, group, program, hosts, links) })
     }
 
     fn of(
@@ -178,8 +195,19 @@ impl Plan {
             settings: BTreeMap::new(),
             restored: false,
             links,
+            group: None,
             secret: Secret::default(),
         }
+    }
+
+    /// Returns the number that all nodes of the cluster have in common.
+    pub(crate) fn identity(&self) -> u64 {
+        self.group.unwrap_or(self.cluster)
+    }
+
+    /// Returns whether a number from a greeting or a disk means this cluster.
+    pub(crate) fn is_named(&self, number: u64) -> bool {
+        number == self.identity() || number == self.cluster
     }
 
     /// Checks that the options still give every node. With fewer, the rest could form a smaller quorum and lose acknowledged writes.
@@ -205,7 +233,7 @@ impl Plan {
     /// Derives a key for one purpose from the cluster's secret. It is the same on all nodes, and public if there is no secret.
     pub fn key(&self, purpose: &str) -> Vec<u8> {
         [0, 1]
-            .map(|half| self.secret.sign(&format!("key {half} {} {purpose}", self.cluster)).to_le_bytes())
+            .map(|half| self.secret.sign(&format!("key {half} {} {purpose}", self.identity())).to_le_bytes())
             .concat()
     }
 
@@ -224,7 +252,15 @@ impl Plan {
         let text = match portable::read_text(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(PlanError::Missing { folder: run.to_owned() });
+                let folder = run.to_owned();
+                let disks = if run.exists() { logs(run) } else { Ok(BTreeMap::new()) };
+                return Err(match disks.map(|disks| disks.into_keys().next()) {
+                    Ok(None) => PlanError::Missing { folder },
+                    Ok(Some(node)) => PlanError::Orphaned { folder, node },
+                    Err(error) => {
+                        PlanError::Io { action: "read", path: folder, source: io::Error::other(error) }
+                    }
+                });
             }
             Err(source) => return Err(PlanError::Io { action: "read", path, source }),
         };
@@ -260,6 +296,22 @@ impl Plan {
             source,
         })
     }
+}
+
+/// Hashes what defines a group on several machines. Options with their default are left out, so that a release can add one.
+pub(crate) fn fingerprint(
+    lab: &dyn Lab,
+    options: &LabOptions,
+    free: &[&str],
+    hosts: &BTreeMap<Address, String>,
+) -> u64 {
+    let mut own = options.own.clone();
+    for option in lab.options() {
+        if free.contains(&option.name) || own.get(option.name).is_some_and(|value| value == option.default) {
+            own.remove(option.name);
+        }
+    }
+    xxh3_64(&encode(&(lab.name(), options.servers, own, hosts)).expect("options have plain fields"))
 }
 
 /// Nodes that have not started, with their addresses.

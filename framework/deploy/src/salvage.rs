@@ -10,6 +10,7 @@ use crate::disk;
 use crate::log::{self, LogError, LogReader, logs, numbered};
 use crate::logging::utc;
 use crate::plan::{PlanError, nodes};
+use crate::witness::Witness;
 
 /// A node as it would be after a restart.
 #[non_exhaustive]
@@ -22,6 +23,8 @@ pub struct Salvaged {
     pub written: Option<String>,
     /// The damage at which reading stopped. The node lacks all that it persisted after that.
     pub damage: Option<LogError>,
+    /// Whether the folder is known to be older than what the node once had.
+    pub is_rolled_back: bool,
 }
 
 /// The reason why a folder gives no node.
@@ -92,5 +95,13 @@ pub fn salvage(lab: &dyn Lab, folder: &Path) -> Result<Salvaged, SalvageError> {
     guard::catch(|| local.handle_unsaved(address, Stimulus::Restart).map_err(|error| error.to_string()))
         .unwrap_or_else(|panic| Err(panic.text))
         .map_err(|why| SalvageError::Unfit(format!("`recover` of {address} failed: {why}")))?;
-    Ok(Salvaged { address, node: local.node, written: time.map(Duration::from_nanos).map(utc), damage })
+    let is_rolled_back =
+        Witness::open(folder, address).is_ok_and(|witness| witness.knows_more_than(log.saved()));
+    Ok(Salvaged {
+        address,
+        node: local.node,
+        written: time.map(Duration::from_nanos).map(utc),
+        damage,
+        is_rolled_back,
+    })
 }

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::log::LogError;
-use crate::plan::random;
+use crate::plan::{Plan, random};
 use crate::private;
 
 /// A node from one start to the next.
@@ -48,6 +48,8 @@ struct Known {
     /// The reason why a peer refused this disk. It stays, or enough restarts would hide the loss.
     lost: Option<String>,
     peers: BTreeMap<Address, Life>,
+    /// The cluster that this disk belongs to. Earlier releases did not record it.
+    cluster: Option<u64>,
 }
 
 /// A node's durable knowledge of its own progress and that of its peers.
@@ -97,6 +99,17 @@ impl Witness {
 
     fn known(&self) -> MutexGuard<'_, Known> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Makes this a disk of the plan's cluster. Returns `false` if it belongs to another.
+    pub(crate) fn claim(&self, plan: &Plan) -> bool {
+        plan.is_named(*self.known().cluster.get_or_insert(plan.identity()))
+    }
+
+    /// Returns whether the disk is known to have had more than this many durable writes.
+    pub(crate) fn knows_more_than(&self, saved: u64) -> bool {
+        self.known().lost.is_some()
+            || matches!(load::<Life>(&self.outside), Ok(Some(last)) if last.saved > saved)
     }
 
     /// Begins a life of this node. Returns the reason if its disk is known to have lost data.

@@ -56,6 +56,18 @@ pub enum DiskError {
     /// A log file cannot be read or written.
     #[error(transparent)]
     Log(#[from] LogError),
+    /// Another cluster, or another node, has written the folder.
+    #[error(
+        "`{}` is not the disk of this cluster's {node}: another cluster or node has written it. Bring back the right folder, or its \
+         `cluster.json`",
+        folder.display()
+    )]
+    Foreign {
+        /// The node.
+        node: Address,
+        /// Its folder.
+        folder: PathBuf,
+    },
 }
 
 /// The disk of a running node.
@@ -138,6 +150,13 @@ impl Disk {
         let folder = folder(run, node);
         let witness = Arc::new(Witness::open(&folder, node)?);
         let last = log::newest(&folder)?.map(|log| read(log, plan, &witness)).transpose()?;
+        // A disk of an earlier release does not name its cluster, so its header has to do.
+        let fits = |header: &Header| {
+            header.node == node && header.lab == plan.lab && header.options.servers == plan.options.servers
+        };
+        if !last.as_ref().map(LogReader::header).is_none_or(fits) || !witness.claim(plan) {
+            return Err(DiskError::Foreign { node, folder });
+        }
         let end = last.as_ref().map(LogReader::position);
         let end = end.map(|(path, len)| format!(" (`{}` ends at byte {len})", path.display()));
         let (start, saved, durable) = last.map_or((1, 0, None), |log| {

@@ -74,14 +74,14 @@ pub fn replay(
     scenario: &Scenario,
     settings: &Settings,
 ) -> Result<Replayed, ReplayError> {
-    let mut replay = Replay::open(run, scenario, settings)?;
+    let mut replay = Replay::open(run, lab, scenario, settings)?;
     let mut stop = replay.play();
     if stop.is_ok()
         && is_complete(run)?
         && let Some((event, problem)) = judge_clients(lab, &replay.exchanges)
     {
         // Once more, up to the message that no order explains.
-        replay = Replay::open(run, scenario, settings)?;
+        replay = Replay::open(run, lab, scenario, settings)?;
         replay.last = Some(event);
         stop = replay.play().and(Err(Box::new(Stop::Last))).map_err(|stop| match *stop {
             Stop::Last => problem.into(),
@@ -121,6 +121,7 @@ fn judge_clients(lab: &dyn Lab, exchanges: &[Exchange]) -> Option<(u64, Problem)
 }
 
 struct Replay<'a> {
+    lab: &'a dyn Lab,
     players: Vec<Player>,
     numbers: BTreeMap<Address, usize>,
     network: Network,
@@ -136,7 +137,12 @@ struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    fn open(run: &Path, scenario: &'a Scenario, settings: &'a Settings) -> Result<Self, ReplayError> {
+    fn open(
+        run: &Path,
+        lab: &'a dyn Lab,
+        scenario: &'a Scenario,
+        settings: &'a Settings,
+    ) -> Result<Self, ReplayError> {
         let logs = origin::recordings(run)?;
         if logs.is_empty() {
             return Err(ReplayError::Empty(run.display().to_string()));
@@ -144,14 +150,16 @@ impl<'a> Replay<'a> {
         let nodes: BTreeMap<Address, _> = scenario.system.nodes().collect();
         let numbers: BTreeMap<Address, usize> = logs.keys().copied().zip(0..).collect();
         let network = Network::expecting(&logs, &numbers, scenario.system.links())?;
+        let options = header(run)?.options;
         let players = logs.into_iter().map(|(address, recording)| {
             let node = nodes.get(&address).ok_or_else(|| ReplayError::NoSuchNode {
                 node: address,
                 nodes: nodes.keys().map(Address::to_string).collect::<Vec<_>>().join(", "),
             })?;
-            Player::new(address, Local::new(node.boxed()), &recording)
+            Player::new(address, Local::new(node.boxed()), options.clone(), &recording)
         });
         Ok(Self {
+            lab,
             players: players.collect::<Result<_, _>>()?,
             numbers,
             network,
@@ -200,6 +208,9 @@ impl<'a> Replay<'a> {
     fn init(&mut self, i: usize) -> Result<(), Box<Stop>> {
         if let Some(record::Event::Init) = self.players[i].next()? {
             self.players[i].done();
+            if let Some(local) = self.players[i].rebuilt(self.lab).map_err(Stop::Error)? {
+                self.players[i].local = local;
+            }
             let sent = self.players[i].init()?;
             self.send(i, sent);
             self.compare(i)?;
@@ -217,6 +228,14 @@ impl<'a> Replay<'a> {
             };
             self.players[i].done();
             for event in events {
+                if matches!(event, Event::Restart { .. })
+                    && let Some(local) = self.players[i].rebuilt(self.lab).map_err(Stop::Error)?
+                {
+                    // No event of a trace can replace a node, so no trace may reach back before this.
+                    self.check_invariants()?;
+                    self.players[i].local = local;
+                    self.past.forget(&self.players);
+                }
                 self.happen(i, event, sent_at)?;
             }
             moved = true;

@@ -75,6 +75,12 @@ impl Past {
         self.between = self.events.len();
     }
 
+    /// Moves both marks to the present.
+    pub(super) fn forget(&mut self, players: &[Player]) {
+        self.mark(players);
+        self.mark(players);
+    }
+
     /// Finds the event since the last mark that breaks an invariant, and forgets those after it. Returns how many these were.
     pub(super) fn first_broken(&mut self, invariant: &Predicate) -> (u64, Problem) {
         let mut nodes = self.marked[1].clone();

@@ -6,8 +6,8 @@ use framework::Address;
 use framework::model::{Environment, Refusal, enabled};
 use framework::testing::guard;
 use framework::testing::{
-    DurableEncoder, EncodeError, Event, HandlerFault, Local, Payload, PendingTimer, Sent, Stimulus, Unsaved,
-    Value,
+    DurableEncoder, EncodeError, Event, HandlerFault, Lab, LabOptions, Local, Payload, PendingTimer, Sent,
+    Stimulus, Unsaved, Value,
 };
 
 use super::origin::{Origin, Recording};
@@ -39,6 +39,8 @@ pub(super) struct Player {
     /// The changes of the disk in this batch.
     changes: Vec<Change>,
     encoder: DurableEncoder,
+    /// The options from which the node was built.
+    options: LabOptions,
 }
 
 /// The nodes of a run. It has no budget of faults, and its messages are checked by their numbers.
@@ -51,7 +53,12 @@ impl Environment for Players<'_> {
 }
 
 impl Player {
-    pub(super) fn new(address: Address, new: Local, recording: &Recording) -> Result<Self, ReplayError> {
+    pub(super) fn new(
+        address: Address,
+        new: Local,
+        options: LabOptions,
+        recording: &Recording,
+    ) -> Result<Self, ReplayError> {
         let tape = recording.tape()?;
         let (mut local, sent) = match &recording.origin {
             Origin::Beginning => (new, 0),
@@ -75,6 +82,7 @@ impl Player {
             persisted: false,
             changes: Vec::new(),
             encoder: DurableEncoder::default(),
+            options,
         })
     }
 
@@ -121,6 +129,22 @@ impl Player {
             self.saved.insert(start, self.tape.saved());
         }
         Ok(())
+    }
+
+    /// Returns the node for the start that comes next, if that had options which build another one, as after a cluster got spares.
+    pub(super) fn rebuilt(&mut self, lab: &dyn Lab) -> Result<Option<Local>, ReplayError> {
+        let Some(options) = self.tape.options().filter(|options| **options != self.options) else {
+            return Ok(None);
+        };
+        self.options = options.clone();
+        let nodes = crate::nodes(lab, options).map_err(|error| ReplayError::Handler(error.to_string()))?;
+        let own = nodes.into_iter().find(|(address, _)| *address == self.address);
+        let Some((_, node)) = own.filter(|(_, node)| node.value() != self.local.node.value()) else {
+            return Ok(None);
+        };
+        let mut local = Local::new(node);
+        (local.up, local.durable) = (self.local.up, self.local.durable.clone());
+        Ok(Some(local))
     }
 
     /// Starts for the first time.

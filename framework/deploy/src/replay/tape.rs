@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::vec;
 
+use framework::testing::LabOptions;
+
 use crate::log::{LogError, LogReader};
 use crate::record::Batch;
 
@@ -44,6 +46,11 @@ impl Tape {
     /// The start to which the last batch belongs; 0 before the first file.
     pub(super) fn start(&self) -> u64 {
         self.log.as_ref().map_or(0, |log| log.header().start)
+    }
+
+    /// The options of that start.
+    pub(super) fn options(&self) -> Option<&LabOptions> {
+        self.log.as_ref().map(|log| &log.header().options)
     }
 
     /// The number of changes of the durable state that were saved up to the last batch, in all starts.

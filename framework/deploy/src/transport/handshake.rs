@@ -30,12 +30,13 @@ pub(super) fn call(mut stream: &TcpStream, host: &str, hello: &Hello) -> io::Res
     }
 }
 
-/// Answers a greeting. Returns the caller, or why it is refused.
+/// Answers a greeting. Returns the caller, or why it is refused. `admit` may refuse one that has authenticated.
 pub(super) fn answer(
     mut stream: &TcpStream,
     plan: &Plan,
     own: Address,
     witness: &Witness,
+    admit: impl FnOnce(&Caller) -> Welcome,
 ) -> io::Result<Caller> {
     let hello: Hello = read_short(&mut stream)?;
     if let Some(why) = hello.refusal(plan, own) {
@@ -52,9 +53,9 @@ pub(super) fn answer(
     }
     let loss = match hello.from {
         Caller::Node { address, life } => witness.greet(address, life).map_err(io::Error::other)?,
-        Caller::Clients(_) => None,
+        Caller::Clients(_) | Caller::Gateway(_) => None,
     };
-    let welcome: Welcome = loss.map(Refusal::Forgetful).map_or(Ok(()), Err);
+    let welcome: Welcome = loss.map(Refusal::Forgetful).map_or_else(|| admit(&hello.from), Err);
     write(&mut stream, &Some((proof, &welcome)))?;
     welcome.map(|()| hello.from).map_err(io::Error::other)
 }

@@ -2,6 +2,7 @@
 
 use std::io::{self, BufReader};
 use std::net::{Shutdown, TcpStream, ToSocketAddrs};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
@@ -24,19 +25,23 @@ const PATIENCE: Duration = Duration::from_secs(1);
 pub(super) struct Link {
     pub(super) outlet: Arc<Outlet>,
     problem: Arc<Mutex<Option<String>>>,
+    is_dropped: Arc<AtomicBool>,
 }
 
 impl Link {
-    /// Connects to a host, now and whenever the connection is lost. Messages that come back go to `receiver`.
+    /// Connects to a host, now and whenever the connection is lost, until the link is dropped. Messages that come back go to `receiver`.
     pub(super) fn open(host: String, hello: Hello, receiver: Receiver) -> Self {
-        let outlet = Arc::<Outlet>::default();
+        let outlet = Arc::new(Outlet::connecting());
+        let is_dropped = Arc::<AtomicBool>::default();
         let problem = Arc::new(Mutex::new(Some("not connected yet".to_owned())));
-        let (out, told) = (Arc::clone(&outlet), Arc::clone(&problem));
+        let (out, told, ends) = (Arc::clone(&outlet), Arc::clone(&problem), Arc::clone(&is_dropped));
         spawn(move || {
             let tell = |problem| *told.lock().unwrap_or_else(PoisonError::into_inner) = problem;
-            loop {
+            while !ends.load(Ordering::SeqCst) {
                 let connected = connect(&host, &hello).and_then(|stream| out.open(&stream).map(|()| stream));
                 match connected {
+                    // The drop may have closed the outlet just before it was opened.
+                    Ok(_) if ends.load(Ordering::SeqCst) => out.close(),
                     Ok(stream) => {
                         tell(None);
                         let reader = stream.try_clone().map(|stream| read(stream, &receiver, &out));
@@ -51,6 +56,7 @@ impl Link {
                         ));
                     }
                     Err(error) => {
+                        out.close();
                         let refusal = error.get_ref().and_then(|error| error.downcast_ref());
                         if let Some(Refusal::Forgetful(why)) = refusal {
                             receiver.inbox.put(Mail::Forgot(why.clone()));
@@ -67,12 +73,19 @@ impl Link {
                 }
             }
         });
-        Self { outlet, problem }
+        Self { outlet, problem, is_dropped }
     }
 
     /// The reason for a missing connection.
     pub(super) fn problem(&self) -> Option<String> {
         self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+}
+
+impl Drop for Link {
+    fn drop(&mut self) {
+        self.is_dropped.store(true, Ordering::SeqCst);
+        self.outlet.close();
     }
 }
 

@@ -14,9 +14,10 @@ use framework::Address;
 use super::handshake;
 use super::outlet::Outlet;
 use super::strangers::{Stranger, Strangers};
-use super::wire::{Caller, Frame, Letter};
+use super::wire::{Caller, Frame, Letter, Refusal};
 use super::{Mail, Receiver};
 use crate::credentials::secure;
+use crate::descriptors;
 use crate::plan::Plan;
 use crate::threads::spawn;
 use crate::witness::Witness;
@@ -79,14 +80,16 @@ impl fmt::Debug for Way {
 }
 
 /// The things that all connections to a node share.
-#[derive(Clone)]
 struct Door {
     own: Address,
-    plan: Arc<Plan>,
+    plan: Plan,
     clients: Clients,
     receiver: Receiver,
     witness: Arc<Witness>,
     responder: Responder,
+    /// Each connection with clients holds a copy, so that they can be counted.
+    places: Arc<()>,
+    places_max: u64,
 }
 
 /// The function of a gateway that answers other gateways.
@@ -102,14 +105,14 @@ pub(crate) fn listen(
     witness: Arc<Witness>,
     responder: Responder,
 ) {
-    let plan = Arc::new(plan);
-    let door = Door { own, plan, clients, receiver, witness, responder };
+    let (places, places_max) = (Arc::default(), descriptors::client_connections());
+    let door = Arc::new(Door { own, plan, clients, receiver, witness, responder, places, places_max });
     let strangers = Arc::<Strangers>::default();
     thread::spawn(move || {
         for (number, stream) in (0..).zip(listener.incoming()) {
             match stream.and_then(|stream| Ok((strangers.admit(number, &stream)?, stream))) {
                 Ok((stranger, stream)) => {
-                    let door = door.clone();
+                    let door = Arc::clone(&door);
                     spawn(move || door.answer(stream, number, stranger));
                 }
                 // Too many open files: some will be closed.
@@ -125,11 +128,28 @@ pub(crate) fn listen(
 impl Door {
     fn answer(&self, stream: TcpStream, number: u64, stranger: Stranger) {
         let from = stream.peer_addr().map_or_else(|_| "unknown".to_owned(), |from| from.to_string());
+        let (mut stranger, mut place) = (Some(stranger), None);
+        let admit = |caller: &Caller| {
+            if let Caller::Clients(names) = caller {
+                // A question such as `status` is short, so it stays among the strangers, where a newer one can replace it.
+                if names.is_empty() {
+                    return Ok(());
+                }
+                let taken = Arc::strong_count(place.insert(Arc::clone(&self.places))) - 1;
+                if taken as u64 > self.places_max {
+                    return Err(Refusal::Unfit(format!(
+                        "clients have all {} connections of the peer port",
+                        self.places_max
+                    )));
+                }
+            }
+            stranger = None;
+            Ok(())
+        };
         let greeted = secure(self.plan.peer_certificates.as_ref(), stream, None).and_then(|stream| {
             stream.set_read_timeout(Some(PATIENCE))?;
-            Ok((handshake::answer(&stream, &self.plan, self.own, &self.witness)?, stream))
+            Ok((handshake::answer(&stream, &self.plan, self.own, &self.witness, admit)?, stream))
         });
-        drop(stranger);
         match greeted {
             Ok((caller, stream)) => {
                 // The other side sees that the connection ends, and needs no more than that.
@@ -151,7 +171,7 @@ impl Door {
             let _closed_already = writer.shutdown(Shutdown::Both);
         });
         let addresses = match caller {
-            Caller::Clients(addresses) => addresses.as_slice(),
+            Caller::Clients(addresses) | Caller::Gateway(addresses) => addresses.as_slice(),
             Caller::Node { .. } => &[],
         };
         self.clients.connect(addresses, &Way::Connection(number, Arc::clone(&out)));
@@ -180,6 +200,11 @@ impl Door {
                 }
                 Frame::Gateway(question) => {
                     out.add(&Frame::Gateway(self.responder.get()?(&question)));
+                    out.flush();
+                    return Some(());
+                }
+                Frame::ClusterId(_) => {
+                    out.add(&Frame::ClusterId(self.plan.cluster));
                     out.flush();
                     return Some(());
                 }

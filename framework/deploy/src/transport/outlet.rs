@@ -27,8 +27,10 @@ pub(super) struct Outlet {
 
 #[derive(Debug, Default)]
 struct State {
-    /// `None` without a connection: then everything is lost.
+    /// `None` without a connection: then everything is lost, unless `is_connecting`.
     socket: Option<TcpStream>,
+    /// Whether the first attempt to connect is still under way.
+    is_connecting: bool,
     /// The bytes that are not sent yet.
     waiting: Vec<u8>,
     /// Whether the socket has not taken everything. The thread of the connection sends the rest.
@@ -46,6 +48,11 @@ struct Streamed {
 }
 
 impl Outlet {
+    /// Returns one that keeps frames until it is opened or closed, so that a client's first request needs no retry.
+    pub(super) fn connecting() -> Self {
+        Self { state: Mutex::new(State { is_connecting: true, ..State::default() }), ..Self::default() }
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -53,7 +60,7 @@ impl Outlet {
     /// Adds a frame to those that [`flush`](Self::flush) sends, or loses it.
     pub(super) fn add(&self, frame: &Frame) {
         let mut state = self.state();
-        if state.socket.is_some() && state.waiting.len() < WAITING_MAX {
+        if (state.socket.is_some() || state.is_connecting) && state.waiting.len() < WAITING_MAX {
             let _too_large = wire::add(frame, &mut state.waiting);
         }
     }
@@ -90,7 +97,9 @@ impl Outlet {
 
     /// Opens the way through a connection.
     pub(super) fn open(&self, stream: &TcpStream) -> io::Result<()> {
-        *self.state() = State { socket: Some(stream.try_clone()?), ..State::default() };
+        let (socket, mut state) = (Some(stream.try_clone()?), self.state());
+        let waiting = std::mem::take(&mut state.waiting);
+        *state = State { socket, is_full: !waiting.is_empty(), waiting, ..State::default() };
         Ok(())
     }
 
@@ -169,6 +178,16 @@ mod tests {
                 return;
             }
         }
+    }
+
+    #[test]
+    fn a_message_waits_for_the_first_connection() {
+        let (outlet, message) = (Outlet::connecting(), Payload::raw([7]));
+        outlet.add(&Frame::Message(letter(1, message.clone())));
+        outlet.flush();
+        let (near, far) = connect(&outlet);
+        thread::spawn(move || outlet.serve(&near));
+        expect(&far, 1, &message);
     }
 
     #[test]

@@ -1,4 +1,5 @@
-//! Bounds the connections to the peer port that have not authenticated yet, so that they cannot use up a node's file descriptors.
+//! Bounds the connections to the peer port that have not authenticated yet, or only ask a question, so that they cannot use up a
+//! node's file descriptors.
 
 use std::collections::BTreeMap;
 use std::io;

@@ -49,6 +49,8 @@ pub(crate) enum Caller {
     Node { address: Address, life: Life },
     /// A process with these clients, to which messages may come back.
     Clients(Vec<Address>),
+    /// The same for the gateway of a node, which is admitted however many clients there are.
+    Gateway(Vec<Address>),
 }
 
 /// The answer to a greeting.
@@ -82,6 +84,8 @@ pub(crate) enum Frame {
     Gateway(Vec<u8>),
     /// Leading bytes of the content of the next [`Frame::Message`].
     Chunk(#[serde(with = "crate::record::bytes")] Vec<u8>),
+    /// The id of the cluster as the sender knows it. A node answers with its own.
+    ClusterId(u64),
 }
 
 /// A message of the lab on its way.
@@ -122,7 +126,7 @@ impl Hello {
         Self {
             magic: MAGIC,
             version: VERSION,
-            cluster: plan.cluster,
+            cluster: plan.identity(),
             program: plan.program,
             from,
             secret: plan.secret,
@@ -134,13 +138,13 @@ impl Hello {
     pub(crate) fn refusal(&self, plan: &Plan, own: Address) -> Option<String> {
         let caller = match &self.from {
             Caller::Node { address, .. } => address.to_string(),
-            Caller::Clients(_) => "the client".to_owned(),
+            Caller::Clients(_) | Caller::Gateway(_) => "the client".to_owned(),
         };
         if self.magic != MAGIC || self.version != VERSION {
             Some(format!("{own} runs another version of this tool"))
-        } else if self.cluster != plan.cluster {
+        } else if !plan.is_named(self.cluster) {
             Some(format!(
-                "{own} belongs to another cluster than {caller}; check the addresses in `cluster.json`"
+                "{own} belongs to another cluster than {caller}; compare the addresses and the options in `cluster.json`"
             ))
         } else if self.program != plan.program {
             Some(format!(

@@ -72,6 +72,19 @@ pub(crate) fn a_cluster_goes_on_where_it_was() {
     leader(&mut Cluster::open(arena.path()).unwrap());
 }
 
+/// The first spare turns on the no-op entry of the other servers.
+pub(crate) fn a_cluster_without_spares_gets_one_and_replays() {
+    let mut arena = Arena::start(&Raft, Some(1));
+    assert_eq!(ask(&arena.cluster, &Raft, "PUT:k:v"), "PutOk");
+    arena.cluster.stop();
+    let mut options = arena.cluster.plan().options.clone();
+    options.own.insert("spare".to_owned(), "1".to_owned());
+    arena.cluster.grow(&Raft, options).unwrap();
+    let mut arena = arena.started();
+    assert_eq!(ask(&arena.cluster, &Raft, "GET:k"), r#"GetResult { value: "v" }"#);
+    arena.replay(&Raft);
+}
+
 /// Each machine has a folder of its own, and sees the others only through the network.
 pub(crate) fn several_machines_run_one_cluster() {
     let program = env::current_exe().unwrap();
@@ -103,6 +116,7 @@ pub(crate) fn several_machines_run_one_cluster() {
     changed.own.remove("lease");
     join(&changed).unwrap();
     join(&options).unwrap();
+    assert_eq!(Cluster::open(&older).unwrap().plan().cluster, machines[0].1.plan().cluster);
     changed.own.insert("lease".to_owned(), "true".to_owned());
     assert!(matches!(join(&changed), Err(deploy::ClusterError::OtherCluster { .. })));
     // A machine is gone. The others still answer, and know only that it does not.

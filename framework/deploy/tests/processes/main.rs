@@ -62,6 +62,9 @@ fn main() -> ExitCode {
     let mut tests = vec![
         Trial::test("labs_answer", || run(labs::all_labs_answer)),
         Trial::test("labs_a_cluster_goes_on_where_it_was", || run(labs::a_cluster_goes_on_where_it_was)),
+        Trial::test("labs_a_cluster_gets_a_spare", || {
+            run(labs::a_cluster_without_spares_gets_one_and_replays)
+        }),
         Trial::test("labs_several_machines_run_one_cluster", || run(labs::several_machines_run_one_cluster)),
         Trial::test("labs_problems_are_sentences", || run(labs::problems_are_sentences)),
         Trial::test("leases_a_stopped_leader_serves_no_stale_read", || {

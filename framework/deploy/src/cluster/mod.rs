@@ -1,5 +1,7 @@
 //! The processes of a cluster on this machine: they are started, watched, disturbed and stopped.
 
+mod join;
+
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -164,6 +166,9 @@ impl Cluster {
         program: &Path,
         first_port: Option<u16>,
     ) -> Result<Self, ClusterError> {
+        if let Err(error @ PlanError::Orphaned { .. }) = Plan::load(run) {
+            return Err(error.into());
+        }
         private::folder(run).map_err(failed("create", run))?;
         let mut ports = Ports::new(first_port);
         let plan = Plan::new(lab, options, || format!("127.0.0.1:{}", ports.next()))?;
@@ -184,46 +189,6 @@ impl Cluster {
     /// When the folder has no cluster.
     pub fn open(run: &Path) -> Result<Self, ClusterError> {
         Ok(Self::with(run, Plan::load(run)?))
-    }
-
-    /// Makes the folder of one node of a cluster whose nodes are on several machines, or looks whether the folder has that cluster.
-    ///
-    /// # Errors
-    ///
-    /// When the folder has another cluster, the hosts are not those of the lab's nodes, or the folder cannot be written.
-    pub fn join(
-        run: &Path,
-        lab: &dyn Lab,
-        mut options: LabOptions,
-        program: &Path,
-        hosts: BTreeMap<Address, String>,
-        node: Address,
-    ) -> Result<(), ClusterError> {
-        let before = Plan::load(run);
-        if let Ok(before) = &before {
-            // An option that the lab has gained since does not make another cluster, as long as it has its default.
-            for new in lab.options().iter().filter(|option| !before.options.own.contains_key(option.name)) {
-                options.own.retain(|name, value| (name.as_str(), value.as_str()) != (new.name, new.default));
-            }
-        }
-        let mut plan = Plan::with_hosts(lab, options, hash(program)?, hosts)?;
-        match before {
-            Err(PlanError::Missing { .. }) => {
-                private::folder(run).map_err(failed("create", run))?;
-                let folder = disk::folder(run, node);
-                private::folder(&folder).map_err(failed("create", &folder))?;
-            }
-            Ok(before) if before.cluster != plan.cluster => {
-                return Err(ClusterError::OtherCluster { run: run.to_owned() });
-            }
-            before => {
-                let program = plan.program;
-                plan = before?;
-                plan.program = program;
-            }
-        }
-        keep_program(run, program)?;
-        Ok(plan.save(run)?)
     }
 
     fn with(run: &Path, plan: Plan) -> Self {
@@ -257,7 +222,7 @@ impl Cluster {
         Ok(self.plan.save(&self.run)?)
     }
 
-    /// Gives a stopped cluster options that add nodes, such as more spares. They must build the present nodes as before.
+    /// Gives a stopped cluster options that add nodes, such as more spares. The present nodes restart with them.
     ///
     /// # Errors
     ///
