@@ -53,7 +53,7 @@ impl Lab for ShardedStore {
     }
 
     fn deployed_defaults(&self) -> &'static [(&'static str, &'static str)] {
-        // A group that has left would join again with the next question.
+        // Groups join through `ask --operator`.
         &[("operator", "none")]
     }
 

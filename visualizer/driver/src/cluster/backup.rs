@@ -65,5 +65,8 @@ fn of_folder(
     let written = salvaged.written.map(|time| format!(", last written at {time}")).unwrap_or_default();
     let source = format!("source:  the disk of {}{written}", salvaged.address);
     let damage = salvaged.damage.map(|damage| format!("lost:    everything after the damage: {damage}"));
-    Ok(Backup { bytes, report: [source].into_iter().chain(report).chain(damage).collect() })
+    let is_old = salvaged.is_rolled_back && damage.is_none();
+    let old =
+        is_old.then(|| "warning: this folder is an older copy; the server once had later writes".to_owned());
+    Ok(Backup { bytes, report: [source].into_iter().chain(report).chain(damage).chain(old).collect() })
 }

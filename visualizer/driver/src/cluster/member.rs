@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use deploy::Cluster;
 use framework::Address;
-use framework::testing::{Lab, LabOptions};
+use framework::testing::Lab;
 use shell::{Console, ExitCode};
 
 use super::options::{self, Member};
@@ -30,18 +30,17 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
             silent.join("; ")
         )));
     }
-    let mut system = cluster_of_folder.plan().options.clone();
-    system.own.insert(ADMINISTRATOR.to_owned(), commands);
-    let options = LabOptions { clients: Some(0), workload: None, ..system };
-    let responses = ask::send(lab, &cluster_of_folder, &options, &folder, timeout)?;
-    if let Some(problem) = responses.missing {
-        return Err(cluster(problem));
-    }
-    let last = responses.texts.last().map_or("", String::as_str);
-    let lines = members(last)
-        .map_or_else(|| responses.texts.clone(), |members| list(&mut cluster_of_folder, &members));
+    let workers = ask::workers(lab, cluster_of_folder.plan(), None, &[(ADMINISTRATOR.to_owned(), commands)])?;
+    let mut responses = Vec::new();
+    ask::send(&cluster_of_folder, workers, &folder, timeout, |response| {
+        responses.push(response);
+        true
+    })?;
+    let last = responses.last().map_or("", String::as_str);
+    let lines =
+        members(last).map_or_else(|| responses.clone(), |members| list(&mut cluster_of_folder, &members));
     let written = console.print(&lines);
-    if responses.texts.iter().any(|response| response == "Refused") {
+    if responses.iter().any(|response| response == "Refused") {
         return Err(cluster("the leader refused the change; note that only `member change` removes a voter"));
     }
     Ok(console.written(written, ExitCode::Success))

@@ -46,6 +46,8 @@ pub(super) struct Up {
 pub(super) struct Serve {
     pub(super) folder: Folder,
     pub(super) lab: LabOptions,
+    /// The names of the lab's own options that the user gave.
+    pub(super) given: Vec<&'static str>,
     pub(super) node: Address,
     pub(super) operation: Operation,
     pub(super) hosts: Vec<(Address, String)>,
@@ -201,6 +203,7 @@ pub(super) fn serve(
         operation: Operation::of(&matches, gateway)?,
         folder: folder(&matches),
         lab: system(lab, &matches),
+        given: given(lab, &matches),
         node: *matches.get_one("node").expect("it is required"),
         hosts: matches.get_many("hosts").unwrap_or_default().cloned().collect(),
     })
@@ -228,7 +231,7 @@ pub(super) fn member(lab: &dyn Lab, args: &[OsString]) -> Result<Member, clap::E
     let learners = "The numbers of the servers, such as `4,5`";
     let matches = command(lab, "member", "List or change the members of a group")
         .mut_arg("dir", |dir| dir.required(false).global(true))
-        .arg(timeout.help("The time to wait for the change to commit"))
+        .arg(timeout.help("The time to wait for each step of the change to commit"))
         .subcommand_required(true)
         .subcommand(
             change.arg(flag("retain").help("Keep the old voters as learners, instead of removing them")),

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use deploy::{Cluster, Gateway};
+use deploy::{Cluster, Gateway, Plan};
 use framework::testing::Lab;
 use shell::{Console, ExitCode};
 
@@ -14,13 +14,23 @@ pub(super) fn run(
     args: &[OsString],
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
-    let request = options::serve(lab, gateway, args)?;
+    let mut request = options::serve(lab, gateway, args)?;
     let run = &request.folder.path;
     let program = std::env::current_exe().map_err(cluster)?;
     let hosts = request.hosts.into_iter().collect();
-    Cluster::join(run, lab, request.lab, &program, hosts, request.node).map_err(cluster)?;
+    let (free, stored) = (gateway.map_or(&[][..], Gateway::own_options), Plan::load(run).ok());
+    // Leaving out a certificate must not turn TLS off.
+    for (name, value) in stored.iter().flat_map(|plan| &plan.options.own) {
+        if free.contains(&name.as_str()) && !request.given.contains(&name.as_str()) {
+            request.lab.own.insert(name.clone(), value.clone());
+        }
+    }
+    Cluster::join_with(run, lab, request.lab, free, &program, hosts, request.node).map_err(cluster)?;
     let mut joined = Cluster::open(run).map_err(cluster)?;
     joined.configure(|plan| request.operation.apply(plan)).map_err(cluster)?;
+    if stored.is_none() {
+        joined.learn_id(request.node).map_err(cluster)?;
+    }
     let warning = "warning: anyone who reaches the peer port controls this node; see \"Credentials\" in docs/clusters.md";
     let warning = (!joined.plan().is_protected()).then(|| warning.to_owned());
     let line = format!("{} is running; Ctrl-C stops it, and the same command restarts it", request.node);

@@ -108,7 +108,8 @@ fn open(
     if request.restore.is_some() {
         return Err(cluster(format!("{folder} already has a cluster; restore into a new folder")));
     }
-    let Some(options) = continued(&plan.options, request, gateway.map_or(&[], Gateway::own_options)) else {
+    let Some(options) = continued(lab, &plan.options, request, gateway.map_or(&[], Gateway::own_options))
+    else {
         return Err(cluster(format!(
             "the cluster in {folder} was made with other options; leave them out, or give another folder"
         )));
@@ -148,7 +149,7 @@ fn open(
 
 /// Returns the options with which a cluster continues; `None` if the request changes anything but to add spares, or one of
 /// the `free` options.
-fn continued(stored: &LabOptions, request: &Up, free: &[&str]) -> Option<LabOptions> {
+fn continued(lab: &dyn Lab, stored: &LabOptions, request: &Up, free: &[&str]) -> Option<LabOptions> {
     let mut options = stored.clone();
     for name in request.given.iter().filter(|name| free.contains(name)) {
         options.own.insert((*name).to_owned(), request.lab.own.get(*name)?.clone());
@@ -158,7 +159,10 @@ fn continued(stored: &LabOptions, request: &Up, free: &[&str]) -> Option<LabOpti
     {
         options.own.insert(SPARE.to_owned(), new.to_string());
     }
-    let is_same = request.given.iter().all(|name| options.own.get(*name) == request.lab.own.get(*name));
+    // A cluster from before an option existed has its default.
+    let is_same = lab.options().iter().filter(|option| request.given.contains(&option.name)).all(|option| {
+        request.lab.own[option.name] == options.own.get(option.name).map_or(option.default, String::as_str)
+    });
     (is_same && request.lab.servers.is_none_or(|servers| Some(servers) == stored.servers)).then_some(options)
 }
 
