@@ -203,12 +203,6 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     let admin = options.own::<String>("admin")?;
     let administrators = admin.split('|').filter_map(|text| AdminParser::workload(text, count).transpose());
     let administrators = administrators.collect::<Result<Vec<_>, _>>()?;
-    // A cluster has no administrator among its nodes. It must ask for the no-op entry, or its first spare would change the other servers.
-    if spare > 0 && administrators.is_empty() && options.own::<String>("noop")? != "true" {
-        let advice =
-            "give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like, or create a cluster with `--noop true`";
-        return Err(format!("the spare servers are never added; {advice}"));
-    }
     let changes = !administrators.is_empty() || spare > 0;
     // Elections need no clients.
     let (LabClients { workloads, invariants, monitors }, goal) = if options.clients == Some(0) {
@@ -433,8 +427,8 @@ mod tests {
         assert_eq!(scenario.system.len(), 6);
         assert!(names(&scenario).0.contains(&"voters change by joint consensus"));
         assert_eq!(with("1", "LEARN:4 | CHANGE:1,2|").unwrap().system.len(), 7);
+        assert_eq!(with("1", "").unwrap().system.len(), 5, "a cluster has spares and no administrator");
         let refusal = |spare: &str, admin: &str| with(spare, admin).unwrap_err();
-        insta::assert_snapshot!(refusal("1", ""), @"the spare servers are never added; give `--admin 'LEARN:4;CHANGE:1,2,4'` or the like, or create a cluster with `--noop true`");
         insta::assert_snapshot!(refusal("0", "LEARN:4"), @"`--admin LEARN:4` names server4, but there are 3 servers; give more with `--spare`");
         insta::assert_snapshot!(refusal("1", "LEARN"), @"`` is not the number of a server, such as 4");
     }
