@@ -118,7 +118,7 @@ impl Lab for Etcd {
         let Some(count) = members.checked_add(spare) else {
             return Err(format!("{members} servers and {spare} spare ones are too many"));
         };
-        let timeout = milliseconds(&options.own::<String>("election-timeout")?)?;
+        let timeout = election_timeout(options)?;
         let administrator = AdminParser::workload(&options.own::<String>("admin")?, count)?;
         let every = options.own::<u64>("snapshot-every")?;
         let asked = Options {
@@ -155,8 +155,13 @@ impl Lab for Etcd {
     }
 }
 
-/// Reads a range of times, such as `150-300`.
-fn milliseconds(text: &str) -> Result<RangeInclusive<Duration>, String> {
+/// Reads `--election-timeout`.
+///
+/// # Errors
+///
+/// When it is not a range of milliseconds, such as `150-300`.
+pub fn election_timeout(options: &LabOptions) -> Result<RangeInclusive<Duration>, String> {
+    let text: String = options.own("election-timeout")?;
     let range = text.split_once('-').and_then(|(min, max)| {
         let ms = |text: &str| text.parse().ok().map(Duration::from_millis);
         Some(ms(min)?..=ms(max)?)

@@ -12,6 +12,7 @@ use framework::testing::{ContextOf, Embedding};
 use framework::{Address, Application, Durable, Node, TimerLength};
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::members;
 use crate::timer::Timer;
 
 /// The time after which a leader asks again to end a lease whose time is over: Raft may have ignored the command.
@@ -41,6 +42,11 @@ pub trait Replica: Node + Inspect {
 
     /// Replaces its applied entries by a snapshot now. By default it waits until `snapshot_every` says so.
     fn shrink(&mut self, _ctx: &mut ContextOf<Self>) {}
+
+    /// Returns what it handles in place of a message: a proposal is [compared](members::compare) first. By default it knows no proposals.
+    fn admit(&self, _from: Address, message: Self::Message) -> Option<Self::Message> {
+        Some(message)
+    }
 }
 
 /// Optional functions of a [`RaftServer`]. Public functions of its own with these names take their place.
@@ -70,6 +76,16 @@ impl Replica for RaftServer {
 
     fn shrink(&mut self, ctx: &mut ContextOf<Self>) {
         self.snapshot_on_demand(ctx);
+    }
+
+    fn admit(&self, from: Address, message: Message) -> Option<Message> {
+        match message {
+            // A Raft may relay replies between its servers.
+            Message::AdminReply(proposal) if from.label() != "server" => {
+                members::compare(self, proposal).map(Message::AdminRequest)
+            }
+            other => Some(other),
+        }
     }
 }
 
@@ -200,7 +216,7 @@ impl<R: Replica> Node for EtcdServer<R> {
             self.is_limited = true;
         } else if from == TAKE_SNAPSHOT {
             self.embed(ctx, R::shrink);
-        } else {
+        } else if let Some(message) = self.raft.admit(from, message) {
             self.embed(ctx, |raft, ctx| raft.on_message(from, message, ctx));
         }
     }

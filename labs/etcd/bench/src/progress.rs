@@ -47,6 +47,9 @@ pub(crate) fn measure(
 }
 
 fn unreachable(endpoints: &[String], status: &Status) -> Failure {
+    if etcd_api::ApiError::NOT_SUPPORTED_FOR_LEARNER == *status {
+        return Failure::Servers("a learner serves no clients; name voters with `--endpoints`".to_owned());
+    }
     Failure::Servers(format!(
         "no server answers at {} ({}); start some with `cargo lab up etcd --client-port 2379 --dir DIR \
          --detach`, or name others with `--endpoints`",

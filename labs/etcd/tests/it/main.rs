@@ -12,6 +12,7 @@ extern crate etcd_store as clientserver;
 mod designs;
 mod flaws;
 mod limits;
+mod members;
 mod queue;
 mod responses;
 mod runs;

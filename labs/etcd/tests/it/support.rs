@@ -17,6 +17,15 @@ impl Replica for VariantServer {
     fn request(command: AmoCommand<KvCommand>) -> Message {
         Message::Request(command)
     }
+
+    fn admit(&self, admin: Address, message: Message) -> Option<Message> {
+        match message {
+            Message::AdminReply(proposal) => {
+                etcd::members::compare(self, proposal).map(|request| Message::Admin { admin, request })
+            }
+            other => Some(other),
+        }
+    }
 }
 
 pub(crate) const SERVER: Address = Address::server(1);

@@ -21,9 +21,6 @@ use super::view::Standing;
 /// The largest number of operations in a transaction, as etcd has it.
 pub(crate) const OPERATIONS: usize = 128;
 
-/// The time without a leader after which open calls end that require one. An election takes less.
-const NO_LEADER: Duration = Duration::from_secs(3);
-
 /// The time between two reviews of an open call.
 const REVIEW: Duration = Duration::from_millis(250);
 
@@ -124,7 +121,7 @@ impl Call {
     /// Gets from the group what the decision needs.
     async fn consult_group(&self) -> Result<(), Status> {
         let (presence, Rule { source, access, .. }) = (&self.server.presence, self.rule);
-        if self.credentials.needs_leader && presence.leader().await.is_none() {
+        if self.credentials.needs_leader && !presence.wait_for_leader().await {
             return Err(ApiError::NO_LEADER.into());
         }
         if source == Source::Process {
@@ -152,7 +149,7 @@ impl Call {
 
     /// Checks that the call may continue, by what this server knows now.
     fn review(&self) -> Result<(), Status> {
-        if self.credentials.needs_leader && self.server.presence.leaderless() > NO_LEADER {
+        if self.credentials.needs_leader && self.server.presence.is_election_overdue() {
             return Err(ApiError::NO_LEADER.into());
         }
         self.check_server(self.rule.source)?;

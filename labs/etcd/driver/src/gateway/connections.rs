@@ -6,17 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use deploy::Plan;
 use rustix::net::sockopt;
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
 use tokio::time::{sleep, timeout};
-
-/// The descriptors that clients cannot have in a cluster of three, as in etcd; and those for each further node.
-const RESERVED: u64 = 150;
-const PER_NODE: u64 = 25;
 
 /// The idle time after which TCP probes a client, as in etcd.
 const KEEP_ALIVE: Duration = Duration::from_secs(30);
@@ -26,22 +20,6 @@ const GRACE: Duration = Duration::from_secs(1);
 
 /// The time between two attempts to make room.
 const ROUND: Duration = Duration::from_millis(100);
-
-/// Raises the limit of open files as far as allowed, and returns the number of connections that clients may have.
-pub(crate) fn limit(plan: &Plan) -> usize {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    let _keeps_its_limit = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(1 << 20);
-    // With TLS, each connection of a peer also has a socket pair and an event loop.
-    let factor = if plan.peer_certificates.is_some() { 3 } else { 1 };
-    let reserved = factor * (RESERVED + PER_NODE * plan.active().len().saturating_sub(3) as u64);
-    if files <= reserved {
-        tracing::warn!(
-            "{files} open files are too few, since disk and peers may need {reserved}; raise `ulimit -n`"
-        );
-    }
-    usize::try_from(files.saturating_sub(reserved).max(files / 16)).expect("it is at most 2^20")
-}
 
 /// A connection that may not have sent a request yet.
 struct Newcomer {

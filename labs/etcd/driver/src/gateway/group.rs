@@ -12,7 +12,7 @@ use std::{mem, slice};
 
 use deploy::{Callers, Entrance};
 use etcd_api::ApiError;
-use etcd_raft::{AdminCommand, AdminReply, AdminRequest, AdminResponse, Message};
+use etcd_raft::{AdminCommand, AdminReply, AdminRequest, AdminResponse, Configuration, Message};
 use etcd_store::{AmoCommand, Caller, KvCommand, KvResponse};
 use framework::Address;
 use framework::testing::Payload;
@@ -246,10 +246,18 @@ impl Group {
     ///
     /// When no server answers in time. Then it may still be executed.
     pub(crate) async fn administrate(&self, command: AdminCommand) -> Result<AdminResponse, Status> {
+        self.ask_as_admin(|sequence| Message::AdminRequest(AdminRequest { sequence, command })).await
+    }
+
+    /// As [`administrate`](Self::administrate), for a [proposal](etcd::members).
+    pub(crate) async fn propose(&self, joint: Configuration) -> Result<AdminResponse, Status> {
+        self.ask_as_admin(|sequence| Message::AdminReply(etcd::members::proposal(sequence, joint))).await
+    }
+
+    async fn ask_as_admin(&self, message: impl FnOnce(u64) -> Message) -> Result<AdminResponse, Status> {
         let mut sequence = self.admin_sequence.lock().await;
         *sequence += 1;
-        let message = Message::AdminRequest(AdminRequest { sequence: *sequence, command });
-        self.ask(self.admin, message, &self.waiting.admin, *sequence, PATIENCE).await
+        self.ask(self.admin, message(*sequence), &self.waiting.admin, *sequence, PATIENCE).await
     }
 
     async fn ask<R>(

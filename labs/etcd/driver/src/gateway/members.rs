@@ -5,13 +5,15 @@
 
 use std::time::Duration;
 
+use etcd::members::{Change, Step};
 use etcd_api::{self as api, ApiError, ResponseHeader};
 use etcd_raft::{AdminCommand, AdminResponse, Configuration};
 use framework::Address;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tonic::Status;
 
 use super::admission::Call;
+use super::promotions;
 use super::server::{Server, member};
 use super::settings::host;
 use crate::tls;
@@ -24,7 +26,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 impl Server {
     /// The members, as this server knows them.
-    fn configuration(&self) -> Configuration {
+    pub(crate) fn configuration(&self) -> Configuration {
         self.peek(|view| Configuration::clone(&view.configuration))
     }
 
@@ -74,18 +76,40 @@ impl Server {
         Ok((found.ok_or(ApiError::MEMBER_NOT_FOUND)?, configuration))
     }
 
-    async fn change(&self, command: AdminCommand, refused: ApiError) -> Result<(), Status> {
+    /// Promotes or removes a member, and begins again whenever another change came first.
+    pub(crate) async fn change(&self, change: Change) -> Result<(), Status> {
+        let refusal = match change {
+            Change::Promote(_) => ApiError::LEARNER_NOT_READY,
+            Change::Remove(_) => ApiError::MEMBER_NOT_ENOUGH_STARTED,
+        };
+        let mut refused = None;
+        loop {
+            let known = self.latest_configuration().await?;
+            let response = match change.step(&known) {
+                Step::Done => return Ok(()),
+                Step::NoMember => return Err(ApiError::MEMBER_NOT_FOUND.into()),
+                _ if refused.as_ref() == Some(&known) => return Err(refusal.into()),
+                Step::Command(command) => self.presence.group.administrate(command).await?,
+                Step::Propose(joint) => self.propose(joint).await?,
+            };
+            if response == AdminResponse::Ok {
+                return Ok(());
+            }
+            refused = Some(known);
+        }
+    }
+
+    async fn propose(&self, joint: Configuration) -> Result<AdminResponse, Status> {
+        // The leader would wait for a new voter, and hold up this gateway's other changes meanwhile.
+        let new = &joint.voters - &joint.outgoing;
+        if !new.is_empty() && !self.presence.has_quorum(&new).await {
+            return Err(ApiError::LEARNER_NOT_READY.into());
+        }
         // A joint configuration needs a majority of the new voters, and cannot be taken back without one.
-        if let AdminCommand::ChangeMembership { voters, .. } = &command
-            && !voters.is_empty()
-            && !self.presence.has_quorum(voters).await
-        {
+        if !joint.voters.is_empty() && !self.presence.has_quorum(&joint.voters).await {
             return Err(ApiError::UNHEALTHY.into());
         }
-        match self.presence.group.administrate(command).await? {
-            AdminResponse::Refused => Err(refused.into()),
-            AdminResponse::Ok | AdminResponse::Configuration(_) => Ok(()),
-        }
+        self.presence.group.propose(joint).await
     }
 }
 
@@ -117,15 +141,12 @@ pub(crate) async fn add(
     if configuration.members().contains(&new) {
         return Err(ApiError::PEER_URL_EXIST.into());
     }
-    server.change(AdminCommand::AddLearner(new), ApiError::MEMBER_EXIST).await?;
+    if server.presence.group.administrate(AdminCommand::AddLearner(new)).await? == AdminResponse::Refused {
+        return Err(ApiError::MEMBER_EXIST.into());
+    }
     if !request.is_learner {
-        let server = std::sync::Arc::clone(&server);
-        let promoted = tokio::spawn(async move {
-            while promote_now(&server, new).await.is_err() {
-                sleep(PATIENCE / 4).await;
-            }
-        });
-        let _goes_on = timeout(CATCH_UP, promoted).await;
+        promotions::begin(&server, new)?;
+        let _goes_on = timeout(CATCH_UP, promotions::end(&server, new)).await;
     }
     let configuration = server.latest_configuration().await?;
     let member =
@@ -154,23 +175,6 @@ fn new_server(server: &Server, urls: &[String]) -> Result<Address, Status> {
     })
 }
 
-/// Makes a learner a voter, once it has caught up.
-async fn promote_now(server: &Server, learner: Address) -> Result<(), Status> {
-    // The leader would wait for it, and hold up other changes meanwhile.
-    let is_ready = server.presence.has_quorum(&[learner].into()).await;
-    let _alone = server.changing.lock().await;
-    let configuration = server.latest_configuration().await?;
-    if !configuration.learners.contains(&learner) {
-        return Ok(());
-    }
-    if !is_ready {
-        return Err(ApiError::LEARNER_NOT_READY.into());
-    }
-    let mut voters = configuration.voters;
-    voters.insert(learner);
-    server.change(AdminCommand::ChangeMembership { voters, retain: false }, ApiError::LEARNER_NOT_READY).await
-}
-
 pub(crate) async fn promote(
     call: Call,
     request: api::MemberPromoteRequest,
@@ -179,7 +183,7 @@ pub(crate) async fn promote(
     if !configuration.learners.contains(&learner) {
         return Err(ApiError::MEMBER_NOT_LEARNER.into());
     }
-    promote_now(&call.server, learner).await?;
+    call.server.change(Change::Promote(learner)).await?;
     let configuration = call.server.latest_configuration().await?;
     let members = call.server.members(&configuration);
     Ok(api::MemberPromoteResponse { header: call.server.member_header(), members })
@@ -189,14 +193,8 @@ pub(crate) async fn remove(
     call: Call,
     request: api::MemberRemoveRequest,
 ) -> Result<api::MemberRemoveResponse, Status> {
-    let _alone = call.server.changing.lock().await;
-    let (leaver, Configuration { mut voters, .. }) = call.server.find(request.id).await?;
-    let command = if voters.remove(&leaver) {
-        AdminCommand::ChangeMembership { voters, retain: false }
-    } else {
-        AdminCommand::RemoveLearner(leaver)
-    };
-    call.server.change(command, ApiError::MEMBER_NOT_ENOUGH_STARTED).await?;
+    let (leaver, _) = call.server.find(request.id).await?;
+    call.server.change(Change::Remove(leaver)).await?;
     let configuration = call.server.latest_configuration().await?;
     let members = call.server.members(&configuration);
     Ok(api::MemberRemoveResponse { header: call.server.member_header(), members })

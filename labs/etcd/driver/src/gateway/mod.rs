@@ -25,6 +25,7 @@ mod members;
 mod metrics;
 mod offline;
 mod presence;
+mod promotions;
 mod reads;
 mod restore;
 mod routes;
@@ -69,7 +70,7 @@ impl Gateway for EtcdGateway {
         // With one thread, all clients would wait while a response with a million keys is made.
         let runtime = Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.map_err(|error| format!("{own} cannot start its gateway: {error}"))?;
-        let (disk, limit) = (entrance.disk.clone(), connections::limit(&entrance.plan));
+        let (disk, limit) = (entrance.disk.clone(), entrance.descriptors());
         tracing::info!(connections = limit, "{own} listens for clients on {host}");
         let (server, publisher) = Server::connect(entrance)?;
         let routes = Arc::new(Routes::new(Arc::clone(&server)));
@@ -80,6 +81,7 @@ impl Gateway for EtcdGateway {
                 tokio::select! {
                     ended = connections::accept(listener, limit, serve) => ended,
                     ended = upkeep::run(&server) => ended,
+                    () = promotions::run(&server) => Ok(()),
                     () = server.presence.monitor() => Ok(()),
                     () = upkeep::evict_responses(&server) => Ok(()),
                 }

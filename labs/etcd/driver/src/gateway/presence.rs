@@ -22,6 +22,10 @@ use super::view::{LeaseClock, Standing, View};
 /// The time between two probes of the leader.
 const PROBE: Duration = Duration::from_millis(500);
 
+/// The time without a leader after which an election is overdue: this many of the longest election timeout, and at least this long.
+const ELECTION_TIMEOUTS: u32 = 10;
+const ELECTION_MIN: Duration = Duration::from_secs(3);
+
 /// The lag behind a reachable leader at which a store no longer counts as current.
 const LAG: Duration = Duration::from_secs(5);
 
@@ -42,7 +46,7 @@ struct Report {
 #[derive(Clone, Copy)]
 struct Known {
     leader: Option<Report>,
-    /// The last time that a leader answered, its term, and the number of such terms.
+    /// The last time that a leader answered or was first missed, its term, and the number of such terms.
     seen: Instant,
     term: u64,
     changes: u64,
@@ -77,6 +81,8 @@ pub(crate) struct Presence {
     here: Reporter,
     /// Whether the store is incomplete until it has a backup.
     is_restored: bool,
+    /// The time without a leader after which an election is overdue.
+    election: Duration,
     known: watch::Sender<Known>,
     /// The start of the last probe. Callers that waited for it share its result.
     probed: tokio::sync::Mutex<Instant>,
@@ -95,12 +101,15 @@ impl Presence {
             encode(&reporter.report(decode(question).ok().flatten())).unwrap_or_default()
         });
         let (is_restored, now) = (entrance.plan.restored, Instant::now());
+        let timeout =
+            etcd::election_timeout(&entrance.plan.options).expect("the node was built from these options");
         let known =
             watch::Sender::new(Known { leader: None, seen: now, term: 0, changes: 0, is_current: false });
         Self {
             group: Group::connect(entrance, views),
             here,
             is_restored,
+            election: ELECTION_MIN.max(timeout.end().saturating_mul(ELECTION_TIMEOUTS)),
             known,
             probed: now.into(),
             lease_questions: Semaphore::new(LEASE_QUESTIONS),
@@ -122,6 +131,20 @@ impl Presence {
     pub(crate) fn leaderless(&self) -> Duration {
         let known = self.known.borrow();
         if known.leader.is_some() { Duration::ZERO } else { known.seen.elapsed() }
+    }
+
+    pub(crate) fn is_election_overdue(&self) -> bool {
+        self.leaderless() > self.election
+    }
+
+    /// Returns whether there is a leader before the election is overdue.
+    pub(crate) async fn wait_for_leader(&self) -> bool {
+        let mut has_leader = self.leader().await.is_some();
+        while !has_leader && !self.is_election_overdue() {
+            sleep(PROBE / 10).await;
+            has_leader = self.known.borrow().leader.is_some();
+        }
+        has_leader
     }
 
     pub(crate) fn leader_changes(&self) -> u64 {
@@ -158,7 +181,9 @@ impl Presence {
                     Some((server, term)) => tracing::info!("{server} is the leader of term {term}"),
                     None => tracing::warn!("no leader answers"),
                 }
-                known.leader = leader;
+                if std::mem::replace(&mut known.leader, leader).is_some() {
+                    known.seen = Instant::now();
+                }
                 if let Some(leader) = leader {
                     known.changes += u64::from(leader.term != known.term);
                     (known.seen, known.term) = (Instant::now(), leader.term);

@@ -9,7 +9,7 @@ use deploy::{Entrance, Plan};
 use etcd_api::{ApiError, ResponseHeader};
 use etcd_store::{Alarm, AlarmKind, Caller, KvCommand, KvResponse, Update};
 use framework::Address;
-use tokio::sync::{Mutex, Semaphore, watch};
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tonic::Status;
@@ -36,8 +36,8 @@ pub(crate) struct Server {
     pub(crate) usage: Usage,
     /// The place of a backup while it is being restored.
     pub(crate) backup: PathBuf,
-    /// Held from reading the voters until they are changed.
-    pub(crate) changing: Mutex<()>,
+    /// The folder of this server.
+    pub(crate) disk: PathBuf,
     /// Each watch holds a copy, so that they can be counted.
     pub(crate) watches: Arc<()>,
     views: watch::Receiver<View>,
@@ -53,10 +53,10 @@ impl Server {
         let (publisher, views, clock) = Publisher::new(&plan, own, tokens.revoker());
         let server = Self {
             backup: Plan::backup(&entrance.disk.with_file_name("")),
+            disk: entrance.disk.clone(),
             presence: Presence::connect(entrance, views.clone(), clock),
             tokens,
             usage: Usage::default(),
-            changing: Mutex::default(),
             watches: Arc::default(),
             answered: AtomicI64::new(0),
             plan,

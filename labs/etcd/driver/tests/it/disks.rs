@@ -65,6 +65,26 @@ fn an_administrator_needs_the_secret() {
     stranger.run(&["status"]);
 }
 
+#[test]
+fn no_other_cluster_adopts_the_disks() {
+    let [new, other] = [(); 2].map(|()| Group::up("--servers 1"));
+    new.run(&["down"]);
+    other.run(&["down"]);
+    for group in [new, released()] {
+        let plan = fs::read(group.path("cluster.json")).unwrap();
+        fs::remove_file(group.path("cluster.json")).unwrap();
+        let serve = format!("serve --servers 1 --node server1 --hosts server1={}", group.host(4));
+        for command in ["up --detach --servers 1", &serve, "status", "ask GET:k", "member list", "down"] {
+            group
+                .fails(&Vec::from_iter(command.split(' ')), "has the disk of server1, but no `cluster.json`");
+        }
+        fs::copy(other.path("cluster.json"), group.path("cluster.json")).unwrap();
+        group.fails(&["up", "--detach"], "is not the disk of this cluster's server1");
+        fs::write(group.path("cluster.json"), plan).unwrap();
+        group.run(&["up", "--detach"]);
+    }
+}
+
 /// Unpacks a folder that commit cf03cfa wrote: users, a lease, a snapshot, and a follower that caught up by 3 MB in one message.
 fn released() -> Group {
     unpacked("cf03cfa")

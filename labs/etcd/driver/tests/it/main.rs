@@ -6,11 +6,13 @@
 )]
 
 mod admission;
+mod ask;
 mod backups;
 mod calls;
 mod connections;
 mod disks;
 mod http;
+mod machines;
 mod members;
 mod recovery;
 mod resources;
@@ -135,6 +137,13 @@ impl Drop for Group {
     fn drop(&mut self) {
         self.output(&["down"]);
     }
+}
+
+/// Returns the program, with a hard limit of open files.
+fn with_open_files(limit: u32) -> Command {
+    let mut shell = Command::new("sh");
+    shell.args(["-c", &format!(r#"ulimit -n {limit}; exec "$0" "$@""#), PROGRAM]);
+    shell
 }
 
 async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {

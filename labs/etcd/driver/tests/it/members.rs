@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use etcd_api::{ApiError, Client, MemberAddRequest, MemberRemoveRequest, PutRequest, RangeRequest, rpc};
+use framework::Address;
 
 use crate::{Group, post, put, until};
 
@@ -60,6 +61,37 @@ async fn a_change_that_would_lose_the_quorum_is_refused() {
         .await
         .unwrap();
     until("the spare votes", async || group.run(&["member", "list"]).contains("server4  voter")).await;
+}
+
+async fn add(group: &Group, at: u16, spare: u16) {
+    let peer_urls = vec![format!("http://{}", group.cluster().plan().nodes[&Address::server(spare)])];
+    group.client(at).call(rpc::MEMBER_ADD, MemberAddRequest { peer_urls, is_learner: false }).await.unwrap();
+}
+
+async fn until_voters(group: &Group, count: u16) {
+    let expected = Vec::from_iter((1..=count).map(|server| format!("server{server} voter")));
+    until("all vote", async || roles(&group.run(&["member", "list"])) == expected).await;
+}
+
+#[tokio::test]
+async fn members_that_two_servers_add_at_once_both_vote() {
+    let group = Group::up("--spare 2");
+    for _ in 0..5 {
+        tokio::join!(add(&group, 1, 4), add(&group, 2, 5));
+        until_voters(&group, 5).await;
+        group.run(&["member", "change", "1,2,3"]);
+    }
+    group.replay();
+}
+
+#[tokio::test]
+async fn a_promotion_survives_a_restart_of_the_server_that_acknowledged_it() {
+    let group = Group::up("--servers 1 --spare 1");
+    group.kill(2);
+    add(&group, 1, 2).await;
+    group.kill(1);
+    group.run(&["up", "--detach"]);
+    until_voters(&group, 2).await;
 }
 
 /// The first two columns of the table of members.

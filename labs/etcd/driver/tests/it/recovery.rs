@@ -95,3 +95,23 @@ async fn retired_nodes_and_the_client_port_can_change_again() {
         .await;
     group.replay();
 }
+
+#[test]
+fn the_backup_of_an_older_copy_says_so() {
+    let group = Group::up("--servers 1");
+    let shell = |command| {
+        assert!(
+            Command::new("sh").args(["-c", command]).current_dir(&group.folder).status().unwrap().success()
+        )
+    };
+    let warns =
+        || String::from_utf8(back_up(&group, "server1", &[]).stdout).unwrap().contains("an older copy");
+    group.run(&["down"]);
+    shell("cp -a server1 copy");
+    group.run(&["up", "--detach"]);
+    group.run(&["ask", "PUT:k:v"]);
+    group.run(&["down"]);
+    assert!(!warns());
+    shell("rm -r server1 backup.db && mv copy server1");
+    assert!(warns());
+}
