@@ -144,9 +144,12 @@ pub(crate) async fn add(
     if server.presence.group.administrate(AdminCommand::AddLearner(new)).await? == AdminResponse::Refused {
         return Err(ApiError::MEMBER_EXIST.into());
     }
-    if !request.is_learner {
+    if request.is_learner {
+        // It may have been added and removed a moment ago.
+        promotions::cancel(&server, new);
+    } else {
         promotions::begin(&server, new)?;
-        let _goes_on = timeout(CATCH_UP, promotions::end(&server, new)).await;
+        let _goes_on = timeout(CATCH_UP, promotions::wait(&server, new)).await;
     }
     let configuration = server.latest_configuration().await?;
     let member =

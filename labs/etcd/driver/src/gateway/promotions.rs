@@ -26,8 +26,18 @@ pub(crate) fn begin(server: &Server, learner: Address) -> io::Result<()> {
     File::open(&server.disk)?.sync_all()
 }
 
+/// Forgets a promotion, if one is pending.
+pub(crate) fn cancel(server: &Server, learner: Address) {
+    let file = file(server, learner);
+    if let Err(error) = fs::remove_file(&file)
+        && error.kind() != io::ErrorKind::NotFound
+    {
+        tracing::warn!("cannot delete `{}`: {error}", file.display());
+    }
+}
+
 /// Waits until a promotion is no longer pending.
-pub(crate) async fn end(server: &Server, learner: Address) {
+pub(crate) async fn wait(server: &Server, learner: Address) {
     while file(server, learner).exists() {
         sleep(RETRY / 10).await;
     }
@@ -38,12 +48,8 @@ pub(crate) async fn run(server: &Server) {
     loop {
         sleep(RETRY).await;
         for &learner in server.plan.nodes.keys() {
-            let file = file(server, learner);
-            if file.exists()
-                && promote(server, learner).await
-                && let Err(error) = fs::remove_file(&file)
-            {
-                tracing::warn!("cannot delete `{}`: {error}", file.display());
+            if file(server, learner).exists() && promote(server, learner).await {
+                cancel(server, learner);
             }
         }
     }
