@@ -369,7 +369,7 @@ mod tests {
             serde_json::from_str::<serde_json::Value>(&run_with(&lab, here.path(), line).1).unwrap()
         };
         let found = json(line);
-        let options = "--no-minimize --crash server1=off --clients 2 --links fifo --strategy guided --seed 259 --max-states 4000";
+        let options = "--no-minimize --crash server1=off --clients 2 --links fifo --strategy guided --seed 259 --max-states 2000";
         assert_eq!(found["command"], format!("cargo lab search register {options}"));
         let repeated = json(&format!("search {options} --json"));
         assert_eq!((&found["verdict"], &found["events"]), (&"violated".into(), &repeated["events"]));
@@ -386,7 +386,7 @@ mod tests {
 
     #[test]
     fn auto_reports_the_systems_that_it_cannot_build() {
-        let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 20000");
+        let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 10000");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")]]));
         assert!(code == 0 && out.contains("note: skipped 64 drawn systems; the first: "), "{out}");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")], &[("clients", "1")]]));

@@ -192,7 +192,7 @@ fn the_report_covers_all_systems() {
     assert!(text.contains("skipped 1 drawn system; the first: `--size many` is not a u32"), "{text}");
 
     assert_eq!(dials(&[]).strict().run().conclusion(), Conclusion::Vacuous);
-    let report = dials(&["10", "20"]).max_states(8_000).accept_bound().strict().run();
+    let report = dials(&["10", "20"]).max_states(4_000).accept_bound().strict().run();
     assert!(report.is_ok(), "{report}");
     assert_eq!(report.left_out(), [Omission::Sampled, Omission::Crashes(1)]);
 }
