@@ -17,7 +17,7 @@ const SLOWDOWN_MAX: u32 = 50;
 
 /// The CPU time of a process per busy core, plus the wall-clock time for which all its threads were blocked.
 ///
-/// This approximates the wall-clock time on an idle machine: waiting for a core does not count. It is sampled, so
+/// This approximates the wall-clock time on an idle machine: waiting for a core or a disk does not count. It is sampled, so
 /// [`elapsed`](Self::elapsed) must be called several times a second while the process may be blocked. Without Linux's `/proc`
 /// it is wall-clock time.
 #[derive(Debug)]
@@ -86,7 +86,7 @@ fn cores() -> u32 {
 #[derive(Clone, Copy)]
 struct Sample {
     cpu: Duration,
-    /// The threads that run or wait for a core, except the observer.
+    /// The threads that run or wait for a core or a disk, except the observer.
     runnable: u32,
 }
 
@@ -98,7 +98,7 @@ impl Sample {
         }
         let folder = PathBuf::from(format!("/proc/{}", pid.unwrap_or_else(std::process::id)));
         let threads = fs::read_dir(folder.join("task")).ok()?.flatten();
-        let runnable = threads.filter(|thread| stat(&thread.path()).is_some_and(|(state, _)| state == 'R'));
+        let runnable = threads.filter(|thread| matches!(stat(&thread.path()), Some(('R' | 'D', _))));
         let runnable = u32::try_from(runnable.count()).ok()?.saturating_sub(pid.is_none().into());
         let ticks_per_second = u32::try_from(rustix::param::clock_ticks_per_second()).ok()?;
         Some(Self { cpu: Duration::from_secs(stat(&folder)?.1).checked_div(ticks_per_second)?, runnable })
