@@ -26,7 +26,7 @@ pub enum Change {
 pub enum Step {
     /// The change is in force.
     Done,
-    /// The server to promote is no member.
+    /// The server to promote is not a member.
     NoMember,
     /// Send this command.
     Command(AdminCommand),

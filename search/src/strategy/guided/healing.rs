@@ -30,7 +30,7 @@ const EVENTS_MAX: usize = 100_000;
 /// A multiple of the deadline and a number of events that together confirm a stall earlier. A busy run has had many chances.
 const OVERDUE: (u32, usize) = (4, 20_000);
 
-/// How closely a run is followed.
+/// The level of detail at which a run is followed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Judging {
     /// The goal is evaluated now and then, so a stall is only suspected.
