@@ -37,6 +37,19 @@ const ABBREVIATIONS: [(&str, i8); 18] = [
     ("aedt", 11),
 ];
 
+/// The zones that people usually mean by those abbreviations that hold for a part of the year.
+const SEASONAL: [&str; 6] = [
+    "America/Los_Angeles",
+    "America/Denver",
+    "America/New_York",
+    "Europe/Berlin",
+    "Europe/Helsinki",
+    "Australia/Sydney",
+];
+
+/// The greatest plausible distance between a deadline and another time of its assignment.
+pub(crate) const TERM: SignedDuration = SignedDuration::from_secs(120 * DAY);
+
 /// A time as it was written, which may lack a zone, seconds, or the time of day.
 #[derive(Clone, Debug)]
 pub(crate) struct Written {
@@ -44,7 +57,7 @@ pub(crate) struct Written {
     civil: DateTime,
     /// The seconds by which the true time may be later.
     slack: i64,
-    pub(crate) offset: Option<Offset>,
+    offset: Option<Offset>,
     pub(crate) zone: Option<TimeZone>,
     abbreviation: Option<String>,
 }
@@ -81,6 +94,12 @@ impl Written {
         let own = both
             .into_iter()
             .find(|at| zone.to_offset_info(*at).abbreviation().eq_ignore_ascii_case(abbreviation));
+        let mut zones = SEASONAL.iter().filter_map(|name| TimeZone::get(name).ok()).chain([zone.clone()]);
+        ensure!(
+            own.is_some() || !zones.any(|zone| is_out_of_season(abbreviation, civil, &zone)),
+            "the abbreviation in `{}` contradicts the time of year; name the zone, such as `America/New_York`",
+            self.text
+        );
         let known = ABBREVIATIONS.iter().find(|(name, _)| name == abbreviation);
         let known = known.and_then(|(_, hours)| Offset::constant(*hours).to_timestamp(civil).ok());
         let at = own
@@ -89,11 +108,32 @@ impl Written {
         Ok([at; 2])
     }
 
+    /// Returns whether it has a numeric offset that is neither UTC's nor that of a zone at this time.
+    pub(crate) fn contradicts(&self, at: &Zoned) -> bool {
+        self.offset.is_some_and(|offset| offset != at.offset() && offset != Offset::UTC)
+    }
+
     /// Returns the offset that it states, as a number or by an abbreviation.
     pub(crate) fn stated_offset(&self) -> Option<Offset> {
         let known = ABBREVIATIONS.iter().find(|(name, _)| Some(*name) == self.abbreviation.as_deref());
         self.offset.or(known.map(|(_, hours)| Offset::constant(*hours)))
     }
+}
+
+/// Returns whether a zone uses an abbreviation only in the other part of the year. People write EST in April, and mean EDT.
+fn is_out_of_season(abbreviation: &str, civil: DateTime, zone: &TimeZone) -> bool {
+    let is_used = |civil: DateTime| {
+        let ambiguous = zone.to_ambiguous_timestamp(civil);
+        let mut instants = [ambiguous.earlier(), ambiguous.later()].into_iter().flatten();
+        instants.any(|at| zone.to_offset_info(at).abbreviation().eq_ignore_ascii_case(abbreviation))
+    };
+    !is_used(civil) && [1, 7].into_iter().any(|month| is_used(Date::constant(civil.year(), month, 15).into()))
+}
+
+/// Reads a duration `H:M:S` as seconds.
+pub(crate) fn clock_duration(text: &str) -> Option<i64> {
+    let parts: Vec<u16> = text.split(':').map(|part| part.parse().ok()).collect::<Option<_>>()?;
+    (parts.len() == 3).then(|| parts.into_iter().fold(0, |sum, part| sum * 60 + i64::from(part)))
 }
 
 /// Formats an instant for reports.
@@ -289,6 +329,7 @@ mod tests {
             "2024-03-13 9:00\u{202f}PM",
             "2024-03-13 9 p.m. CDT",
             "2024-03-13 7pm PDT",
+            "2024-03-13 7pm MST America/Phoenix",
             "2024-03-13 24:00 -02",
             "2024-03-14 12:00 AM -02",
             "13.3.2024 21:00",
@@ -317,6 +358,10 @@ mod tests {
             "2024-02-30 10:00",
             "2024-03-01 13:00 AM",
             "2024-03-01 10:00 IST",
+            "2024-04-01 10:00 EST",
+            "2024-04-01 10:00 CST",
+            "2024-01-10 10:00 CEST",
+            "2024-07-01 10:00 GMT Europe/London",
             "2024-03-01 10:00 +99",
             "2024-03-01 10:00 Mars/Olympus",
             "Monday, 13 March 2024, 9:00 PM",

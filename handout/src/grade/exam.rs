@@ -60,8 +60,27 @@ impl Exam {
             handout: self.handout.clone(),
             files,
             needed: self.labs.with_prerequisites(&graded)?,
+            optional: self
+                .handout
+                .student_files
+                .keys()
+                .filter(|path| self.is_optional(path))
+                .cloned()
+                .collect(),
             graded,
         })
+    }
+
+    /// Returns whether all stubs of a skeleton are for optional suites that are not graded, as in `todo!("part 9: …")`.
+    fn is_optional(&self, path: &str) -> bool {
+        let text = self.tree.text(path).unwrap_or_default();
+        let squeezed = text.replace(char::is_whitespace, "");
+        let skipped = self.public.iter().filter(|suite| {
+            suite.is_optional && !self.suites.contains(suite) && lab_of(&suite.folder) == lab_of(path)
+        });
+        let theirs: usize =
+            skipped.map(|suite| squeezed.matches(&format!("todo!(\"{}:", suite.name)).count()).sum();
+        theirs > 0 && theirs == format::stubs(text.as_bytes())
     }
 
     /// Returns the names of all packages that may hold students' code.
@@ -138,6 +157,19 @@ fn chosen(all: Vec<Suite>, names: &[String]) -> Result<Vec<Suite>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_file_of_an_optional_part_counts_only_if_that_is_graded() {
+        let source = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let made = generate::build(source, &format::Selection::default()).unwrap();
+        let (public, labs) = (manifest::suites(&made.tree).unwrap(), Labs::read(&made.tree).unwrap());
+        let suites = chosen(public.clone(), &[]).unwrap();
+        let mut exam =
+            Exam { tree: made.tree, handout: made.description, hidden: None, suites, public, labs };
+        assert_eq!(Vec::from_iter(exam.course().unwrap().optional), ["labs/raft/src/lease_server.rs"]);
+        exam.suites.clone_from(&exam.public);
+        assert!(exam.course().unwrap().optional.is_empty());
+    }
 
     #[test]
     fn an_optional_suite_is_graded_only_if_it_is_named() {

@@ -3,7 +3,8 @@
 //! Each source of a submission's time allows a range of late days: an exact time allows one number, Moodle's truncated "1 day late"
 //! one or two, Canvas's `LATE` any above zero. The ranges are intersected. If the intersection is empty the sources disagree, and if
 //! it spans two penalties the time is not known well enough; both need a person. The same is computed for each extension, and for
-//! each zone that the deadline may be in. The least penalty applies, and a person is asked if another would differ.
+//! each zone that the deadline may be in. The least penalty applies, and a person is asked if another would differ. A time that
+//! is more than a term from the deadline is mistyped or misread, so it is left out and needs a person.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use jiff::{SignedDuration, Span, Timestamp, Zoned};
 use serde::Deserialize;
 
 use crate::console::count;
-use crate::grade::dates::{self, DAY, Written};
+use crate::grade::dates::{self, DAY, TERM, Written};
 use crate::grade::grades::Graded;
 use crate::grade::typed::Typed;
 
@@ -81,6 +82,18 @@ impl Extension {
 pub(crate) fn extended(due: &Zoned, extensions: &[Clue<Extension>]) -> Result<Option<Zoned>> {
     let all: Option<Vec<Zoned>> = extensions.iter().map(|clue| clue.value.of(due)).collect::<Result<_>>()?;
     Ok(all.map(|all| all.into_iter().fold(due.clone(), Zoned::max)))
+}
+
+/// Returns a doubt about an extension whose end seems mistyped.
+pub(crate) fn mistyped(due: &Zoned, extension: &Clue<Extension>) -> Option<String> {
+    let Extension::Until(text) = &extension.value else { return None };
+    let written = Written::parse(text).ok()?;
+    let until = written.deadline(written.zone.as_ref().unwrap_or(due.time_zone())).ok()?;
+    if until.duration_since(due).abs() > TERM {
+        return Some(format!("an extension is far from the deadline: {}", extension.source));
+    }
+    (until.time_zone().iana_name().is_some() && written.contradicts(&until))
+        .then(|| format!("the offset of an extension contradicts the time zone: {}", extension.source))
 }
 
 fn days_after(time: &Zoned, days: i64) -> Result<Zoned> {
@@ -162,17 +175,16 @@ impl Policy {
         })?;
         let due = written.deadline(&zone)?;
         ensure!(
-            written.offset.is_none_or(|offset| offset == due.offset() || offset == Offset::UTC),
+            !written.contradicts(&due),
             "the offset of `{text}` contradicts its time zone, in which that is {}",
             dates::show(&due)
         );
-        Ok(due)
+        Ok(due.with_time_zone(self.zone()?.unwrap_or(zone)))
     }
 }
 
 /// Returns a deadline with a bare offset, and the same in each zone that has this offset then and changes it within a term.
 fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
-    const TERM: SignedDuration = SignedDuration::from_hours(24 * 120);
     let (at, database) = (due.timestamp(), jiff::tz::db());
     let zones = database.available().filter_map(|name| database.get(name.as_str()).ok());
     let mut by_changes = BTreeMap::new();
@@ -187,6 +199,11 @@ fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
 }
 
 impl Rules<'_> {
+    /// Returns the deadline, if the policy states one.
+    pub(crate) fn due(&self) -> Option<&Zoned> {
+        self.policy.due.as_ref().and(self.dues.first())
+    }
+
     /// Takes the penalty off a submission.
     pub(crate) fn apply(&self, graded: &mut Graded, clues: &Clues) -> Ruling {
         let has_due = self.policy.due.is_some();
@@ -221,6 +238,10 @@ impl Rules<'_> {
     ) -> Result<()> {
         let none = [Clue::new(Extension::Days(0), "`due`")];
         let extensions = if extensions.is_empty() { &none } else { extensions };
+        let times = &self.plausible(times, extensions, ruling)?;
+        if times.is_empty() && !ruling.doubts.is_empty() {
+            return Ok(());
+        }
         let mut by_zone = Vec::new();
         for due in &self.dues {
             let each = extensions.iter().map(|extension| self.days(due, extension, times));
@@ -261,6 +282,30 @@ impl Rules<'_> {
             anyhow::bail!("late by an unknown time, so the least penalty applies; add `[[submitted]]`");
         }
         Ok(())
+    }
+
+    /// Returns the times that are within a term of the deadline or of its extension, and notes a doubt about each other one.
+    fn plausible<'c>(
+        &self,
+        times: &[&'c Clue<Time>],
+        extensions: &[Clue<Extension>],
+        ruling: &mut Ruling,
+    ) -> Result<Vec<&'c Clue<Time>>> {
+        let due = &self.dues[0];
+        let Some(last) = extended(due, extensions)? else { return Ok(times.to_vec()) };
+        let is_far = |at: Timestamp| {
+            due.timestamp().duration_since(at) > TERM || at.duration_since(last.timestamp()) > TERM
+        };
+        let mut plausible = Vec::new();
+        for clue in times {
+            if self.instants(&clue.value, due)?.into_iter().flatten().any(is_far) {
+                let time = describe(clue);
+                ruling.doubts.push(format!("a time is far from the deadline, so it is not used: {time}"));
+            } else {
+                plausible.push(*clue);
+            }
+        }
+        Ok(plausible)
     }
 
     /// Returns the most lenient of some outcomes, and whether another has a different penalty.

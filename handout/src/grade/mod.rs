@@ -108,7 +108,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
             "grading the last commits until {}; students can forge the times of commits",
             dates::show(deadline)
         ));
-        rewind(&mut intake.submissions, deadline, &marks, roster.as_ref())?;
+        rewind(&mut intake.submissions, deadline, &marks, roster.as_ref(), &course)?;
     } else if intake.submissions.iter().any(Submission::is_repository) {
         note(
             "git repositories are graded as they are checked out; `--deadline` takes the last commit before a time",
@@ -164,6 +164,7 @@ fn rewind(
     deadline: &Zoned,
     marks: &Marks,
     roster: Option<&Roster>,
+    course: &Course,
 ) -> Result<()> {
     let ungraded =
         |one: &Submission| Graded { origin: one.origin.clone(), ..Graded::new(&one.name, one.name.clone()) };
@@ -172,7 +173,7 @@ fn rewind(
     for (at, submission) in submissions.iter_mut().enumerate() {
         let own = late::extended(deadline, &clues.remove(&at).unwrap_or_default().extensions)
             .context(marks::FILE)?;
-        submission.rewind(own.map(|own| own.timestamp()));
+        submission.rewind(own.map(|own| own.timestamp()), course);
     }
     Ok(())
 }

@@ -57,6 +57,12 @@ pub(crate) struct Commit {
     pub(crate) time: i64,
     /// The earliest time of a later commit.
     pub(crate) next: Option<i64>,
+    /// The time of an earlier commit with the same graded files.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) unchanged_since: Option<i64>,
+    /// Whether the clone lacks some of the history.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) is_shallow: bool,
 }
 
 /// An author, or a team that the platform treats as one.

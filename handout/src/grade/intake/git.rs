@@ -1,4 +1,4 @@
-//! Reads a git repository at its last commit before a deadline. The clone is not changed.
+//! Reads the commits and the files of a git repository. The clone is not changed.
 //!
 //! Its configuration may be a student's, so only plumbing runs: that starts no hooks, filters or pagers, and every transport is off.
 
@@ -7,16 +7,17 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, ensure};
-use jiff::Timestamp;
 
 use super::node::{Entries, Node};
 use super::unpack::Unpacker;
-use crate::grade::origin::Commit;
 
-/// Returns the `.git` of a clone.
+/// Returns the `.git` of a clone, which may be the only entry of a student's folder.
 pub(super) fn folder(node: &Node) -> Option<PathBuf> {
-    let Node::Folder(path) = node else { return None };
-    Some(path.join(".git")).filter(|git| git.symlink_metadata().is_ok_and(|data| data.is_dir()))
+    let own = |node: &Node| {
+        let Node::Folder(path) = node else { return None };
+        Some(path.join(".git")).filter(|git| git.symlink_metadata().is_ok_and(|data| data.is_dir()))
+    };
+    own(node).or_else(|| node.entries().ok().filter(|entries| entries.len() == 1)?.values().find_map(own))
 }
 
 fn git(folder: &Path, arguments: &[&str]) -> Command {
@@ -36,27 +37,39 @@ fn output(folder: &Path, arguments: &[&str]) -> Result<Vec<u8>> {
     Ok(output.stdout)
 }
 
-/// Returns the last commit of the checked-out branch that was committed by the deadline, and whether a later one was authored by
-/// then, as after a rebase. Only first parents count: the work on a side branch arrives with its merge.
-pub(super) fn last_commit(folder: &Path, deadline: Option<Timestamp>) -> Result<(Commit, bool)> {
-    let log = output(folder, &["rev-list", "--first-parent", "--format=%H %ct %at", "HEAD", "--"])?;
-    let is_in_time = |seconds: i64| deadline.is_none_or(|deadline| seconds <= deadline.as_second());
-    let (mut next, mut is_rewritten) = (None::<i64>, false);
-    for line in String::from_utf8_lossy(&log).lines() {
-        let [id, committed, authored] = line.split(' ').collect::<Vec<_>>()[..] else { continue };
-        let time = committed.parse().context("a commit has no time")?;
-        if is_in_time(time) {
-            return Ok((Commit { id: id.to_owned(), time, next }, is_rewritten));
-        }
-        next = Some(next.map_or(time, |next| next.min(time)));
-        is_rewritten |= authored.parse().is_ok_and(is_in_time);
-    }
-    anyhow::bail!("it has no commit before the deadline")
+/// A commit. Its times are Unix times.
+pub(super) struct Revision {
+    pub(super) id: String,
+    pub(super) committed: i64,
+    pub(super) authored: i64,
+    pub(super) parents: Vec<String>,
+}
+
+/// Returns the commits that some arguments of `git rev-list` select, the newest first.
+pub(super) fn revisions(folder: &Path, selection: &[&str]) -> Result<Vec<Revision>> {
+    let log = output(folder, &[&["rev-list", "--format=%H %ct %at %P"], selection, &["--"]].concat())?;
+    let revision = |line: &str| {
+        let mut words = line.split_whitespace().map(str::to_owned);
+        Some(Revision {
+            id: words.next()?,
+            committed: words.next()?.parse().ok()?,
+            authored: words.next()?.parse().ok()?,
+            parents: words.collect(),
+        })
+    };
+    let log = String::from_utf8_lossy(&log);
+    let lines = log.lines().filter(|line| !line.starts_with("commit "));
+    lines.map(|line| revision(line).context("a commit has no time")).collect()
+}
+
+/// Returns the mode, the kind, the hash and the path of each file of a commit, with a zero byte after each file.
+pub(super) fn listing(folder: &Path, commit: &str) -> Result<Vec<u8>> {
+    output(folder, &["ls-tree", "-r", "-z", "--full-tree", commit])
 }
 
 /// Returns the files of a commit, within the limits of an archive.
 pub(super) fn tree(folder: &Path, commit: &str) -> Result<Node> {
-    let listing = output(folder, &["ls-tree", "-r", "-z", "--full-tree", commit])?;
+    let listing = listing(folder, commit)?;
     let mut batch = git(folder, &["cat-file", "--batch"]);
     let mut batch = batch.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let (mut requests, answers) = batch.stdin.take().zip(batch.stdout.take()).context("git has no pipes")?;

@@ -26,9 +26,16 @@ pub(crate) struct Course {
     pub(crate) graded: BTreeSet<String>,
     /// These and the labs that they build on.
     pub(crate) needed: BTreeSet<String>,
+    /// The skeletons that only ungraded optional parts fill in.
+    pub(crate) optional: BTreeSet<String>,
 }
 
 impl Course {
+    /// Returns whether the points depend on a file.
+    pub(super) fn counts(&self, path: &str) -> bool {
+        lab_of(path).is_some_and(|lab| self.needed.contains(lab)) && !self.optional.contains(path)
+    }
+
     /// Returns whether students write a file of this name, in any folder.
     pub(super) fn students_write(&self, name: &str) -> bool {
         self.handout.student_files.keys().any(|path| file_name(path) == name)

@@ -7,6 +7,7 @@ mod canvas;
 mod find;
 mod git;
 mod gradescope;
+mod history;
 mod label;
 mod layout;
 mod node;

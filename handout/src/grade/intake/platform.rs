@@ -62,27 +62,34 @@ fn moodle(name: &str) -> Option<Label> {
     Some(Label { owner: owner.to_owned(), file: file.to_owned(), origin: Origin::of(person) })
 }
 
-/// Reads `USER-ASSIGNMENT - NAME - Mar 1, 2026 800 PM`, with ` - FILE` behind it in a download without folders.
+/// Reads `USER-ASSIGNMENT - NAME - Mar 1, 2026 800 PM`, with ` - FILE` behind it in a download without folders. Some universities
+/// put the student number before the name, and no space after it.
 fn brightspace(entry: &str) -> Option<Label> {
-    let pieces: Vec<&str> = entry.split(" - ").collect();
+    let (numbers, rest) = entry.split_once(" - ")?;
     let (user, _) =
-        pieces[0].split_once('-').filter(|(user, assignment)| is_number(user) && is_number(assignment))?;
-    let with_colon = |text: &str| {
-        let (date, half) = text.rsplit_once(' ')?;
-        let (hour, minutes) = date.split_at_checked(date.len().checked_sub(2)?)?;
-        [format!("{hour}:{minutes} {half}"), text.to_owned()]
-            .into_iter()
-            .find(|time| Written::parse(time).is_ok())
+        numbers.split_once('-').filter(|(user, assignment)| is_number(user) && is_number(assignment))?;
+    let pieces: Vec<&str> = rest.split("- ").collect();
+    let (end, at) = (1..pieces.len()).find_map(|end| Some((end, with_colon(pieces[end].trim_end())?)))?;
+    let whole = pieces[..end].join("- ");
+    let is_id =
+        |id: &str| !id.contains(' ') && (!whole.ends_with(' ') || id.matches(char::is_numeric).count() > 4);
+    let (ids, name) = match whole.trim_end().split_once(" - ") {
+        Some((id, name)) if is_id(id) => (vec![id.to_owned()], name),
+        _ => (Vec::new(), whole.trim_end()),
     };
-    let (end, at) = (2..pieces.len()).find_map(|end| Some((end, with_colon(pieces[end])?)))?;
-    let name = pieces[1..end].join(" - ");
-    let owner = format!("{name}_{user}");
-    let person = Person { name, brightspace: user.parse().ok(), ..Person::default() };
+    let person = Person { name: name.to_owned(), ids, brightspace: user.parse().ok(), ..Person::default() };
     Some(Label {
-        owner,
-        file: pieces[end + 1..].join(" - "),
+        owner: format!("{}_{user}", whole.trim_end()),
+        file: pieces[end + 1..].join("- "),
         origin: Origin { at: Some(at), ..Origin::of(person) },
     })
+}
+
+/// Returns a time with the colon that a file name cannot have. The time of day is the last number, on either kind of clock.
+fn with_colon(text: &str) -> Option<String> {
+    let end = text.rfind(|c: char| c.is_ascii_digit())?;
+    let (before, minutes) = text.split_at_checked(end.checked_sub(1)?)?;
+    [format!("{before}:{minutes}"), text.to_owned()].into_iter().find(|time| Written::parse(time).is_ok())
 }
 
 /// Splits Blackboard's `TITLE_LOGIN_attempt_2026-03-01-20-00-00_FILE` into the part up to the login, the time and the file. The
@@ -111,7 +118,7 @@ fn blackboard(entries: &Entries) -> Labels {
 pub(super) const RECEIPT: &str = "the receipt";
 
 /// Labels repositories `SLUG-LOGIN`, where the login may be a team's name. The slug is in the name of the folder that GitHub
-/// Classroom or Classroom 50 makes; in any other folder, it is a beginning that all clones share.
+/// Classroom or Classroom 50 makes; in any other folder, it is a beginning that all clones share. RepoBee puts it at the end.
 fn repositories(folder: &str, entries: &Entries, is_chosen: bool) -> Labels {
     let slug = folder.strip_suffix("-submissions").or_else(|| Some(folder.split_once("_submissions_")?.0));
     let folders = || entries.iter().filter(|(name, node)| node.is_folder() && *name != folder);
@@ -126,10 +133,17 @@ fn repositories(folder: &str, entries: &Entries, is_chosen: bool) -> Labels {
         .map(|(name, _)| name)
         .collect();
     let shared = shared_prefix(clones.iter().map(|name| name.as_str()), '-');
-    if !by_slug.is_empty() || shared == 0 || clones.len() < 2 && !is_chosen {
+    let reversed = Vec::from_iter(clones.iter().map(|name| String::from_iter(name[shared..].chars().rev())));
+    let ending = shared_prefix(reversed.iter().map(String::as_str), '-');
+    if !by_slug.is_empty() || shared + ending == 0 || clones.len() < 2 && !is_chosen {
         return by_slug;
     }
-    clones.into_iter().map(|name| label(name, login(name, shared, '-'))).collect()
+    let owner = |name: &str| {
+        let mut person = login(name, shared, '-');
+        person.ids.extend((ending > 0).then(|| name[shared..name.len() - ending].to_owned()));
+        person
+    };
+    clones.into_iter().map(|name| label(name, owner(name))).collect()
 }
 
 /// Returns the length of the longest beginning that all names share and that ends with a separator.

@@ -6,11 +6,11 @@ use anyhow::{Result, bail};
 use format::{Edition, GradedTree, LastRun, lab_of, stubs};
 use jiff::Timestamp;
 
-use super::git;
 use super::label::Label;
 use super::layout::{self, Course, Project};
 use super::node::Node;
 use super::unpack::Kind;
+use super::{git, history};
 use crate::console::listed;
 use crate::grade::origin::Origin;
 use crate::tree::{File, Tree};
@@ -78,17 +78,16 @@ impl Submission {
     }
 
     /// Replaces the working tree by the last commit before a deadline; without one, by the last commit.
-    pub(crate) fn rewind(&mut self, deadline: Option<Timestamp>) {
+    pub(crate) fn rewind(&mut self, deadline: Option<Timestamp>, course: &Course) {
         for upload in &mut self.uploads {
             let Some(folder) = git::folder(&upload.node) else {
                 self.doubts
                     .push(format!("not a git repository, so `--deadline` does not apply: {}", upload.entry));
                 continue;
             };
-            match git::last_commit(&folder, deadline) {
-                Ok((commit, is_rewritten)) => {
-                    let doubt = "a commit was authored before the deadline and committed after it, so it is not graded";
-                    self.doubts.extend(is_rewritten.then(|| doubt.to_owned()));
+            match history::choose(&folder, deadline, course) {
+                Ok((commit, doubts)) => {
+                    self.doubts.extend(doubts);
                     upload.label.origin.commit = Some(commit);
                 }
                 Err(error) => upload.node = Node::Unreadable(format!("{error:#}")),
@@ -208,7 +207,7 @@ impl Content {
 
     /// Notes the files that are missing, untouched or ignored.
     fn report_files(&mut self, tree: &GradedTree, course: &Course) {
-        let matters = |path: &&String| lab_of(path).is_some_and(|lab| course.needed.contains(lab));
+        let matters = |path: &&String| course.counts(path);
         let [missing, untouched] =
             [&tree.missing, &tree.untouched].map(|paths| paths.iter().filter(matters).collect::<Vec<_>>());
         if !missing.is_empty() {

@@ -28,6 +28,7 @@ pub(in crate::grade) static COURSE: LazyLock<Course> = LazyLock::new(|| {
         files,
         graded: ["echo".to_owned()].into(),
         needed: ["echo".to_owned()].into(),
+        optional: [].into(),
     }
 });
 

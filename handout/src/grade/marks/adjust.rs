@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use jiff::Timestamp;
+use jiff::{Timestamp, Zoned};
 use serde::Deserialize;
 
 use super::{Applied, Marks};
@@ -14,6 +14,9 @@ use crate::grade::late::{self, Clue, Clues, Ruling, Time};
 use crate::grade::names::{Names, Target};
 use crate::grade::origin::{Commit, Origin};
 use crate::grade::typed::Typed;
+
+/// Fewer submissions may all be late by chance.
+const SMALLEST_CLASS: usize = 10;
 
 /// A later deadline for some students and their teams. With neither `days` nor `until`, they are never late.
 #[derive(Debug, Deserialize)]
@@ -160,6 +163,7 @@ impl Marks {
         {
             applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
         }
+        let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
         for (at, graded) in class.graded.iter_mut().enumerate() {
             let mut clues = clues.remove(&at).unwrap_or_default();
@@ -176,6 +180,12 @@ impl Marks {
             };
             if let Some((cut_off, commit)) = cut_off.as_ref().zip(graded.origin.commit.as_ref()) {
                 check_commit(commit, late::extended(cut_off, &clues.extensions), &mut ruling);
+                ruling
+                    .doubts
+                    .extend(doubt_about_age(commit, graded.origin.late, cut_off, due).map(str::to_owned));
+            }
+            if let Some(due) = due.or(cut_off.as_ref()) {
+                ruling.doubts.extend(clues.extensions.iter().filter_map(|one| late::mistyped(due, one)));
             }
             if let Some(error) = &ruling.error {
                 failed.entry(error.clone()).or_default().push(&graded.name);
@@ -185,6 +195,14 @@ impl Marks {
         applied
             .problems
             .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
+        if due.is_some()
+            && class.graded.len() >= SMALLEST_CLASS
+            && class.graded.iter().all(|one| one.origin.late)
+        {
+            for ruling in &mut rulings {
+                ruling.doubts.push("the whole class is late, so `due` may be wrong".to_owned());
+            }
+        }
         rulings
     }
 }
@@ -192,7 +210,8 @@ impl Marks {
 /// Returns the times in a download.
 fn times(origin: &Origin) -> impl Iterator<Item = Clue<Time>> {
     let written = origin.at.clone().map(|at| Clue::new(Time::At(at), "the download"));
-    let committed = origin.commit.as_ref().and_then(|commit| Timestamp::from_second(commit.time).ok());
+    let committed = origin.commit.as_ref().map(|commit| commit.unchanged_since.unwrap_or(commit.time));
+    let committed = committed.and_then(|time| Timestamp::from_second(time).ok());
     let committed =
         committed.map(|at| Clue::new(Time::At(at.to_string()), "the commit, which its author can forge"));
     // Canvas marks every late upload.
@@ -201,7 +220,7 @@ fn times(origin: &Origin) -> impl Iterator<Item = Clue<Time>> {
 }
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
-fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<jiff::Zoned>>, ruling: &mut Ruling) {
+fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {
     match deadline {
         Ok(deadline) => {
             let is_in_time =
@@ -220,5 +239,23 @@ fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<jiff::Zoned>>, 
                 if ruling.deadline.is_empty() { shown } else { format!("{}; {shown}", ruling.deadline) };
         }
         Err(error) => ruling.error = Some(format!("{error:#}")),
+    }
+}
+
+/// Returns a reason to doubt that a commit was chosen by the right deadline, or that its work is late.
+fn doubt_about_age(
+    commit: &Commit,
+    is_late: bool,
+    cut_off: &Zoned,
+    due: Option<&Zoned>,
+) -> Option<&'static str> {
+    let seconds = |at: &Zoned| at.timestamp().as_second();
+    if commit.next.zip(due).is_some_and(|(next, due)| next <= seconds(due)) {
+        Some("a punctual commit is not graded, since `--deadline` is before `due`")
+    } else if due.is_none() && seconds(cut_off).saturating_sub(commit.time) > dates::TERM.as_secs() {
+        Some("the graded commit is far from `--deadline`")
+    } else {
+        (is_late && commit.is_shallow)
+            .then_some("the clone is shallow, so its work may be older than it seems")
     }
 }

@@ -1,0 +1,125 @@
+//! Chooses the commit of a repository that is graded, dates its work, and looks for punctual work that it lacks.
+//!
+//! A clone does not record where a branch stood at the deadline. The last punctual commit along first parents is the best guess, but
+//! `git pull` turns pushed work into a second parent, and a rebase gives it a new time. So every line of punctual commits outside the
+//! chosen one's history is compared with that history. If it ends in graded files that the history never had, a person decides.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use format::GradedTree;
+use jiff::Timestamp;
+
+use super::git::{self, Revision};
+use super::layout::{self, Course};
+use crate::grade::origin::Commit;
+
+/// The most ancestors, and the most other lines of commits, that are compared.
+const MOST_COMMITS: usize = 200;
+
+/// Returns the last commit of the checked-out branch by a deadline, and the doubts about that choice.
+pub(super) fn choose(
+    folder: &Path,
+    deadline: Option<Timestamp>,
+    course: &Course,
+) -> Result<(Commit, Vec<String>)> {
+    let is_in_time = |seconds: i64| deadline.is_none_or(|deadline| seconds <= deadline.as_second());
+    let branch = git::revisions(folder, &["--first-parent", "HEAD"])?;
+    let at = branch.iter().position(|one| is_in_time(one.committed));
+    let (later, rest) = branch.split_at(at.context("it has no commit before the deadline")?);
+    let chosen = &rest[0];
+    let mut history = History::of(folder, &chosen.id, course)?;
+    let commit = Commit {
+        id: chosen.id.clone(),
+        time: chosen.committed,
+        next: later.iter().map(|one| one.committed).min(),
+        unchanged_since: history.first_had(&chosen.id)?.filter(|time| *time < chosen.committed),
+        is_shallow: folder.join("shallow").exists(),
+    };
+
+    let mut others =
+        git::revisions(folder, &["HEAD", "--branches", "--remotes", "--tags", "--not", &chosen.id])?;
+    others.retain(|one| is_in_time(one.committed) || is_in_time(one.authored));
+    let parents: BTreeSet<&String> = others.iter().flat_map(|one| &one.parents).collect();
+    let tips = Vec::from_iter(others.iter().filter(|one| !parents.contains(&one.id)));
+    if tips.len() > MOST_COMMITS {
+        return Ok((
+            commit,
+            vec![format!("it has more than {MOST_COMMITS} unmerged branches, which are not compared")],
+        ));
+    }
+    let mut doubts = Vec::new();
+    for Revision { id, committed, .. } in tips {
+        if history.work(id) != Work::None && history.first_had(id)?.is_none() {
+            let doubt = if is_in_time(*committed) {
+                "work from before the deadline is on another branch or was merged after it"
+            } else {
+                "a commit was authored before the deadline and committed after it"
+            };
+            doubts.push(format!("{doubt}, so it is not graded: {id:.12}"));
+        }
+    }
+    Ok((commit, doubts))
+}
+
+/// The students' part of the files that decide a commit's points.
+#[derive(Clone, PartialEq)]
+enum Work {
+    None,
+    Hash(String),
+    Unreadable(String),
+}
+
+/// A commit with its latest ancestors.
+struct History<'a> {
+    folder: &'a Path,
+    course: &'a Course,
+    /// The commits with their outlines, the oldest first.
+    commits: Vec<(Revision, Vec<String>)>,
+    cache: BTreeMap<String, Work>,
+}
+
+impl<'a> History<'a> {
+    fn of(folder: &'a Path, id: &str, course: &'a Course) -> Result<Self> {
+        let mut history = Self { folder, course, commits: Vec::new(), cache: BTreeMap::new() };
+        for revision in git::revisions(folder, &[&format!("--max-count={MOST_COMMITS}"), id])? {
+            let outline = history.outline(&revision.id)?;
+            history.commits.push((revision, outline));
+        }
+        history.commits.sort_by_key(|(revision, _)| revision.committed);
+        Ok(history)
+    }
+
+    /// Returns the earliest time at which the history had the work of a commit.
+    fn first_had(&mut self, id: &str) -> Result<Option<i64>> {
+        let (outline, work) = (self.outline(id)?, self.work(id));
+        let similar = self.commits.iter().filter(|(_, other)| *other == outline);
+        let similar = Vec::from_iter(similar.map(|(one, _)| (one.id.clone(), one.committed)));
+        Ok(similar.into_iter().find(|(other, _)| self.work(other) == work).map(|(_, time)| time))
+    }
+
+    /// Returns git's hashes of the skeleton files that count. They tell most commits apart without reading any file.
+    fn outline(&self, id: &str) -> Result<Vec<String>> {
+        let paths =
+            Vec::from_iter(self.course.handout.student_files.keys().filter(|path| self.course.counts(path)));
+        let listing = git::listing(self.folder, id)?;
+        let listing = String::from_utf8_lossy(&listing);
+        let lines = listing.split('\0').filter(|line| paths.iter().any(|path| line.ends_with(*path)));
+        Ok(lines.filter_map(|line| line.split_whitespace().nth(2)).map(str::to_owned).collect())
+    }
+
+    fn work(&mut self, id: &str) -> Work {
+        let read =
+            || read(self.folder, id, self.course).unwrap_or_else(|error| Work::Unreadable(error.to_string()));
+        self.cache.entry(id.to_owned()).or_insert_with(read).clone()
+    }
+}
+
+fn read(folder: &Path, id: &str, course: &Course) -> Result<Work> {
+    let project = layout::locate(&git::tree(folder, id)?, course)?;
+    let mut tree = GradedTree::new(&course.handout, &course.files, &project.files);
+    tree.taken = std::mem::take(&mut tree.written);
+    tree.taken.retain(|path, bytes| course.counts(path) && !course.handout.is_skeleton(path, bytes));
+    Ok(if tree.taken.is_empty() { Work::None } else { Work::Hash(tree.hash()) })
+}
