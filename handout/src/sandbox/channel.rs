@@ -10,9 +10,7 @@ use std::io::{self, Read, Write};
 use std::net::Shutdown;
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
 
 /// The largest size of all results together.
 const MOST: usize = 64 << 20;
@@ -22,8 +20,7 @@ const MOST: usize = 64 << 20;
 pub(super) struct Channel {
     socket: UnixStream,
     word: String,
-    told: Arc<Mutex<Vec<u8>>>,
-    reader: JoinHandle<()>,
+    reader: JoinHandle<Vec<u8>>,
 }
 
 impl Channel {
@@ -33,10 +30,9 @@ impl Channel {
         let draw = || RandomState::new().build_hasher().finish();
         let word = format!("{:016x}{:016x}", draw(), draw());
         writeln!(socket, "{word}")?;
-        let told = Arc::new(Mutex::new(Vec::new()));
-        let (from, shared) = (socket.try_clone()?, told.clone());
-        let reader = std::thread::spawn(move || listen(from, &shared));
-        Ok((Self { socket, word, told, reader }, OwnedFd::from(end)))
+        let from = socket.try_clone()?;
+        let reader = std::thread::spawn(move || listen(from));
+        Ok((Self { socket, word, reader }, OwnedFd::from(end)))
     }
 
     /// Ends the sandbox.
@@ -46,12 +42,9 @@ impl Channel {
 
     /// Returns the results that arrived until the other end was closed, without the words, or the reason to reject them.
     pub(super) fn finish(self) -> Result<String, String> {
-        // A process that got away may keep the other end open, so the wait is short.
-        let patience = Instant::now();
-        while !self.reader.is_finished() && patience.elapsed() < Duration::from_millis(500) {
-            std::thread::sleep(Duration::from_millis(2));
-        }
-        let told = std::mem::take(&mut *self.told.lock().unwrap_or_else(PoisonError::into_inner));
+        // A process that got away may keep the other end open. The reader still gets everything that was sent before this.
+        self.close();
+        let told = self.reader.join().map_err(|_| "the results could not be read".to_owned())?;
         if told.len() > MOST {
             return Err(format!("the results are larger than {} MiB", MOST >> 20));
         }
@@ -69,18 +62,20 @@ impl Channel {
     }
 }
 
-fn listen(mut from: UnixStream, told: &Mutex<Vec<u8>>) {
-    let mut buffer = [0; 8192];
+fn listen(mut from: UnixStream) -> Vec<u8> {
+    let (mut told, mut buffer) = (Vec::new(), [0; 8192]);
     while let Ok(count @ 1..) = from.read(&mut buffer) {
-        let mut told = told.lock().unwrap_or_else(PoisonError::into_inner);
         if told.len() <= MOST {
             told.extend(&buffer[..count]);
         }
     }
+    told
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::{Duration, Instant};
+
     use super::*;
 
     /// Returns the results of a program that gets the word and sends a text.
