@@ -7,7 +7,8 @@ use anyhow::Result;
 use crate::manifest::normal;
 use crate::tree::Tree;
 
-/// Removes the links to left-out files from all pages, and list items that are nothing but such a link.
+/// Removes the links to left-out files from all pages, list items that are nothing but such a link, and sections that have
+/// one as their heading.
 pub(crate) fn unlink(tree: &mut Tree, left_out: &BTreeMap<String, String>) -> Result<()> {
     let pages: Vec<String> = tree.0.keys().filter(|path| path.ends_with(".md")).cloned().collect();
     for path in pages {
@@ -29,11 +30,19 @@ pub(crate) fn unlinked(path: &str, text: &str, tree: &Tree, left_out: &BTreeMap<
             left_out.contains_key(&file) || has_folder(left_out, &file) && !has_folder(&tree.0, &file)
         })
     };
-    let is_dead_entry = |line: &&str| {
-        let item = line.trim().strip_prefix("- [").and_then(|item| item.strip_suffix(')')?.split_once("]("));
+    let is_dead_link = |line: &str, marker: &str| {
+        let item = line.trim().strip_prefix(marker).and_then(|item| item.strip_suffix(')')?.split_once("]("));
         item.is_some_and(|(_, target)| dead(target))
     };
-    let kept: String = text.split_inclusive('\n').filter(|line| !is_dead_entry(line)).collect();
+    let (mut kept, mut is_in_dead_section) = (String::new(), false);
+    for line in text.split_inclusive('\n') {
+        if line.starts_with("## ") {
+            is_in_dead_section = is_dead_link(line, "## [");
+        }
+        if !is_in_dead_section && !is_dead_link(line, "- [") {
+            kept.push_str(line);
+        }
+    }
     without_links(&kept, dead)
 }
 
@@ -84,6 +93,16 @@ mod tests {
             "| 2 | [elections](docs/part2.md) | 5.1 |\n| 3 | the log | [5.3](x) |\n`a[0](b)`\n"
         );
         assert_eq!(tree.text("labs/raft/docs/part2.md").unwrap(), "next, [all](../README.md)\n");
+    }
+
+    #[test]
+    fn the_section_about_a_missing_lab_is_left_out() {
+        let left_out = BTreeMap::from([("a.md".to_owned(), "not selected".to_owned())]);
+        let page = "# Labs\n## [A](a.md)\nRun a.\n## [B](b.md)\nRun b.\n";
+        assert_eq!(
+            unlinked("README.md", page, &Tree::default(), &left_out),
+            "# Labs\n## [B](b.md)\nRun b.\n"
+        );
     }
 
     #[test]
