@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use format::{Edition, Judgement};
 use serde::{Deserialize, Serialize};
 
+use crate::grade::machine;
 use crate::grade::origin::{Origin, is_default};
 use crate::grade::shard::Shard;
 use crate::results::Record;
@@ -441,7 +442,7 @@ impl Graded {
     }
 
     /// Returns the reasons for a person to look at it.
-    pub(crate) fn concerns(&self) -> Vec<&str> {
+    pub(crate) fn concerns(&self) -> Vec<String> {
         let causes = [
             (cause::NO_PROGRAM, "does not compile"),
             (cause::TAMPERED, "its results contradict each other"),
@@ -453,8 +454,9 @@ impl Graded {
         self.refused
             .iter()
             .chain(&self.doubts)
-            .map(String::as_str)
-            .chain(found.map(|(_, words)| words))
+            .cloned()
+            .chain(found.map(|(_, words)| words.to_owned()))
+            .chain(machine::concern(self.tests()))
             .collect()
     }
 

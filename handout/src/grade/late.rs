@@ -53,6 +53,8 @@ pub(crate) enum Time {
     At(String),
     /// The days after the deadline, as they were written.
     Days(String),
+    /// The hours, minutes and seconds after the deadline, as they were written.
+    Lateness(String),
     /// The least and the most seconds after the deadline, or after the platform's extension.
     Delay([i64; 2], Option<String>),
     Punctual,
@@ -373,6 +375,11 @@ impl Rules<'_> {
                 let days = days.with_context(|| format!("`{text}` is not a number of days"))?.max(0.0);
                 [after(&days_after(due, days as i64)?, (days.fract() * DAY as f64) as i64); 2]
             }
+            Time::Lateness(text) => {
+                let seconds = dates::clock_duration(text)
+                    .with_context(|| format!("`{text:.100}` is not a lateness, such as `26:05:00`"))?;
+                [after(due, seconds).filter(|_| seconds > 0), after(due, seconds)]
+            }
             Time::Delay(delay, Some(until)) if self.policy.due.is_some() => {
                 let start = Written::parse(until)?.deadline(due.time_zone())?;
                 delay.map(|seconds| after(&start, seconds))
@@ -408,6 +415,7 @@ pub(crate) fn describe(clue: &Clue<Time>) -> String {
     let value = match &clue.value {
         Time::At(text) => text.clone(),
         Time::Days(days) => format!("{days} days late"),
+        Time::Lateness(text) => format!("{text} late"),
         Time::Delay([least, _], _) => format!("{:#} late", SignedDuration::from_secs(*least)),
         Time::Punctual => "on time".to_owned(),
         Time::Late => "late".to_owned(),

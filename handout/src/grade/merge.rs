@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail};
 use crate::grade::grades::{Graded, Grading};
 use crate::grade::log::{self, Log};
 use crate::grade::options::Outcome;
-use crate::grade::publish::publish;
+use crate::grade::publish::{publish, tie_before_grading};
 use crate::grade::roster::Roster;
 use crate::grade::shard::{self, Shard};
 use crate::grade::{earlier, marks};
@@ -33,6 +33,7 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     let grading = check(&parts)?;
     let roster = Roster::read(&outcome.gradebook, &[out, &parts[0].folder])?;
     fs::create_dir_all(out).with_context(|| format!("cannot make `{}`", out.display()))?;
+    tie_before_grading(out, Some(&parts[0].folder))?;
     let mut log = Log::open(out, grading, resume)?;
     // Both are the same for all shards.
     let first = &parts[0].folder;

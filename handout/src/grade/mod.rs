@@ -14,6 +14,7 @@ mod intake;
 mod late;
 mod lines;
 mod log;
+mod machine;
 mod marks;
 mod merge;
 mod names;
@@ -22,6 +23,7 @@ mod options;
 mod origin;
 mod prepare;
 mod publish;
+mod recipients;
 mod replay;
 mod report;
 mod roster;
@@ -31,6 +33,7 @@ mod slot;
 mod students;
 #[cfg(test)]
 mod tests;
+mod ties;
 mod time;
 mod traces;
 mod typed;
@@ -127,6 +130,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     warn_of_other_handouts(&submissions, &course);
 
     let _alone = prepare::lock(&options.out)?;
+    publish::tie_before_grading(&options.out, earlier.as_ref().map(|earlier| &*earlier.folder))?;
     let Prepared { slots, tests, lab, reader } = prepare(options, &exam, &backend, jobs)?;
     let conditions = conditions(options, &backend);
     let grading = Grading::new(&exam.handout.edition, exam.hidden_hash(), &options.only, conditions, tests);

@@ -21,6 +21,8 @@ pub(crate) enum Target {
 pub(crate) struct Names<'a> {
     own: BTreeMap<String, usize>,
     aliases: BTreeMap<String, BTreeSet<usize>>,
+    /// The submissions with several authors in the download.
+    coauthored: BTreeSet<usize>,
     roster: Option<(&'a Roster, &'a Matches)>,
 }
 
@@ -35,6 +37,7 @@ impl<'a> Names<'a> {
         Self {
             own: class.iter().enumerate().map(|(at, graded)| (graded.name.clone(), at)).collect(),
             aliases,
+            coauthored: (0..class.len()).filter(|at| class[*at].origin.people.len() > 1).collect(),
             roster,
         }
     }
@@ -57,6 +60,13 @@ impl<'a> Names<'a> {
         let is_team = is_team && found.is_subset(&of_rows);
         found.extend(of_rows);
         (found, is_team)
+    }
+
+    /// Returns whether a target is the submission of several students.
+    pub(crate) fn is_shared(&self, target: Target) -> bool {
+        let Target::Submission(at) = target else { return false };
+        self.coauthored.contains(&at)
+            || self.roster.is_some_and(|(_, matches)| matches.members(at).count() > 1)
     }
 
     /// Returns the student or the team that a name means.

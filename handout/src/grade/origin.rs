@@ -99,6 +99,11 @@ impl Origin {
         (at.map(|[first, _]| first.as_second()), self.attachment)
     }
 
+    /// Returns whether the download alone tells how late the upload is.
+    pub(crate) fn is_dated(&self) -> bool {
+        self.at.is_some() || self.commit.is_some() || self.attachment.is_some() && !self.late
+    }
+
     /// Returns the other names by which instructors may refer to the submission.
     pub(crate) fn aliases(&self) -> impl Iterator<Item = String> {
         let of_people = self.people.iter().flat_map(|person| {

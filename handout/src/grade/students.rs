@@ -10,7 +10,9 @@ use crate::grade::grades::{Graded, total};
 use crate::grade::late::{Clues, Ruling};
 use crate::grade::marks::{Applied, Marks};
 use crate::grade::names::{Names, Target};
+use crate::grade::recipients::Recipients;
 use crate::grade::roster::{Entry, Gradebook, Roster};
+use crate::grade::ties::{Stale, Ties, Uploads};
 
 /// A row of the roster, or a submission that belongs to none.
 #[derive(Clone, Debug, Default)]
@@ -47,6 +49,7 @@ pub(crate) struct Decided {
     pub(crate) students: Vec<Student>,
     pub(crate) marks: Applied,
     pub(crate) gradebook: Option<Gradebook>,
+    pub(crate) recipients: Recipients,
     /// The things about submissions and students that need a person, one a line.
     pub(crate) attention: Vec<String>,
 }
@@ -56,6 +59,7 @@ pub(crate) fn decide(
     class: &mut Class,
     marks: &Marks,
     roster: Option<&Roster>,
+    ties: &mut Ties,
     is_complete: bool,
 ) -> Result<Decided> {
     let mut applied = Applied::default();
@@ -63,11 +67,15 @@ pub(crate) fn decide(
     let matches = roster.map(|roster| roster.matches(&mut class.graded, &teams));
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
-    marks.apply(class, &names, &mut applied);
+    let Stale { reviews, doubts } =
+        ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
+    applied.doubts = doubts;
+    marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
 
-    let review = Review { class, marks, applied: &applied, rulings: &rulings };
+    let lapsed = reviews.iter().flat_map(|name| names.candidates(name).0).collect();
+    let review = Review { class, marks, applied: &applied, rulings: &rulings, lapsed };
     let mut attention = Vec::new();
     for (at, graded) in class.graded.iter().enumerate() {
         let concerns = review.concerns(at);
@@ -87,9 +95,15 @@ pub(crate) fn decide(
             shown.extend(&entry.candidates);
             students.push(student);
         }
+        let book = roster.fill(&points, class.points())?;
+        for (row, student) in matches.entries.keys().zip(&mut students) {
+            if let Some(why) = book.skipped.get(row).filter(|why| !marks.settles(why)) {
+                by_doubt.entry((*why).to_owned()).or_default().push(student.name.clone());
+                student.doubts.push((*why).to_owned());
+            }
+        }
         attention.extend(matches.problems.iter().cloned());
         attention.extend(by_doubt.iter().map(|(doubt, names)| format!("{}: {doubt}", listed(names))));
-        let book = roster.fill(&points, class.points())?;
         attention.extend(book.problems.iter().filter(|problem| !marks.settles(problem)).cloned());
         gradebook = Some(book);
     }
@@ -98,7 +112,10 @@ pub(crate) fn decide(
         student.doubts.extend(roster.map(|_| "matches no row of the roster".to_owned()));
         students.push(student);
     }
-    Ok(Decided { students, marks: applied, gradebook, attention })
+    let recipients =
+        matched.map(|(roster, matches)| Recipients::of(class, roster, matches)).unwrap_or_default();
+    attention.extend(recipients.problem(class).filter(|problem| !marks.settles(problem)));
+    Ok(Decided { students, marks: applied, gradebook, recipients, attention })
 }
 
 /// Everything that is known about a marked class.
@@ -107,17 +124,36 @@ struct Review<'a> {
     marks: &'a Marks,
     applied: &'a Applied,
     rulings: &'a [Ruling],
+    /// Those whose review was about another upload.
+    lapsed: BTreeSet<Target>,
 }
 
 impl Review<'_> {
     /// Drops the doubts that a person has reviewed.
     fn open(&self, target: Target, mut doubts: Vec<String>) -> Vec<String> {
         doubts.retain(|doubt| !self.applied.reviewed.contains(&target) && !self.marks.settles(doubt));
+        if !doubts.is_empty() && self.lapsed.contains(&target) {
+            doubts.push(
+                "the upload has changed since its review; name it in another `[[reviewed]]`".to_owned(),
+            );
+        }
         doubts
     }
 
+    fn of_marks(&self, target: Target) -> impl Iterator<Item = String> {
+        self.applied.doubts.get(&target).into_iter().flatten().cloned()
+    }
+
+    /// Returns whether the awards of a student without a submission would replace a grade.
+    fn would_overwrite(&self, roster: &Roster, row: usize) -> bool {
+        self.applied
+            .awarded
+            .get(&row)
+            .is_some_and(|points| roster.has_other_grade(row, *points, self.class.points()))
+    }
+
     fn concerns(&self, at: usize) -> Vec<String> {
-        let own = self.class.graded[at].concerns().into_iter().map(str::to_owned);
+        let own = self.class.graded[at].concerns().into_iter().chain(self.of_marks(Target::Submission(at)));
         self.open(Target::Submission(at), own.chain(self.rulings[at].doubts.iter().cloned()).collect())
     }
 
@@ -132,6 +168,12 @@ impl Review<'_> {
             let is_extended =
                 self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some();
             doubts.extend(is_extended.then(|| "no submission, but an extension".to_owned()));
+            if self.would_overwrite(roster, row) {
+                doubts.push(
+                    "no submission, but an award and a grade in the roster; the grade stays".to_owned(),
+                );
+            }
+            doubts.extend(self.of_marks(Target::Absent(row)));
             return self.open(Target::Absent(row), doubts);
         };
         let graded = &self.class.graded;
@@ -182,7 +224,8 @@ impl Review<'_> {
             student.doubts.extend((!is_complete).then(|| "the grading is incomplete".to_owned()));
             student.is_absent = student.doubts.is_empty() && !roster.is_excused(row);
             let awards = self.applied.awarded.get(&row);
-            if student.is_absent && (awards.is_some() || roster.is_ungraded(row)) {
+            let is_free = roster.is_ungraded(row) || awards.is_some() && !self.would_overwrite(roster, row);
+            if student.is_absent && is_free {
                 student.points = Some(total(awards.copied()));
             }
         }

@@ -1,13 +1,20 @@
 //! Random classes on each platform, from the download to the gradebook. Each student's true points are known.
 
+mod folder;
+mod imports;
+mod repositories;
+mod sources;
+
 use std::cell::Cell;
 use std::fmt::Write;
 
 use jiff::civil::{DateTime, date};
 use jiff::{ToSpan, Zoned};
 
+use self::folder::work;
 use super::intake::tests::{COURSE, folder, zip};
 use super::roster::GradebookOptions;
+use super::ties::Ties;
 use super::*;
 
 const FIRST_NAMES: [&str; 10] =
@@ -78,6 +85,8 @@ struct Party {
     upload: Option<(Zoned, u8)>,
     /// The deadline on the wall clock.
     deadline: DateTime,
+    /// The points given by hand.
+    award: u8,
 }
 
 struct Term {
@@ -141,7 +150,18 @@ impl Term {
             writeln!(self.marks, "[[extension]]\nsubmissions = [{name}]\n{end}").unwrap();
             deadline = deadline.max(until);
         }
-        self.parties.push(Party { team, members, upload, deadline });
+        self.parties.push(Party { team, members, upload, deadline, award: 0 });
+    }
+
+    fn award_to_each_member(&mut self) {
+        for party in self.parties.iter_mut().filter(|party| party.upload.is_some()) {
+            party.award = 5;
+            for login in party.members.iter().map(Member::login) {
+                let why = self.dice.pick(&["design", &login]);
+                writeln!(self.marks, "[[award]]\nsubmissions = ['{login}']\npoints = 5\nwhy = '{why}'")
+                    .unwrap();
+            }
+        }
     }
 
     /// Returns the name of an entry of the download.
@@ -164,7 +184,8 @@ impl Term {
             }
             Platform::Gradescope => format!("export/submission_{}/{file}", party.members[0].id),
             Platform::Brightspace => {
-                format!("{}-77 - {name} - {}/{file}", id + 1, at.strftime("%b %-d, %Y %-I%M %p"))
+                let spelling = self.dice.pick(&["%b %-d, %Y %-I%M %p", "%-d %B %Y %H%M"]);
+                format!("{}-77 - {name} - {}/{file}", id + 1, at.strftime(spelling))
             }
             Platform::Blackboard => {
                 format!("Lab_1_{login}_attempt_{}_{file}", at.strftime("%Y-%m-%d-%H-%M-%S"))
@@ -179,10 +200,6 @@ impl Term {
 
     fn download(&self) -> Vec<(String, Vec<u8>)> {
         let (mut entries, mut metadata) = (Vec::new(), String::from("---\n"));
-        let work = |points: u8| {
-            zip(&["server", "tally"]
-                .map(|file| (format!("labs/echo/src/{file}.rs"), format!("// {points}").into_bytes())))
-        };
         for party in &self.parties {
             let Some((at, points)) = &party.upload else { continue };
             let (by, file) = (
@@ -214,6 +231,33 @@ impl Term {
                 .then(|| ("export/submission_metadata.yml".to_owned(), metadata.into())),
         );
         entries
+    }
+
+    /// Asserts that each student has the true points or is listed, and returns the doubts of those who are listed.
+    fn check(&self, decided: students::Decided) -> Vec<String> {
+        let (book, mut listed) = (decided.gradebook.unwrap().csv, Vec::new());
+        let truth =
+            Vec::from_iter(self.parties.iter().flat_map(|party| party.members.iter().map(move |_| party)));
+        assert_eq!(book.lines().count(), truth.len() + 1);
+        let summary = [decided.attention, decided.marks.problems].concat().join("\n");
+        for ((party, student), row) in truth.into_iter().zip(decided.students).zip(book.lines().skip(1)) {
+            assert!(student.doubts.iter().all(|doubt| summary.contains(doubt)), "{student:?}\n{summary}");
+            if !student.doubts.is_empty() {
+                listed.push(student.doubts.join("; "));
+                continue;
+            }
+            let points = row.rsplit(',').next().unwrap().parse().ok();
+            assert_eq!(
+                points,
+                Some(true_points(party)),
+                "{}\n{party:?}\n{student:?}\n{}",
+                self.dice.0,
+                self.marks
+            );
+            let sources = [student.identity, student.time, student.deadline];
+            assert!(student.is_absent || sources.iter().all(|source| !source.is_empty()));
+        }
+        listed
     }
 
     /// Returns Moodle's status, in which a delay has its two largest units.
@@ -265,11 +309,16 @@ impl Term {
 fn true_points(party: &Party) -> f64 {
     let Some((at, points)) = &party.upload else { return 0.0 };
     let days = (0..).find(|days: &i32| at.datetime() <= party.deadline + days.days()).unwrap();
-    f64::from(i32::from(*points) * (10 - days)) / 10.0
+    f64::from(i32::from(*points) * (10 - days) + 10 * i32::from(party.award)) / 10.0
 }
 
 /// Grades a download, with the points that each upload states in place of a run.
-fn grade(entries: &[(String, Vec<u8>)], roster: &str, marks: &str) -> (Intake, students::Decided) {
+fn grade(
+    entries: &[(String, Vec<u8>)],
+    roster: &str,
+    marks: &str,
+    ties: &mut Ties,
+) -> (Intake, students::Decided) {
     let packed = [("all.zip".to_owned(), zip(entries))];
     let (download, dir) = (
         folder(if entries.len() > 2 { &packed } else { entries }),
@@ -277,24 +326,13 @@ fn grade(entries: &[(String, Vec<u8>)], roster: &str, marks: &str) -> (Intake, s
     );
     let path = download.path().join(if entries.len() > 2 { "all.zip" } else { "" });
     let intake = intake::find(&[path], &[], None, &COURSE).unwrap();
-    let mut class = class::tests::class(&[("any", &[("t01", "pass", 5.0)])]);
-    class.grading.suites.get_mut("part2").unwrap()[0].points = 40.0;
-    let example = class.graded.remove(0);
-    for submission in &intake.submissions {
-        let content = submission.read(&COURSE).unwrap();
-        let (name, hash) = (submission.name.clone(), content.tree.hash());
-        let mut graded =
-            Graded { name, hash, origin: content.origin, doubts: content.doubts, ..example.clone() };
-        graded.suites[0].tests[0].earned =
-            portable::decode(&content.tree.written["labs/echo/src/tally.rs"])[3..].parse().unwrap();
-        class.graded.push(graded);
-    }
+    let mut class = folder::class_of(&intake.submissions);
     let mut options = GradebookOptions::default();
     options.roster = Some(dir.path().join("roster.csv"));
     let roster = Roster::read(&options, &[]).unwrap();
     (
         intake,
-        students::decide(&mut class, &toml_edit::de::from_str(marks).unwrap(), roster.as_ref(), true)
+        students::decide(&mut class, &toml_edit::de::from_str(marks).unwrap(), roster.as_ref(), ties, true)
             .unwrap(),
     )
 }
@@ -306,41 +344,48 @@ fn every_student_gets_the_true_points_or_is_listed() {
         let (mut all, mut listed) = (0, Vec::new());
         for seed in 0..seeds {
             let term = Term::new(*platform, seed);
-            let (intake, decided) = grade(&term.download(), &term.roster(), &term.marks);
+            let (intake, decided) =
+                grade(&term.download(), &term.roster(), &term.marks, &mut Ties::default());
             assert_eq!(
                 (Vec::from_iter(intake.platforms.keys()), intake.attention()),
                 (vec![platform], vec![]),
                 "seed {seed}"
             );
-            let book = decided.gradebook.unwrap().csv;
-            let truth = Vec::from_iter(
-                term.parties.iter().flat_map(|party| party.members.iter().map(move |_| party)),
-            );
-            assert_eq!(book.lines().count(), truth.len() + 1);
-            let summary = [decided.attention, decided.marks.problems].concat().join("\n");
-            for ((party, student), row) in truth.into_iter().zip(decided.students).zip(book.lines().skip(1)) {
-                all += 1;
-                assert!(student.doubts.iter().all(|doubt| summary.contains(doubt)), "{student:?}\n{summary}");
-                if student.doubts.is_empty() {
-                    let points = row.rsplit(',').next().unwrap().parse().ok();
-                    assert_eq!(
-                        points,
-                        Some(true_points(party)),
-                        "{platform:?} {seed}\n{party:?}\n{student:?}\n{}",
-                        term.marks
-                    );
-                    assert!(
-                        student.is_absent
-                            || [student.identity, student.time, student.deadline]
-                                .iter()
-                                .all(|source| !source.is_empty())
-                    );
-                } else {
-                    listed.push(student.doubts.join("; "));
-                }
-            }
+            all += term.parties.iter().map(|party| party.members.len()).sum::<usize>();
+            listed.extend(term.check(decided));
         }
         assert!(listed.len() * 20 <= all, "{platform:?}: {} of {all} are listed: {listed:#?}", listed.len());
+    }
+}
+
+#[test]
+fn so_does_every_student_of_a_careless_instructor() {
+    let seeds = std::env::var("CLASSES").map_or(12, |seeds| seeds.parse().unwrap());
+    for platform in <Platform as clap::ValueEnum>::value_variants() {
+        for seed in 0..seeds {
+            let (mut term, mut ties) = (Term::new(*platform, seed), Ties::default());
+            let mut roster = term.roster();
+            match seed % 6 {
+                0 => term.marks = term.marks.replacen("2026", "2025", 1),
+                1 => term.marks = term.marks.replace("until = 2026", "until = 2025"),
+                2 => roster = roster.replace(" 2026,", " 2062,").replace("\"2026-", "\"2025-"),
+                // Only these downloads show teams.
+                3 if matches!(platform, Platform::Canvas | Platform::Gradescope | Platform::Moodle)
+                    && term.parties[..2].iter().all(|party| party.upload.is_some()) =>
+                {
+                    roster = roster.replace(",11-1,", ",1-11,");
+                }
+                4 => term.award_to_each_member(),
+                _ => {
+                    grade(&term.download(), &roster, &term.marks, &mut ties);
+                    for (at, points) in term.parties.iter_mut().step_by(3).flat_map(|party| &mut party.upload)
+                    {
+                        (*at, *points) = (&*at + 2.days(), *points - 1);
+                    }
+                }
+            }
+            term.check(grade(&term.download(), &roster, &term.marks, &mut ties).1);
+        }
     }
 }
 
@@ -415,10 +460,9 @@ fn sources_that_disagree_need_a_person() {
         ),
         (&["1.zip"], "id,name\n#1,Ann\n2,Lee, Bo".to_owned(), "", "40", "more cells than the header"),
     ];
-    let work = zip(&["server", "tally"].map(|file| (format!("labs/echo/src/{file}.rs"), b"// 40".to_vec())));
     for (uploads, roster, marks, points, reason) in cases {
-        let entries = Vec::from_iter(uploads.iter().map(|name| ((*name).to_owned(), work.clone())));
-        let (_, decided) = grade(&entries, &roster, marks);
+        let entries = Vec::from_iter(uploads.iter().map(|name| ((*name).to_owned(), work(40))));
+        let (_, decided) = grade(&entries, &roster, marks, &mut Ties::default());
         let book = decided.gradebook.unwrap().csv;
         let got = Vec::from_iter(book.lines().skip(1).filter_map(|row| row.rsplit(',').next())).join(" ");
         let attention = decided.attention.join("\n");

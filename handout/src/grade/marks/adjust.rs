@@ -1,6 +1,6 @@
 //! The marks that change a submission's total: the late policy with its extensions, deductions, and points given by hand.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{Timestamp, Zoned};
 use serde::Deserialize;
@@ -57,6 +57,47 @@ pub(super) struct Award {
 }
 
 impl Marks {
+    /// Counts the marks that are about an upload, by table, content and student.
+    pub(crate) fn statements(&self) -> BTreeMap<(&'static str, String, &str), usize> {
+        let mut all: Vec<(_, _, &[Typed])> = Vec::new();
+        all.extend(self.reviewed.iter().map(|mark| ("reviewed", String::new(), &*mark.submissions)));
+        all.extend(
+            self.award
+                .iter()
+                .map(|mark| ("award", format!("{} {}", mark.points, mark.why), &*mark.submissions)),
+        );
+        for Deduct { submissions, points, percent, why } in &self.deduct {
+            all.push(("deduct", format!("{} {why}", points.or(*percent).unwrap_or_default()), submissions));
+        }
+        for mark in &self.waive {
+            all.push((
+                "waive",
+                format!("{} {}", mark.test, mark.why),
+                mark.submissions.as_deref().unwrap_or_default(),
+            ));
+        }
+        for Submitted { submission, at } in &self.submitted {
+            all.push(("submitted", at.to_string(), std::slice::from_ref(submission)));
+        }
+        let mut counts = BTreeMap::new();
+        for (table, content, names) in all {
+            for name in names {
+                *counts.entry((table, content.clone(), &**name)).or_default() += 1;
+            }
+        }
+        counts
+    }
+
+    pub(crate) fn has_late_policy(&self) -> bool {
+        self.late.is_some()
+    }
+
+    /// Returns the submissions that `[[submitted]]` names.
+    pub(crate) fn with_stated_time(&self, names: &Names) -> BTreeSet<Target> {
+        let named = self.submitted.iter().filter_map(|mark| names.submission(&mark.submission).ok());
+        named.map(Target::Submission).collect()
+    }
+
     /// Adds the extensions to the clues of each submission.
     pub(crate) fn extend(&self, names: &Names, clues: &mut BTreeMap<usize, Clues>, applied: &mut Applied) {
         for mark in &self.extension {
@@ -93,6 +134,10 @@ impl Marks {
         applied: &mut Applied,
     ) -> Vec<Ruling> {
         let rulings = self.apply_policy(class, names, clues, applied);
+        let awards = self.award.iter().map(|mark| (&*mark.why, &*mark.submissions));
+        check_repeats("award", awards, names, applied);
+        let deductions = self.deduct.iter().map(|mark| (&*mark.why, &*mark.submissions));
+        check_repeats("deduct", deductions, names, applied);
         for mark in &self.award {
             if !(0.0..=1e6).contains(&mark.points) {
                 applied.problems.push(format!(
@@ -204,6 +249,36 @@ impl Marks {
             }
         }
         rulings
+    }
+}
+
+/// Notices tables that may count one thing twice: those with the same reason, and those for different members of one team.
+fn check_repeats<'a>(
+    table: &str,
+    marks: impl Iterator<Item = (&'a str, &'a [Typed])>,
+    names: &Names,
+    applied: &mut Applied,
+) {
+    let mut earlier: BTreeMap<Target, Vec<(&str, BTreeSet<&str>)>> = BTreeMap::new();
+    for (why, students) in marks {
+        let mut by_target: BTreeMap<Target, BTreeSet<&str>> = BTreeMap::new();
+        for name in students {
+            for target in names.students(name).unwrap_or_default() {
+                by_target.entry(target).or_default().insert(name);
+            }
+        }
+        for (target, named) in by_target {
+            let others = earlier.entry(target).or_default();
+            let is_repeated = others.iter().any(|(reason, other)| {
+                reason.trim().eq_ignore_ascii_case(why.trim())
+                    || other.is_disjoint(&named) && names.is_shared(target)
+            });
+            if is_repeated {
+                let doubt = format!("several tables `[[{table}]]` add up, and may count one thing twice");
+                applied.doubts.entry(target).or_default().insert(doubt);
+            }
+            others.push((why, named));
+        }
     }
 }
 

@@ -95,6 +95,8 @@ pub(crate) struct Applied {
     pub(crate) extended: BTreeSet<Target>,
     /// The points given by hand to students without a submission, by row.
     pub(crate) awarded: BTreeMap<usize, f64>,
+    /// The doubts about marks and times that were applied.
+    pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
     /// The problems of marks that may have been meant for a target.
     ambiguous: BTreeMap<Target, String>,
 }
@@ -149,9 +151,17 @@ impl Marks {
             .with_context(|| format!("`{}` is invalid; docs/gradebooks.md has its tables", path.display()))
     }
 
-    /// Applies waivers and comments to a class without marks.
-    pub(crate) fn apply(&self, class: &mut Class, names: &Names, applied: &mut Applied) {
-        let reviewed = || self.reviewed.iter().flat_map(|mark| &mark.submissions);
+    /// Applies waivers and comments to a class without marks. The reviews of the `lapsed` names do not count.
+    pub(crate) fn apply(
+        &self,
+        class: &mut Class,
+        names: &Names,
+        lapsed: &BTreeSet<String>,
+        applied: &mut Applied,
+    ) {
+        let reviewed = || {
+            self.reviewed.iter().flat_map(|mark| &mark.submissions).filter(|name| !lapsed.contains(&***name))
+        };
         applied.reviewed = applied.each("reviewed", names, reviewed());
         // A superseded submission has concerns of its own.
         applied
@@ -377,7 +387,7 @@ mod tests {
     impl Marks {
         fn applied(&self, class: &mut Class) -> Applied {
             let (names, mut applied) = (Names::of(&class.graded, None), Applied::default());
-            self.apply(class, &names, &mut applied);
+            self.apply(class, &names, &BTreeSet::new(), &mut applied);
             self.adjust(class, &names, BTreeMap::new(), &mut applied);
             applied
         }

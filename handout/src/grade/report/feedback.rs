@@ -10,34 +10,61 @@ use anyhow::{Context, Result};
 use super::gradescope;
 use crate::archive;
 use crate::grade::class::Class;
-use crate::grade::grades::{Graded, Grading, Visibility, total};
+use crate::grade::grades::{Graded, Grading, Visibility, cents, total};
+use crate::grade::origin::Origin;
+use crate::grade::recipients::Recipients;
 use crate::tree::{File, Tree};
 
 /// The zip's name, in the folder of results.
 pub(crate) const ZIP: &str = "feedback.zip";
+/// The zip for the versions of Moodle that look up a team by the number of its group, and not by those of its members.
+pub(crate) const GROUP_ZIP: &str = "feedback-by-group.zip";
 const TEXT: &str = "feedback.txt";
 
 /// Writes the text of each submission, and the zip if the class came from a platform that takes one.
-pub(super) fn write(class: &Class, out: &Path) -> Result<()> {
-    let mut all = Tree::default();
-    for graded in &class.graded {
-        let folder = out.join("submissions").join(&graded.name);
-        let files = files(graded, &class.grading, &folder);
-        files.write_file(&folder, TEXT)?;
-        all.0.extend(for_platform(graded, files)?.0);
+pub(super) fn write(class: &Class, recipients: &Recipients, out: &Path) -> Result<()> {
+    let (mut all, mut by_group) = (Tree::default(), Tree::default());
+    let folder = |graded: &Graded| out.join("submissions").join(&graded.name);
+    for (at, own) in class.graded.iter().enumerate() {
+        let counted = recipients.superseded.get(&at).map_or(own, |later| &class.graded[*later]);
+        let files = files(own, counted, &class.grading, recipients.scale, &folder(counted));
+        files.write_file(&folder(own), TEXT)?;
+        let members = recipients.groups.get(&at);
+        for (name, number) in members.into_iter().flatten() {
+            all.0.extend(for_moodle(&own.origin, name, *number, &files).0);
+        }
+        let zip = if members.is_some() { &mut by_group } else { &mut all };
+        zip.0.extend(for_platform(own, &files)?.0);
     }
-    let path = out.join(ZIP);
-    if all.0.is_empty() {
-        let _not_there = fs::remove_file(path);
-        return Ok(());
+    for (path, files) in [(out.join(ZIP), all), (out.join(GROUP_ZIP), by_group)] {
+        if files.0.is_empty() {
+            let _not_there = fs::remove_file(path);
+        } else {
+            fs::write(&path, zip(&files)?).with_context(|| format!("cannot write `{}`", path.display()))?;
+        }
     }
-    fs::write(&path, zip(&all)?).with_context(|| format!("cannot write `{}`", path.display()))
+    Ok(())
 }
 
-/// Returns the text, and the traces of the tests in it.
-fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
-    let points = total([grading.points_in(false), grading.points_in(true)]);
-    let mut text = format!("{}: {} of {points} points\n", graded.name, graded.earned());
+/// Returns the text for the authors of `own` about the submission that counts, and the traces of the tests in it.
+fn files(own: &Graded, graded: &Graded, grading: &Grading, scale: Option<f64>, folder: &Path) -> Tree {
+    let (earned, points) = (graded.earned(), total([grading.points_in(false), grading.points_in(true)]));
+    let [shown, most] = [earned, points].map(|points| scale.map_or(points, |scale| cents(points * scale)));
+    let mut text = format!("{}: {shown} of {most} points\n", own.name);
+    if own.name != graded.name {
+        let _never_fails = writeln!(
+            text,
+            "Your team's latest upload counts, and this feedback is about it: {}",
+            graded.name
+        );
+    }
+    if scale.is_some() {
+        let _never_fails = writeln!(
+            text,
+            "The points below are on the scale of the tests, where that is {earned} of {points}."
+        );
+    }
+    let is_bare = own.origin.attachment.is_some() && canvas_ending(&own.origin) == "txt";
     if grading.hides() {
         let (earned, points) = (graded.earned_in(grading, true), grading.points_in(true));
         let _never_fails = writeln!(text, "Hidden tests: {earned} of {points} points");
@@ -54,7 +81,7 @@ fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
             let _never_fails = writeln!(text, "\n{}: {problem}", suite.suite);
         }
         for record in public {
-            let output = gradescope::output(suite, record, &hidden, None);
+            let output = gradescope::output(suite, record, &hidden, is_bare.then_some(folder));
             let (name, earned, points) = (&record.test, record.earned, record.points);
             let _never_fails = writeln!(
                 text,
@@ -63,7 +90,8 @@ fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
                 output.trim_end()
             );
             // Results of an older grading may lack the file.
-            if let Some(trace) = record.trace.as_ref().filter(|trace| files.read_file(folder, trace).is_ok())
+            if let Some(trace) =
+                record.trace.as_ref().filter(|trace| !is_bare && files.read_file(folder, trace).is_ok())
             {
                 let _never_fails = writeln!(text, "Replay it: cargo lab replay {trace}");
             }
@@ -73,30 +101,38 @@ fn files(graded: &Graded, grading: &Grading, folder: &Path) -> Tree {
     files
 }
 
+/// Returns the format of feedback on Canvas. That offers it under the name of the student's upload, so the formats have to match.
+fn canvas_ending(origin: &Origin) -> &'static str {
+    let file = origin.file.to_lowercase();
+    let formats = [(".zip", "zip"), (".tar.gz", "tar.gz"), (".tgz", "tar.gz")];
+    formats.into_iter().find(|(ending, _)| file.ends_with(ending)).map_or("txt", |(_, format)| format)
+}
+
+fn for_moodle(origin: &Origin, name: &str, number: u64, files: &Tree) -> Tree {
+    // Before Moodle 4.1, folders ended with an underscore.
+    let is_old = origin.uploads.iter().any(|name| name.contains("_assignsubmission_file_"));
+    let name = name.replace(['_', '/', '\\'], " ");
+    let folder = format!("{name}_{number}_assignsubmission_file{}", if is_old { "_" } else { "" });
+    Tree(files.0.iter().map(|(path, file)| (format!("{folder}/{path}"), file.clone())).collect())
+}
+
 /// Names the files of a submission as its platform's download does; none for other platforms.
-fn for_platform(graded: &Graded, files: Tree) -> Result<Tree> {
+fn for_platform(graded: &Graded, files: &Tree) -> Result<Tree> {
     let (origin, mut named) = (&graded.origin, Tree::default());
     let [person] = &origin.people[..] else { return Ok(named) };
     if let Some(number) = person.moodle {
-        // Before Moodle 4.1, folders ended with an underscore.
-        let is_old = origin.uploads.iter().any(|name| name.contains("_assignsubmission_file_"));
-        let name = person.name.replace(['_', '/'], " ");
-        let folder = format!("{name}_{number}_assignsubmission_file{}", if is_old { "_" } else { "" });
-        named.0.extend(files.0.into_iter().map(|(path, file)| (format!("{folder}/{path}"), file)));
+        named = for_moodle(origin, &person.name, number, files);
     } else if let Some(attachment) = origin.attachment {
         // Canvas takes the first two numbers as user and attachment, so the name must not hold one.
         let owner = person.canvas.map_or(graded.name.clone(), |user| {
             let name = person.name.replace('_', "");
             format!("{}{name}_{user}", if name.chars().all(char::is_numeric) { "group" } else { "" })
         });
-        // It offers the file under the name of the student's upload, so the formats have to match.
-        let file = origin.file.to_lowercase();
-        let (ending, bytes) = if file.ends_with(".zip") {
-            ("zip", zip(&files)?)
-        } else if file.ends_with(".tar.gz") || file.ends_with(".tgz") {
-            ("tar.gz", archive::tar_gz(&files, "feedback")?)
-        } else {
-            ("txt", files.0[TEXT].bytes.clone())
+        let ending = canvas_ending(origin);
+        let bytes = match ending {
+            "zip" => zip(files)?,
+            "tar.gz" => archive::tar_gz(files, "feedback")?,
+            _ => files.0[TEXT].bytes.clone(),
         };
         named.0.insert(format!("{owner}_{attachment}_feedback.{ending}"), File { bytes, executable: false });
     }
@@ -116,7 +152,7 @@ fn zip(files: &Tree) -> Result<Vec<u8>> {
 mod tests {
     use super::*;
     use crate::grade::class::tests::class;
-    use crate::grade::origin::{Origin, Person};
+    use crate::grade::origin::Person;
 
     #[test]
     fn the_zip_is_named_like_the_download_and_lacks_hidden_tests() {
@@ -132,13 +168,17 @@ mod tests {
             Origin { attachment: Some(81), file: "a.rs".to_owned(), ..person("team_1", Some(12), None) };
         class.graded[2].origin = person("Zoë Roe", None, Some(7));
         let dir = tempfile::tempdir().unwrap();
-        let folder = dir.path().join("submissions/Zoë Roe_7");
-        fs::create_dir_all(folder.join("traces")).unwrap();
-        for record in &mut class.graded[2].suites[0].tests {
-            let trace = record.trace.insert(format!("traces/{}.json", record.test));
-            fs::write(folder.join(trace), "{}").unwrap();
+        for graded in &mut class.graded[1..3] {
+            let folder = dir.path().join("submissions").join(&graded.name);
+            fs::create_dir_all(folder.join("traces")).unwrap();
+            for record in &mut graded.suites[0].tests {
+                let trace = record.trace.insert(format!("traces/{}.json", record.test));
+                fs::write(folder.join(trace), "{}").unwrap();
+            }
         }
-        write(&class, dir.path()).unwrap();
+        write(&class, &Recipients::default(), dir.path()).unwrap();
+        let text = |name| fs::read_to_string(dir.path().join("submissions").join(name).join(TEXT)).unwrap();
+        assert!(!text("team_1_12").contains("Replay"), "a bare text comes without traces");
         let mut archive = zip::ZipArchive::new(fs::File::open(dir.path().join(ZIP)).unwrap()).unwrap();
         let names = (0..archive.len())
             .map(|at| portable::decode(archive.by_index(at).unwrap().name_raw()).into_owned());
@@ -148,7 +188,7 @@ mod tests {
         group3_11_80_feedback.zip
         team1_12_81_feedback.txt
         ");
-        insta::assert_snapshot!(fs::read_to_string(folder.join(TEXT)).unwrap(), @"
+        insta::assert_snapshot!(text("Zoë Roe_7"), @"
         Zoë Roe_7: 0 of 10 points
         Hidden tests: 0 of 5 points
 

@@ -16,11 +16,12 @@ use crate::console::count;
 use crate::grade::class::{self, Class};
 use crate::grade::cluster;
 use crate::grade::grades::{Graded, Grading};
+use crate::grade::recipients::Recipients;
 use crate::grade::students::Student;
 
-pub(super) use feedback::ZIP as FEEDBACK;
+pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
 
-fn save(path: &Path, text: &str) -> Result<()> {
+pub(super) fn save(path: &Path, text: &str) -> Result<()> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder)?;
     }
@@ -28,12 +29,18 @@ fn save(path: &Path, text: &str) -> Result<()> {
 }
 
 /// Saves a table. Excel needs a byte order mark to read it as UTF-8.
-pub(super) fn save_csv(path: &Path, text: &str) -> Result<()> {
+fn save_csv(path: &Path, text: &str) -> Result<()> {
     save(path, &format!("{}{text}", if text.is_ascii() { "" } else { "\u{feff}" }))
 }
 
 /// Writes the reports of a class: those of each submission, and those of all together. `attention` has the things that need a person.
-pub(super) fn write(class: &Class, students: &[Student], attention: &[String], out: &Path) -> Result<()> {
+pub(super) fn write(
+    class: &Class,
+    students: &[Student],
+    recipients: &Recipients,
+    attention: &[String],
+    out: &Path,
+) -> Result<()> {
     for graded in &class.graded {
         write_one(graded, &class.grading, out)?;
     }
@@ -49,7 +56,7 @@ pub(super) fn write(class: &Class, students: &[Student], attention: &[String], o
     save(&out.join("results.jsonl"), &text)?;
     save_csv(&out.join("grades.csv"), &csv::report(class, students))?;
     save_csv(&out.join("students.csv"), &csv::students(students))?;
-    feedback::write(class, out)?;
+    feedback::write(class, recipients, out)?;
     save(&out.join("index.html"), &html::page(class, students, attention))
 }
 
@@ -137,7 +144,7 @@ mod tests {
         let (grading, graded) = log::read(&dir.path().join("results.jsonl")).unwrap();
         let class = Class { grading, graded: graded.into_values().collect(), earlier: None };
         save(&dir.path().join("submissions/ada/traces/t02.txt"), "1. server1 votes\n").unwrap();
-        write(&class, &[], &[], dir.path()).unwrap();
+        write(&class, &[], &Recipients::default(), &[], dir.path()).unwrap();
         let read = |path: &str| format!("== {path}\n{}", fs::read_to_string(dir.path().join(path)).unwrap());
         let each = |file: &str| {
             ["ada", "bob b", "cy", "dee"].map(|name| read(&format!("submissions/{name}/{file}")))

@@ -12,6 +12,9 @@ pub(super) fn assignment(heading: &str) -> Option<(&str, Option<f64>)> {
     if let Some((title, rest)) = markers.find_map(|marker| heading.split_once(marker)) {
         return Some((title, rest.split([' ', '>', ']']).next().and_then(number)));
     }
+    if let Some(title) = heading.strip_suffix(" Points Grade") {
+        return Some((title, None));
+    }
     match heading.strip_suffix(')')?.rsplit_once(" (")? {
         (title, "Real") => title.split_once(": ").map(|(_, title)| (title, None)),
         (title, id) => id.parse::<u64>().ok().map(|_| (title, None)),
@@ -24,7 +27,7 @@ pub(super) fn is_blank(cell: &str) -> bool {
 
 /// Returns whether a cell has Blackboard's mark for an upload.
 pub(super) fn awaits_grade(cell: &str) -> bool {
-    cell.trim().starts_with("Needs Grading")
+    ["needs grading", "needs marking"].iter().any(|mark| cell.trim().to_lowercase().starts_with(mark))
 }
 
 /// Returns whether a cell has Canvas's mark for an excused student.

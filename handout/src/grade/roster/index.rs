@@ -154,7 +154,9 @@ fn is_placeholder(cell: &str) -> bool {
 impl Index {
     pub(super) fn new(table: &Table) -> Self {
         let mut index = Self::default();
-        let canvas = table.column(if table.is_canvas() { "ID" } else { "Canvas ID" });
+        let canvas = table
+            .column(if table.is_canvas() { "ID" } else { "Canvas ID" })
+            .or_else(|| table.column("Canvas user ID"));
         let github = table.column("GitHub username").or_else(|| table.column("GitHub"));
         let group = if table.is_worksheet() { Key::Team } else { Key::Group };
         for row in table.students() {

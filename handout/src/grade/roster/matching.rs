@@ -39,6 +39,11 @@ pub(crate) struct Entry {
 }
 
 impl Matches {
+    /// Returns the students for whom a submission counts, by row.
+    pub(crate) fn members(&self, at: usize) -> impl Iterator<Item = (&usize, &Entry)> {
+        self.entries.iter().filter(move |(_, entry)| entry.submission == Some(at))
+    }
+
     pub(crate) fn target(&self, row: usize) -> Target {
         self.entries
             .get(&row)
@@ -55,6 +60,8 @@ struct Matcher<'a> {
     named: BTreeMap<usize, BTreeMap<usize, String>>,
     /// Doubts for all students of a submission.
     disputed: BTreeMap<usize, String>,
+    /// The submissions that the download shows as those of a whole team.
+    of_teams: BTreeSet<usize>,
     /// A reason to doubt that the students without a submission have none.
     absence: Option<&'static str>,
 }
@@ -63,8 +70,15 @@ struct Matcher<'a> {
 pub(super) fn matches(people: People<'_>, class: &[Graded], teams: &BTreeMap<usize, &[Typed]>) -> Matches {
     let entries = people.table.students().map(|row| (row, Entry::default())).collect();
     let matches = Matches { entries, problems: people.table.problems.clone(), ..Matches::default() };
-    let mut matcher =
-        Matcher { people, class, matches, named: BTreeMap::new(), disputed: BTreeMap::new(), absence: None };
+    let mut matcher = Matcher {
+        people,
+        class,
+        matches,
+        named: BTreeMap::new(),
+        disputed: BTreeMap::new(),
+        of_teams: BTreeSet::new(),
+        absence: None,
+    };
     for at in 0..class.len() {
         match teams.get(&at) {
             Some(members) => matcher.add_named(at, members),
@@ -184,6 +198,12 @@ impl Matcher<'_> {
             self.disputed.insert(at, format!("the teams disagree: the roster splits the authors of {name}"));
         }
         let is_shared = hits.len() > 1;
+        let authors: Rows = hits.iter().flat_map(|hit| &hit.rows).copied().collect();
+        if is_shared && self.with_teams(&authors) != authors {
+            let doubt = format!("the teams disagree: the roster adds members to the authors of {name}");
+            self.disputed.entry(at).or_insert(doubt);
+        }
+        self.of_teams.extend(hits.iter().any(|hit| hit.is_team).then_some(at));
         for hit in hits {
             for row in hit.rows {
                 let entry = self.entry(row);
@@ -199,6 +219,7 @@ impl Matcher<'_> {
     fn group_of(&mut self, at: usize, name: &str, hit: Hit) -> Hit {
         let (people, Some(&row)) = (self.people, hit.rows.first()) else { return hit };
         if let Some(team) = people.team_called(row, name) {
+            self.of_teams.insert(at);
             return if people.index.teams_of(row, Key::Team).is_empty() {
                 Hit { is_team: true, ..hit.or(team) }
             } else {
@@ -208,6 +229,7 @@ impl Matcher<'_> {
         if people.may_be_called(row, name) {
             return hit;
         }
+        self.of_teams.insert(at);
         if let Some(other) = people.index.get(Key::CanvasTeam, name) {
             let doubt = format!(
                 "the teams disagree: {} is named after a team without its uploader",
@@ -255,6 +277,10 @@ impl Matcher<'_> {
         if candidates.len() > 2 {
             doubts.push("the team has more than two submissions, so it may not be a team".to_owned());
         }
+        if self.seem_of_two_teams(row, &candidates) {
+            let names = listed(candidates.iter().map(|at| &class[*at].name));
+            doubts.push(format!("the teams disagree: the roster joins the authors of {names}"));
+        }
         self.entry(row).doubts.extend(doubts);
         candidates.sort_by_key(|at| class[*at].origin.order());
         let Some((latest, others)) = candidates.split_last() else { return };
@@ -279,6 +305,23 @@ impl Matcher<'_> {
             self.entry(row).submission = Some(*latest);
             self.matches.superseded.extend(others.iter().map(|old| (*old, *latest)));
         }
+    }
+
+    /// Returns whether two submissions of a row's team may be those of two teams. A download has one entry for each of the
+    /// platform's teams, and sections may number their teams alike.
+    fn seem_of_two_teams(&self, row: usize, candidates: &[usize]) -> bool {
+        let &[a, b] = candidates else { return false };
+        let (table, team) = (self.people.table, self.with_teams(&[row].into()));
+        if self.named.contains_key(&row) || self.class[a].hash == self.class[b].hash {
+            return false;
+        }
+        let section = table.column("Section").or_else(|| table.column("Sections"));
+        let uploaders = team.iter().filter(|row| !self.matches.entries[row].own.is_empty());
+        let sections: BTreeSet<&str> =
+            uploaders.filter_map(|row| Some(table.rows[*row][section?].trim())).collect();
+        let name = |at: usize| self.class[at].origin.people.first().map(|person| &person.name);
+        let is_one_pair = team.len() <= 2 && name(a) == name(b);
+        sections.len() > 1 || !is_one_pair && candidates.iter().any(|at| self.of_teams.contains(at))
     }
 
     /// Notices teams that the roster may have split by accident.

@@ -2,6 +2,7 @@
 
 mod column;
 mod identity;
+mod importer;
 mod index;
 mod matching;
 mod table;
@@ -19,10 +20,12 @@ use serde::{Deserialize, Serialize};
 use crate::grade::dates::{self, Written};
 use crate::grade::grades::{Graded, cents};
 use crate::grade::late::{Clue, Clues, Extension, Time};
+use crate::grade::origin::Person;
 use crate::grade::typed::Typed;
 
 use column::Column;
 use identity::People;
+use importer::Importer;
 use index::Index;
 use table::{Role, Table, number};
 
@@ -83,6 +86,8 @@ pub(crate) struct Gradebook {
     /// The headings of the other columns that have a meaning.
     pub(crate) read: Vec<String>,
     pub(crate) problems: Vec<String>,
+    /// The rows that the platform would not import, with the reasons.
+    pub(crate) skipped: BTreeMap<usize, &'static str>,
 }
 
 impl Roster {
@@ -133,13 +138,18 @@ impl Roster {
             Column::New(question) => (None, question),
         };
         let column = found.unwrap_or(table.header.len());
+        let importer = Importer::of(&table);
         if found.is_none() {
-            table.header.push(kept.column.clone().unwrap_or_else(|| "Points".to_owned()));
+            table.header.push(importer.heading(kept.column.as_deref().unwrap_or("Points")));
             table.roles.push(Role::Grade);
             table.rows.iter_mut().for_each(|row| row.push(String::new()));
         }
-        // Both platforms import commas, whatever a spreadsheet has made of their export.
-        if table.is_canvas() || table.is_worksheet() {
+        // Gradescope's export of a whole course has such a column for each assignment.
+        if let Some(at) = table.column(&format!("{} - Lateness (H:M:S)", table.header[column])) {
+            table.roles[at] = Role::Lateness;
+        }
+        // These platforms import commas, whatever a spreadsheet has made of their export.
+        if matches!(importer, Importer::Canvas | Importer::Moodle | Importer::Brightspace) {
             table.delimiter = b',';
         }
         Ok(Self { kept, index: Index::new(&table), table, column, is_new_column: found.is_none(), question })
@@ -158,6 +168,11 @@ impl Roster {
         matching::matches(people, class, teams)
     }
 
+    /// Returns whether an author in the download is a student of the roster, rather than a team or a stranger.
+    pub(crate) fn has_student(&self, person: &Person) -> bool {
+        People { table: &self.table, index: &self.index }.find(person).is_some_and(|hit| !hit.is_team)
+    }
+
     /// Returns the rows that a name in the marks fits, and whether they are one team.
     pub(crate) fn rows_named(&self, name: &str) -> (BTreeSet<usize>, bool) {
         self.index.any(name).map(|hit| (hit.rows, hit.is_team)).unwrap_or_default()
@@ -173,6 +188,31 @@ impl Roster {
 
     pub(crate) fn is_ungraded(&self, row: usize) -> bool {
         column::is_blank(&self.table.rows[row][self.column])
+    }
+
+    /// Returns whether a row has a grade other than 0 and these points. `all` is the maximum of the tests.
+    pub(crate) fn has_other_grade(&self, row: usize, points: f64, all: f64) -> bool {
+        let grade = number(&self.table.rows[row][self.column]);
+        !self.is_ungraded(row) && ![Some(0.0), Some(cents(points * self.scale(all)))].contains(&grade)
+    }
+
+    /// Returns the gradebook's points for one point of the tests.
+    pub(crate) fn scale(&self, all: f64) -> f64 {
+        self.kept.out_of.filter(|_| all > 0.0).map_or(1.0, |most| most / all)
+    }
+
+    pub(crate) fn participant(&self, row: usize) -> Option<u64> {
+        self.table.participant(row)
+    }
+
+    /// Returns a name of a row that is the same in the next export.
+    pub(crate) fn key(&self, row: usize) -> String {
+        self.table.cells(row, Role::Id).next().map_or_else(|| self.student(row), str::to_owned)
+    }
+
+    /// Returns the time of the last upload by Moodle's worksheet.
+    pub(crate) fn modified(&self, row: usize) -> Option<&str> {
+        self.table.cells(row, Role::Modified).next()
     }
 
     fn status(&self, row: usize) -> &str {
@@ -207,7 +247,7 @@ impl Roster {
         for (row, entry) in &matches.entries {
             let Some(at) = entry.submission else { continue };
             let (clues, until) = (all.entry(at).or_default(), self.extension(*row));
-            clues.is_on_time_by_default = self.table.roles.contains(&Role::DaysLate);
+            clues.is_on_time_by_default = self.is_on_time_by_default();
             let granted = |until: &String| {
                 Clue::new(Extension::Until(until.clone()), format!("Moodle's extension until {until}"))
             };
@@ -216,27 +256,37 @@ impl Roster {
             if !entry.own.is_empty() && !entry.own.contains_key(&at) {
                 continue;
             }
-            let (status, cells) = (self.status(*row), |role| self.table.cells(*row, role).map(str::to_owned));
-            let delay = dates::moodle_delay(status).map(|delay| Time::Delay(delay, until));
-            let delay = delay.or(status.starts_with("Submitted").then_some(Time::Punctual));
-            let times =
-                cells(Role::DaysLate).map(|days| Clue::new(Time::Days(days), "the column `days late`"));
-            let times = times
-                .chain(cells(Role::Submitted).map(|at| Clue::new(Time::At(at), "the column `submitted`")))
-                .chain(delay.map(|delay| Clue::new(delay, "Moodle's status")))
-                .chain(cells(Role::Modified).map(|at| Clue::new(Time::At(at), "Moodle's last modification")));
-            for clue in times {
+            for clue in self.times(*row) {
                 clues.times.extend((!clues.times.contains(&clue)).then_some(clue));
             }
         }
         all
     }
 
+    /// Returns whether a row without a time means that the student was punctual.
+    pub(crate) fn is_on_time_by_default(&self) -> bool {
+        self.table.roles.contains(&Role::DaysLate)
+    }
+
+    /// Returns the times in a row. The first one prevails in a conflict.
+    pub(crate) fn times(&self, row: usize) -> Vec<Clue<Time>> {
+        let (status, cells) = (self.status(row), |role| self.table.cells(row, role).map(str::to_owned));
+        let delay = dates::moodle_delay(status).map(|delay| Time::Delay(delay, self.extension(row)));
+        let delay = delay.or(status.starts_with("Submitted").then_some(Time::Punctual));
+        cells(Role::DaysLate)
+            .map(|days| Clue::new(Time::Days(days), "the column `days late`"))
+            .chain(cells(Role::Lateness).map(|text| Clue::new(Time::Lateness(text), "the column `lateness`")))
+            .chain(cells(Role::Submitted).map(|at| Clue::new(Time::At(at), "the column `submitted`")))
+            .chain(delay.map(|delay| Clue::new(delay, "Moodle's status")))
+            .chain(cells(Role::Modified).map(|at| Clue::new(Time::At(at), "Moodle's last modification")))
+            .collect()
+    }
+
     /// Fills in the points of some rows. `all` is the maximum of the tests.
     pub(crate) fn fill(&self, points: &BTreeMap<usize, f64>, all: f64) -> Result<Gradebook> {
         let (mut table, column) = (self.table.clone(), self.column);
         let most = self.kept.out_of.unwrap_or(all);
-        let scale = if all > 0.0 { most / all } else { 1.0 };
+        let (scale, importer) = (self.scale(all), Importer::of(&table));
         let decimal = if table.delimiter == b';' { "," } else { "." };
         let cell = |points: f64| cents(points).to_string().replace('.', decimal);
         let in_heading = column::assignment(&table.header[column]).and_then(|(_, most)| most);
@@ -251,8 +301,11 @@ impl Roster {
         if let Some(stated) = stated.filter(|stated| *stated != most && self.kept.out_of.is_none()) {
             problems.push(format!("the roster's maximum is {stated} and the tests have {all} points; `--out-of {stated}` scales them, `--out-of {all}` keeps them"));
         }
+        problems.extend(importer.refusal(&table, column));
+        let mut skipped = BTreeMap::new();
         for (row, points) in points {
             table.rows[*row][column] = cell(points * scale);
+            skipped.extend(importer.skips(&table, *row, column, stated).map(|why| (*row, why)));
         }
         let read = table
             .header
@@ -262,6 +315,6 @@ impl Roster {
         let read = read.map(|(heading, _)| heading.clone()).collect();
         let column =
             format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
-        Ok(Gradebook { csv: table.to_csv()?, column, read, problems })
+        Ok(Gradebook { csv: importer.file(table, self.column)?, column, read, problems, skipped })
     }
 }

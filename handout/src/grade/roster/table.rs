@@ -20,6 +20,8 @@ pub(super) enum Role {
     Group,
     Submitted,
     DaysLate,
+    /// Gradescope's delay after the student's own deadline.
+    Lateness,
     /// Moodle's status and time of a submission.
     Status,
     Modified,
@@ -32,9 +34,10 @@ impl Role {
     fn of(heading: &str) -> Self {
         match folded(heading).as_str() {
             "id" | "sid" | "uid" | "netid" | "userid" | "studentid" | "studentnumber" | "idnumber"
-            | "sisuserid" | "sisloginid" | "canvasid" | "identifier" | "rosteridentifier" | "login"
-            | "loginid" | "user" | "username" | "github" | "githubusername" | "submission"
-            | "orgdefinedid" | "email" | "emailaddress" | "mail" | "studentemail" => Self::Id,
+            | "sisuserid" | "sisloginid" | "canvasid" | "canvasuserid" | "identifier"
+            | "rosteridentifier" | "login" | "loginid" | "user" | "username" | "github"
+            | "githubusername" | "submission" | "orgdefinedid" | "email" | "emailaddress" | "mail"
+            | "studentemail" => Self::Id,
             "student" | "name" | "fullname" | "studentname" => Self::Name,
             "firstname" | "givenname" | "first" => Self::FirstName,
             "lastname" | "surname" | "familyname" | "last" => Self::LastName,
@@ -42,6 +45,7 @@ impl Role {
             "group" => Self::Group,
             "submitted" | "submittedat" | "submissiontime" | "submissiontimestamp" => Self::Submitted,
             "dayslate" => Self::DaysLate,
+            "latenesshms" => Self::Lateness,
             "status" => Self::Status,
             "lastmodifiedsubmission" => Self::Modified,
             "grade" | "points" | "score" => Self::Grade,
@@ -163,7 +167,7 @@ impl Table {
 
     /// Returns whether a row is Canvas's row of maximum points.
     pub(super) fn is_points_possible(&self, row: usize) -> bool {
-        self.rows[row].iter().take(2).any(|cell| folded(cell) == "pointspossible")
+        self.rows[row].iter().take(5).any(|cell| folded(cell) == "pointspossible")
     }
 
     /// Returns the rows that are students.
@@ -202,6 +206,11 @@ impl Table {
     /// Returns whether it is a grading worksheet of Moodle.
     pub(super) fn is_worksheet(&self) -> bool {
         self.column("Identifier").is_some() && self.roles.contains(&Role::Maximum)
+    }
+
+    /// Returns a student's number in a worksheet.
+    pub(super) fn participant(&self, row: usize) -> Option<u64> {
+        self.cells(row, Role::Id).find_map(|id| id.strip_prefix("Participant")?.trim().parse().ok())
     }
 
     /// Returns the file.

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::grade::origin::{Origin, Person};
+use crate::grade::ties::Ties;
 use crate::grade::{class, students};
 
 /// Returns the gradebook and its problems, for submissions that earn 1, 2, … of 5 points.
@@ -12,10 +13,16 @@ fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], marks: &str) -
     ));
     class.graded.iter_mut().zip(submissions).for_each(|(graded, (_, origin))| graded.origin = origin.clone());
     let roster = Roster::new(Kept { text: text.to_owned(), ..kept }).unwrap();
-    let decided =
-        students::decide(&mut class, &toml_edit::de::from_str(marks).unwrap(), Some(&roster), true).unwrap();
+    let decided = students::decide(
+        &mut class,
+        &toml_edit::de::from_str(marks).unwrap(),
+        Some(&roster),
+        &mut Ties::default(),
+        true,
+    )
+    .unwrap();
     let problems = decided.attention.iter().filter_map(|problem| problem.split(';').next());
-    decided.gradebook.unwrap().csv + &Vec::from_iter(problems).join("\n")
+    decided.gradebook.unwrap().csv.replace('\u{feff}', "") + &Vec::from_iter(problems).join("\n")
 }
 
 fn canvas(name: &str, id: u64) -> (&str, Origin) {

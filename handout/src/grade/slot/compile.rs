@@ -9,6 +9,7 @@ use cargo_metadata::Artifact;
 
 use super::{Slot, of_the_machine};
 use crate::cargo;
+use crate::grade::machine::BUSY;
 use crate::grade::time::Budget;
 use crate::manifest::Suite;
 use crate::sandbox::jail::{Limits, Mount};
@@ -27,10 +28,6 @@ const MACHINE: [&str; 10] = [
     "/dev/zero",
     "/dev/urandom",
 ];
-
-/// Messages of a compiler that failed because the machine was busy.
-const BUSY: [&str; 4] =
-    ["Resource temporarily unavailable", "Cannot allocate memory", "(signal: 9", "No space left on device"];
 
 /// The compiler, and the downloaded dependencies.
 #[derive(Clone, Debug)]

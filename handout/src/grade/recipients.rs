@@ -1,0 +1,49 @@
+//! The roster's part in feedback: who reads which submission's, and on what scale.
+
+use std::collections::BTreeMap;
+
+use crate::console::listed;
+use crate::grade::class::Class;
+use crate::grade::roster::{Matches, Roster};
+
+/// See the module. Submissions are positions in the class.
+#[derive(Debug, Default)]
+pub(crate) struct Recipients {
+    /// The gradebook's points for one point of the tests, unless that is 1.
+    pub(crate) scale: Option<f64>,
+    /// The submission that counts in place of another.
+    pub(crate) superseded: BTreeMap<usize, usize>,
+    /// The uploads that Moodle has numbered by a group, each with the names and participant numbers of its members.
+    pub(crate) groups: BTreeMap<usize, Vec<(String, u64)>>,
+}
+
+impl Recipients {
+    pub(crate) fn of(class: &Class, roster: &Roster, matches: &Matches) -> Self {
+        let mut groups = BTreeMap::new();
+        for (at, graded) in class.graded.iter().enumerate() {
+            if graded
+                .origin
+                .people
+                .iter()
+                .any(|person| person.moodle.is_some() && !roster.has_student(person))
+            {
+                let numbered =
+                    |(row, _): (&usize, _)| Some((roster.student(*row), roster.participant(*row)?));
+                groups.insert(at, matches.members(at).filter_map(numbered).collect());
+            }
+        }
+        let scale = Some(roster.scale(class.points())).filter(|scale| *scale != 1.0);
+        Self { scale, superseded: matches.superseded.clone(), groups }
+    }
+
+    /// Names the submissions whose feedback has nobody to go to.
+    pub(crate) fn problem(&self, class: &Class) -> Option<String> {
+        let lost = self.groups.iter().filter(|(_, members)| members.is_empty());
+        let lost = listed(lost.map(|(at, _)| &class.graded[*at].name));
+        (!lost.is_empty()).then(|| {
+            format!(
+                "feedback.zip lacks {lost}: it needs their students' rows from the assignment's worksheet"
+            )
+        })
+    }
+}

@@ -1,0 +1,149 @@
+//! The rules by which the platforms import a gradebook.
+
+use anyhow::Result;
+
+use super::column;
+use super::table::{Role, Table, number};
+
+/// The columns that Canvas expects first, in this order. Some are optional.
+const CANVAS_STUDENT: [&str; 9] = [
+    "Student",
+    "LastName",
+    "FirstName",
+    "ID",
+    "SIS User ID",
+    "SIS Login ID",
+    "Integration ID",
+    "Root Account",
+    "Section",
+];
+
+/// Brightspace's last column, and the words by which it recognizes a column of points.
+const END_OF_LINE: &str = "End-of-Line Indicator";
+const POINTS_GRADE: &str = " Points Grade";
+
+/// The platform that exported a roster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Importer {
+    Canvas,
+    /// The grading worksheet of an assignment.
+    Moodle,
+    Brightspace,
+    Blackboard,
+    Unknown,
+}
+
+impl Importer {
+    pub(super) fn of(table: &Table) -> Self {
+        if table.is_canvas() {
+            Self::Canvas
+        } else if table.is_worksheet() {
+            Self::Moodle
+        } else if table.column(END_OF_LINE).is_some() {
+            Self::Brightspace
+        } else if table.header.iter().any(|heading| heading.contains(" [Total Pts: ")) {
+            Self::Blackboard
+        } else {
+            Self::Unknown
+        }
+    }
+
+    /// Returns the heading of a new column.
+    pub(super) fn heading(self, name: &str) -> String {
+        let needs_ending = self == Self::Brightspace && !name.contains(POINTS_GRADE);
+        format!("{name}{}", if needs_ending { POINTS_GRADE } else { "" })
+    }
+
+    /// Returns the reason why none of the points in a column would be imported.
+    pub(super) fn refusal(self, table: &Table, points: usize) -> Option<String> {
+        let heading = &table.header[points];
+        let why = match self {
+            Self::Canvas if !has_canvas_header(table) => "it needs the students' columns as it exports them",
+            Self::Canvas if is_canvas_total(heading) => "it takes that for a total",
+            Self::Moodle if heading != "Grade" => "it reads `Grade` only",
+            Self::Brightspace if !heading.contains(POINTS_GRADE) => "the heading lacks `Points Grade`",
+            Self::Brightspace if table.column("OrgDefinedId").or(table.column("Username")).is_none() => {
+                "it needs `OrgDefinedId` or `Username`"
+            }
+            _ => return None,
+        };
+        Some(format!("{self:?} would not import the column `{heading}`: {why}"))
+    }
+
+    /// Returns the reason why a row would be skipped. `most` is the maximum that the roster states.
+    pub(super) fn skips(
+        self,
+        table: &Table,
+        row: usize,
+        points: usize,
+        most: Option<f64>,
+    ) -> Option<&'static str> {
+        let cell = |heading| table.column(heading).map_or("", |at| table.rows[row][at].trim());
+        let is_above = number(&table.rows[row][points]).zip(most).is_some_and(|(points, most)| points > most);
+        match self {
+            Self::Moodle if is_above => Some("Moodle skips a grade above the maximum"),
+            Self::Moodle if cell("Grade can be changed").eq_ignore_ascii_case("No") => {
+                Some("Moodle skips a grade that is locked or overridden")
+            }
+            Self::Moodle if table.participant(row).is_none() => {
+                Some("Moodle skips a row without its `Identifier`")
+            }
+            Self::Brightspace if is_above => {
+                Some("Brightspace takes a grade above the maximum only if the item can exceed it")
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the file to import. It lacks the columns that an instructor has added, where they would become assignments or errors.
+    pub(super) fn file(self, mut table: Table, points: usize) -> Result<String> {
+        let is_kept = |at: &usize| {
+            *at == points
+                || !matches!(table.roles[*at], Role::Team | Role::Group | Role::Submitted | Role::DaysLate)
+        };
+        let mut columns = Vec::from_iter(0..table.header.len());
+        match self {
+            Self::Canvas if has_canvas_header(&table) => columns = canvas_columns(&table, points),
+            Self::Brightspace | Self::Blackboard => columns.retain(is_kept),
+            _ => {}
+        }
+        columns.sort_by_key(|at| Some(*at) == table.column(END_OF_LINE));
+        table.roles = columns.iter().map(|at| table.roles[*at]).collect();
+        for row in table.rows.iter_mut().chain([&mut table.header]) {
+            *row = columns.iter().map(|at| row[*at].clone()).collect();
+        }
+        let csv = table.to_csv()?;
+        // Excel needs a byte order mark to read UTF-8, but Canvas would take it for a part of `LastName`.
+        let is_marked = !csv.is_ascii() && (self != Self::Canvas || csv.starts_with("Student"));
+        Ok(if is_marked { format!("\u{feff}{csv}") } else { csv })
+    }
+}
+
+fn has_canvas_header(table: &Table) -> bool {
+    let [whole, last, first, id, user, login, integration, root, section] =
+        CANVAS_STUDENT.map(|heading| table.header.iter().any(|other| other == heading));
+    let has_one_name = if whole { !last && !first } else { last && first };
+    has_one_name && id && section && (user && login || !(user || integration || root))
+}
+
+fn is_canvas_total(heading: &str) -> bool {
+    let has =
+        |kind| ["Score", "Points", "Grade"].iter().any(|unit| heading.contains(&format!("{kind} {unit}")));
+    ["Current", "Final", "Override"].into_iter().any(has)
+}
+
+/// Returns the columns that Canvas can have exported, and that of the points. Its notes lie between the section and the assignments.
+fn canvas_columns(table: &Table, points: usize) -> Vec<usize> {
+    let all = || 0..table.header.len();
+    let is_assignment = |at: &usize| *at == points || column::assignment(&table.header[*at]).is_some();
+    let student = CANVAS_STUDENT.iter().filter_map(|heading| all().find(|at| table.header[*at] == *heading));
+    let notes = table.column("Section").map_or(0, |at| at + 1)..all().find(is_assignment).unwrap_or(points);
+    let is_note = |at: &usize| {
+        notes.contains(at)
+            && table.roles[*at] == Role::Other
+            && !CANVAS_STUDENT.contains(&&*table.header[*at])
+    };
+    student
+        .chain(all().filter(|at| is_note(at) || is_assignment(at) || is_canvas_total(&table.header[*at])))
+        .collect()
+}

@@ -1,0 +1,79 @@
+//! The gradebook and the feedback, as each platform's importer needs them.
+
+use super::folder::{CANVAS, Folder, WORKSHEET};
+
+#[test]
+fn a_gradebook_has_the_columns_that_its_platform_expects() {
+    for (roster, expected) in [
+        (
+            "Student,team,ID,SIS Login ID,Section,Notes,email,Lab (7),Final Score,TA\nA,Red,1,a,X,n,a@x,,9,t",
+            "Student,ID,SIS Login ID,Section,Notes,Lab (7),Final Score\nA,1,a,X,n,30,9\n",
+        ),
+        (
+            "LastName,FirstName,ID,SIS Login ID,Section,Lab (7)\nÅ,B,1,a,X,",
+            "LastName,FirstName,ID,SIS Login ID,Section,Lab (7)\nÅ,B,1,a,X,30\n",
+        ),
+        (
+            "Username;End-of-Line Indicator;team\n#a;#;Red",
+            "Username,Lab Points Grade,End-of-Line Indicator\n#a,30,#\n",
+        ),
+        ("Username,team,Lab [Total Pts: 40] |7\na,Red,", "Username,Lab [Total Pts: 40] |7\na,30\n"),
+        ("id,team\na,Équipe", "\u{feff}id,team,Lab\na,Équipe,30\n"),
+    ] {
+        for roster in [roster, expected] {
+            let mut out = Folder::new(roster, "").with("--column=Lab");
+            assert_eq!(out.grade(&[("a.zip", 30)]).gives("30", "").read("gradebook.csv"), expected);
+        }
+    }
+}
+
+#[test]
+fn points_that_would_not_be_imported_are_listed() {
+    let sheet = format!("{WORKSHEET},Grade can be changed\nParticipant 1,A,,40,");
+    let award = "[[award]]\nsubmissions = ['a']\npoints = 1\nwhy = ''";
+    for (roster, marks, column, points, reason) in [
+        (format!("{sheet}Yes"), "", "Grade", "40", ""),
+        (format!("{sheet}Yes"), award, "Grade", "41?", "above the maximum"),
+        (format!("{sheet}No"), "", "Grade", "40?", "locked"),
+        (format!("{sheet}Yes"), "", "Lab", "40", "reads `Grade` only"),
+        (format!("{CANVAS}\nA,1,a,X"), award, "Lab", "41", ""),
+        (format!("{CANVAS}\nA,1,a,X"), "", "Final Score", "40", "for a total"),
+        ("Name,ID,SIS Login ID,Section\nA,1,a,X".to_owned(), "", "Lab", "40", "as it exports them"),
+    ] {
+        Folder::new(roster, marks)
+            .with(&format!("--column={column}"))
+            .grade(&[("a.zip", 40)])
+            .gives(points, reason);
+    }
+}
+
+#[test]
+fn a_teams_feedback_goes_to_its_members_in_moodle() {
+    let names = |out: &Folder, file: &str| {
+        let archive = zip::ZipArchive::new(std::fs::File::open(out.path().join(file)).unwrap()).unwrap();
+        Vec::from_iter(archive.file_names().flatten())
+            .join(" ")
+            .replace("_assignsubmission_file/feedback.txt", "")
+    };
+    let uploads = [("Red_3_assignsubmission_file/a.zip", 30), ("Blue_9_assignsubmission_file/a.zip", 20)];
+    let rows = "Participant 1,A,,40,Red\nParticipant 2,B,,40,Red\nParticipant 3,C,,40,Blue";
+    let mut out = Folder::new(format!("{WORKSHEET},Group\n{rows}"), "");
+    out.grade(&uploads).gives("30 30 20", "");
+    assert_eq!(names(&out, "feedback.zip"), "A_1 B_2 C_3");
+    assert_eq!(names(&out, "feedback-by-group.zip"), "Blue_9 Red_3");
+
+    out.roster = "name,team\nA,Red\nB,Red\nC,Blue".to_owned();
+    out.grade(&uploads).gives("30 30 20", "feedback.zip lacks Blue_9, Red_3");
+    assert!(!out.path().join("feedback.zip").exists());
+}
+
+#[test]
+fn feedback_has_the_points_of_the_gradebook() {
+    let mut out = Folder::new(format!("{CANVAS},team\nA,1,a,X,Red\nB,2,b,X,Red"), "").with("--out-of=100");
+    let text = out.grade(&[("a_1_5_a.zip", 20), ("b_2_6_a.zip", 30)]).read("submissions/a_1/feedback.txt");
+    insta::assert_snapshot!(text.split("\n\n").next().unwrap(), @"
+    a_1: 75 of 100 points
+    Your team's latest upload counts, and this feedback is about it: b_2
+    The points below are on the scale of the tests, where that is 30 of 40.
+    ");
+}

@@ -1,0 +1,209 @@
+//! Ties each mark, and each time in the roster, to the upload that it was about.
+//!
+//! Neither names an upload, only a student. So the folder of results remembers the student's uploads at the time when a statement
+//! first appeared. The statement is stale once they differ, and until it is changed or made once more.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result, ensure};
+use jiff::tz::TimeZone;
+use serde::{Deserialize, Serialize};
+
+use crate::grade::dates::Written;
+use crate::grade::grades::Graded;
+use crate::grade::late::Time;
+use crate::grade::marks::Marks;
+use crate::grade::names::{Names, Target};
+use crate::grade::roster::{Matches, Roster};
+
+/// The file's name, in the folder of results.
+const FILE: &str = "ties.json";
+const SCHEMA: u32 = 1;
+
+/// See the module.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Ties {
+    schema: u32,
+    statements: BTreeMap<String, Tie>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Tie {
+    /// The number of times that the statement is made.
+    count: usize,
+    about: String,
+}
+
+/// The statements that were about other uploads.
+#[derive(Debug, Default)]
+pub(crate) struct Stale {
+    /// The names in `[[reviewed]]` whose reviews no longer count.
+    pub(crate) reviews: BTreeSet<String>,
+    /// The doubts about all other statements, which still apply.
+    pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
+}
+
+impl Ties {
+    /// Reads the ties in a folder of results, which may have none.
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
+        let path = folder.join(FILE);
+        if !path.exists() {
+            return Ok(Self::default());
+        }
+        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+        ensure!(
+            format::newer_schema(&text, SCHEMA).is_none(),
+            "`{FILE}` has a newer format; use a newer version of this program"
+        );
+        serde_json::from_str(&text).with_context(|| {
+            format!(
+                "`{}` is damaged; without it, all marks count as being about the current uploads",
+                path.display()
+            )
+        })
+    }
+
+    pub(crate) fn write(self, folder: &Path) -> Result<()> {
+        let (part, path) = (folder.join("ties.part"), folder.join(FILE));
+        if self.statements.is_empty() && !path.exists() {
+            return Ok(());
+        }
+        fs::write(&part, serde_json::to_vec(&Self { schema: SCHEMA, ..self })?)
+            .and_then(|()| fs::rename(&part, &path))
+            .with_context(|| format!("cannot write `{}`", path.display()))
+    }
+
+    /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.
+    pub(crate) fn update(&mut self, uploads: Uploads<'_>, marks: &Marks, names: &Names) -> Stale {
+        let old = std::mem::take(&mut self.statements);
+        let mut update = Update { old, new: &mut self.statements, uploads, stale: Stale::default() };
+        update.marks(marks, names);
+        if let Some((roster, matches)) = uploads.matched {
+            let stated = marks.with_stated_time(names);
+            for (row, entry) in &matches.entries {
+                let target = matches.target(*row);
+                let is_uploader = entry.submission.is_some_and(|at| entry.own.contains_key(&at));
+                let has_a_say = is_uploader || entry.own.is_empty() && !roster.times(*row).is_empty();
+                update.row(
+                    roster,
+                    *row,
+                    target,
+                    has_a_say && marks.has_late_policy() && !stated.contains(&target),
+                );
+            }
+        }
+        update.stale
+    }
+}
+
+/// The current uploads of a class.
+#[derive(Clone, Copy)]
+pub(crate) struct Uploads<'a> {
+    pub(crate) class: &'a [Graded],
+    pub(crate) matched: Option<(&'a Roster, &'a Matches)>,
+    /// Whether all are graded, so that the other students have none.
+    pub(crate) is_complete: bool,
+}
+
+impl Uploads<'_> {
+    /// Returns a hash of everything that some students have uploaded, if that is known.
+    fn of(self, targets: &BTreeSet<Target>) -> Option<String> {
+        let mut all = BTreeSet::new();
+        for target in targets {
+            let Target::Submission(at) = *target else { continue };
+            let members = self.matched.into_iter().flat_map(|(_, matches)| matches.members(at));
+            all.extend(members.flat_map(|(_, entry)| &entry.candidates).chain([&at]));
+        }
+        let each = all.iter().map(|at: &usize| &self.class[*at]);
+        let each = Vec::from_iter(
+            each.map(|one| (&one.hash, &one.refused, &one.origin.uploads, one.origin.order())),
+        );
+        (self.is_complete || !all.is_empty())
+            .then(|| format::hash(serde_json::json!(each).to_string().as_bytes()))
+    }
+}
+
+struct Update<'a> {
+    old: BTreeMap<String, Tie>,
+    new: &'a mut BTreeMap<String, Tie>,
+    uploads: Uploads<'a>,
+    stale: Stale,
+}
+
+impl Update<'_> {
+    /// Returns whether a statement was about something else. While its subject is unknown, its tie stays as it is.
+    fn is_stale(&mut self, statement: String, count: usize, now: Option<String>) -> bool {
+        let old = self.old.get(&statement).filter(|tie| tie.count >= count);
+        let Some(about) = old.map(|tie| &tie.about).or(now.as_ref()).cloned() else { return false };
+        let is_stale = now.is_some_and(|now| now != about);
+        self.new.insert(statement, Tie { count, about });
+        is_stale
+    }
+
+    fn doubt(&mut self, target: Target, doubt: &str) {
+        self.stale.doubts.entry(target).or_default().insert(doubt.to_owned());
+    }
+
+    fn marks(&mut self, marks: &Marks, names: &Names) {
+        for ((table, content, name), count) in marks.statements() {
+            let targets = names.students(name).ok();
+            let now = targets.as_ref().and_then(|targets| self.uploads.of(targets));
+            if !self.is_stale(format!("{table} {content}: {name}"), count, now) {
+                continue;
+            }
+            if table == "reviewed" {
+                self.stale.reviews.insert(name.to_owned());
+                continue;
+            }
+            for target in targets.into_iter().flatten() {
+                self.doubt(
+                    target,
+                    &format!("the upload has changed since its `[[{table}]]`, which still applies"),
+                );
+            }
+        }
+    }
+
+    /// Checks that a row's time and its upload change together.
+    fn row(&mut self, roster: &Roster, row: usize, target: Target, is_time_used: bool) {
+        let (key, times) = (roster.key(row), roster.times(row));
+        if times.is_empty() && !roster.is_on_time_by_default() {
+            return;
+        }
+        let texts = times.iter().filter_map(|clue| match &clue.value {
+            Time::At(text) => Some(instant(text)),
+            Time::Days(text) | Time::Lateness(text) => Some(text.clone()),
+            Time::Delay(..) | Time::Punctual | Time::Late => None,
+        });
+        let time = format!("time {}: {key}", Vec::from_iter(texts).join(", "));
+        let Target::Submission(at) = target else {
+            // Any other time of an absent student is about an upload that has yet to be downloaded.
+            if times.iter().all(|clue| is_no_delay(&clue.value)) {
+                self.is_stale(time, 1, self.uploads.of(&[].into()));
+            }
+            return;
+        };
+        let Graded { hash, origin, .. } = &self.uploads.class[at];
+        // Whichever of the two has changed alone stays untied, so that the other can catch up.
+        if self.is_stale(time.clone(), 1, Some(hash.clone())) {
+            if is_time_used && !origin.is_dated() {
+                self.doubt(target, "the upload has changed, but its time in the roster has not");
+            }
+        } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
+            self.new.remove(&time);
+            self.doubt(target, "the roster shows a new upload, but the download has the same files");
+        }
+    }
+}
+
+fn is_no_delay(time: &Time) -> bool {
+    matches!(time, Time::Days(text) | Time::Lateness(text) if text.chars().all(|c| "0:.,".contains(c)))
+}
+
+/// Returns the same text for each spelling of a time, since spreadsheets change that.
+fn instant(text: &str) -> String {
+    let range = Written::parse(text).and_then(|written| written.range(&TimeZone::UTC));
+    range.map_or_else(|_| text.to_owned(), |[first, _]| first.to_string())
+}
