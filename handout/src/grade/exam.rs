@@ -89,6 +89,10 @@ impl Exam {
         of_labs.map(|(_, package)| package.name.clone()).collect()
     }
 
+    pub(crate) fn has_package(&self, name: &str) -> bool {
+        self.labs.packages.values().any(|package| package.name == name)
+    }
+
     /// Returns whether there are hidden tests.
     pub(crate) fn hides(&self) -> bool {
         self.hidden.is_some()

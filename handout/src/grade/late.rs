@@ -254,7 +254,7 @@ impl Rules<'_> {
         ruling.deadline = days.deadline;
         if days.is_disputed {
             ruling.doubts.push(format!(
-                "its times disagree ({}), so the first applies; add `[[submitted]]`",
+                "its times disagree ({}), so the first applies; add `[[submitted]]` or `[[extension]]`",
                 ruling.time
             ));
         }

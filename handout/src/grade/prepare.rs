@@ -90,7 +90,7 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
     };
     // The same variable turns executed lines off in a student's run.
     let wants_lines = std::env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
-    if wants_lines && lab.exists() && !reader.exists() {
+    if wants_lines && exam.has_package("coverage") && lab.exists() && !reader.exists() {
         let first = slots.first().context("a grading needs a job")?.alone();
         first.set(&exam.tree)?;
         if let Err(error) = first.build_reader(&reader, &mut budget()) {
