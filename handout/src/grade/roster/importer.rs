@@ -48,6 +48,22 @@ impl Importer {
         }
     }
 
+    /// Restores what a spreadsheet has changed and the platform insists on.
+    pub(super) fn restore(self, table: &mut Table) {
+        let headings: &[&str] = match self {
+            Self::Canvas => &CANVAS_STUDENT,
+            Self::Moodle => &["Identifier", "Grade"],
+            Self::Brightspace => &["OrgDefinedId", "Username", END_OF_LINE],
+            Self::Blackboard | Self::Unknown => return,
+        };
+        table.delimiter = b',';
+        for heading in headings {
+            if let Some(at) = table.column(heading) {
+                table.header[at] = (*heading).to_owned();
+            }
+        }
+    }
+
     /// Returns the heading of a new column.
     pub(super) fn heading(self, name: &str) -> String {
         let needs_ending = self == Self::Brightspace && !name.contains(POINTS_GRADE);
@@ -135,7 +151,12 @@ fn is_canvas_total(heading: &str) -> bool {
 /// Returns the columns that Canvas can have exported, and that of the points. Its notes lie between the section and the assignments.
 fn canvas_columns(table: &Table, points: usize) -> Vec<usize> {
     let all = || 0..table.header.len();
-    let is_assignment = |at: &usize| *at == points || column::assignment(&table.header[*at]).is_some();
+    let maxima = (0..table.rows.len()).find(|row| table.is_points_possible(*row)).map(|row| &table.rows[row]);
+    let is_assignment = |at: &usize| {
+        let has_maximum =
+            maxima.is_some_and(|row| !table.roles[*at].identifies() && number(&row[*at]).is_some());
+        *at == points || has_maximum || column::assignment(&table.header[*at]).is_some()
+    };
     let student = CANVAS_STUDENT.iter().filter_map(|heading| all().find(|at| table.header[*at] == *heading));
     let notes = table.column("Section").map_or(0, |at| at + 1)..all().find(is_assignment).unwrap_or(points);
     let is_note = |at: &usize| {

@@ -148,10 +148,7 @@ impl Roster {
         if let Some(at) = table.column(&format!("{} - Lateness (H:M:S)", table.header[column])) {
             table.roles[at] = Role::Lateness;
         }
-        // These platforms import commas, whatever a spreadsheet has made of their export.
-        if matches!(importer, Importer::Canvas | Importer::Moodle | Importer::Brightspace) {
-            table.delimiter = b',';
-        }
+        importer.restore(&mut table);
         Ok(Self { kept, index: Index::new(&table), table, column, is_new_column: found.is_none(), question })
     }
 

@@ -167,7 +167,13 @@ impl Table {
 
     /// Returns whether a row is Canvas's row of maximum points.
     pub(super) fn is_points_possible(&self, row: usize) -> bool {
-        self.rows[row].iter().take(5).any(|cell| folded(cell) == "pointspossible")
+        let names = self.cells(row, Role::Name).chain(self.cells(row, Role::LastName));
+        self.rows[row]
+            .iter()
+            .take(2)
+            .map(String::as_str)
+            .chain(names)
+            .any(|cell| folded(cell) == "pointspossible")
     }
 
     /// Returns the rows that are students.

@@ -18,6 +18,10 @@ fn a_gradebook_has_the_columns_that_its_platform_expects() {
             "Username,Lab Points Grade,End-of-Line Indicator\n#a,30,#\n",
         ),
         ("Username,team,Lab [Total Pts: 40] |7\na,Red,", "Username,Lab [Total Pts: 40] |7\na,30\n"),
+        (
+            "Lab (7),Quiz,SECTION,id,student\n40,5,,,Points Possible\n,4,X,1,A",
+            "Student,ID,Section,Lab (7),Quiz\nPoints Possible,,,40,5\nA,1,X,30,4\n",
+        ),
         ("id,team\na,Équipe", "\u{feff}id,team,Lab\na,Équipe,30\n"),
     ] {
         for roster in [roster, expected] {
