@@ -36,7 +36,7 @@ impl Recipients {
         Self { scale, superseded: matches.superseded.clone(), groups }
     }
 
-    /// Names the submissions whose feedback has nobody to go to.
+    /// Names the submissions whose feedback has no recipient.
     pub(crate) fn problem(&self, class: &Class) -> Option<String> {
         let lost = self.groups.iter().filter(|(_, members)| members.is_empty());
         let lost = listed(lost.map(|(at, _)| &class.graded[*at].name));

@@ -16,7 +16,7 @@ use crate::grade::grades::Graded;
 use crate::grade::late::Time;
 use crate::grade::marks::Marks;
 use crate::grade::names::{Names, Target};
-use crate::grade::roster::{Matches, Roster};
+use crate::grade::roster::{Entry, Matches, Roster};
 
 /// The file's name, in the folder of results.
 const FILE: &str = "ties.json";
@@ -33,6 +33,7 @@ pub(crate) struct Ties {
 struct Tie {
     /// The number of times that the statement is made.
     count: usize,
+    /// The things that it may be about, one a line.
     about: String,
 }
 
@@ -83,15 +84,11 @@ impl Ties {
         if let Some((roster, matches)) = uploads.matched {
             let stated = marks.with_stated_time(names);
             for (row, entry) in &matches.entries {
-                let target = matches.target(*row);
                 let is_uploader = entry.submission.is_some_and(|at| entry.own.contains_key(&at));
                 let has_a_say = is_uploader || entry.own.is_empty() && !roster.times(*row).is_empty();
-                update.row(
-                    roster,
-                    *row,
-                    target,
-                    has_a_say && marks.has_late_policy() && !stated.contains(&target),
-                );
+                let is_time_used =
+                    has_a_say && marks.has_late_policy() && !stated.contains(&matches.target(*row));
+                update.row(roster, *row, entry, is_time_used);
             }
         }
         update.stale
@@ -108,6 +105,15 @@ pub(crate) struct Uploads<'a> {
 }
 
 impl Uploads<'_> {
+    /// Returns the hashes of the submissions that count for no student, one a line, if they are known.
+    fn unmatched(self) -> Option<String> {
+        let (_, matches) = self.matched.filter(|_| self.is_complete)?;
+        let counted: BTreeSet<usize> =
+            matches.entries.values().filter_map(|entry| entry.submission).collect();
+        let others = (0..self.class.len()).filter(|at| !counted.contains(at));
+        Some(Vec::from_iter(others.map(|at| &*self.class[at].hash)).join("\n"))
+    }
+
     /// Returns a hash of everything that some students have uploaded, if that is known.
     fn of(self, targets: &BTreeSet<Target>) -> Option<String> {
         let mut all = BTreeSet::new();
@@ -137,7 +143,7 @@ impl Update<'_> {
     fn is_stale(&mut self, statement: String, count: usize, now: Option<String>) -> bool {
         let old = self.old.get(&statement).filter(|tie| tie.count >= count);
         let Some(about) = old.map(|tie| &tie.about).or(now.as_ref()).cloned() else { return false };
-        let is_stale = now.is_some_and(|now| now != about);
+        let is_stale = now.is_some_and(|now| now != about && about.lines().all(|one| one != now));
         self.new.insert(statement, Tie { count, about });
         is_stale
     }
@@ -167,7 +173,7 @@ impl Update<'_> {
     }
 
     /// Checks that a row's time and its upload change together.
-    fn row(&mut self, roster: &Roster, row: usize, target: Target, is_time_used: bool) {
+    fn row(&mut self, roster: &Roster, row: usize, entry: &Entry, is_time_used: bool) {
         let (key, times) = (roster.key(row), roster.times(row));
         if times.is_empty() && !roster.is_on_time_by_default() {
             return;
@@ -178,14 +184,14 @@ impl Update<'_> {
             Time::Delay(..) | Time::Punctual | Time::Late => None,
         });
         let time = format!("time {}: {key}", Vec::from_iter(texts).join(", "));
-        let Target::Submission(at) = target else {
-            // Any other time of an absent student is about an upload that has yet to be downloaded.
-            if times.iter().all(|clue| is_no_delay(&clue.value)) {
-                self.is_stale(time, 1, self.uploads.of(&[].into()));
-            }
+        let Some(at) = entry.submission else {
+            // Otherwise the time is about an upload that has yet to be downloaded.
+            let is_about_download =
+                entry.problem.is_some() || times.iter().all(|clue| is_no_delay(&clue.value));
+            self.is_stale(time, 1, self.uploads.unmatched().filter(|_| is_about_download));
             return;
         };
-        let Graded { hash, origin, .. } = &self.uploads.class[at];
+        let (Graded { hash, origin, .. }, target) = (&self.uploads.class[at], Target::Submission(at));
         // Whichever of the two has changed alone stays untied, so that the other can catch up.
         if self.is_stale(time.clone(), 1, Some(hash.clone())) {
             if is_time_used && !origin.is_dated() {

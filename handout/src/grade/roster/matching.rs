@@ -39,7 +39,7 @@ pub(crate) struct Entry {
 }
 
 impl Matches {
-    /// Returns the students for whom a submission counts, by row.
+    /// Returns the students who get the points of a submission, by row.
     pub(crate) fn members(&self, at: usize) -> impl Iterator<Item = (&usize, &Entry)> {
         self.entries.iter().filter(move |(_, entry)| entry.submission == Some(at))
     }

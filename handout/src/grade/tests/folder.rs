@@ -112,7 +112,7 @@ impl Folder {
         self
     }
 
-    /// Asserts each student's points, with a `?` for those who are listed, and a part of the reasons, unless there is none.
+    /// Asserts each student's points, with a `?` for those who are listed, and a part of the reasons. An empty reason expects an empty list.
     #[track_caller]
     pub(super) fn gives(&self, points: &str, reason: &str) -> &Self {
         let rows = csv::Reader::from_path(self.path().join("students.csv")).unwrap().into_records().flatten();

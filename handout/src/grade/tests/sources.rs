@@ -129,6 +129,16 @@ fn a_worksheet_and_a_download_have_to_change_together() {
 }
 
 #[test]
+fn the_time_of_an_unmatched_upload_stays_with_it() {
+    for (new, points, reason) in [(30, "27", ""), (40, "36?", "its time in the roster has not")] {
+        let mut out = Folder::new("id,days late\nada,1", LATE);
+        out.grade(&[("ada-final.zip", 30)]).gives("? 30?", "not in the roster");
+        out.marks += "[[team]]\nsubmission = 'ada-final'\nmembers = ['ada']";
+        out.grade(&[("ada-final.zip", new)]).gives(points, reason);
+    }
+}
+
+#[test]
 fn a_review_ends_with_its_upload() {
     let review = "[[reviewed]]\nsubmissions = ['b']\n";
     let mut out = Folder::new(format!("{CANVAS}\nA,1,a,X\nB,2,b,X"), "");
