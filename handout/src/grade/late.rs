@@ -150,11 +150,13 @@ impl Policy {
         for percent in [self.percent, self.percent_per_day].into_iter().chain(self.max_percent) {
             ensure!((0.0..=100.0).contains(&percent), "{percent} is not a percentage from 0 to 100");
         }
-        self.zone()?;
+        let zone = self.zone()?;
         let Some(due) = &self.due else {
             return Ok(Rules { policy: self, dues: vec![Timestamp::UNIX_EPOCH.to_zoned(TimeZone::UTC)] });
         };
         let due = self.deadline(due)?;
+        // Other times are in the course's zone, even if the deadline names another.
+        let due = zone.map(|zone| due.with_time_zone(zone)).unwrap_or(due);
         let is_named = due.time_zone().iana_name().is_some() || due.offset() == Offset::UTC;
         Ok(Rules { policy: self, dues: if is_named { vec![due] } else { in_possible_zones(due) } })
     }
@@ -181,7 +183,7 @@ impl Policy {
             "the offset of `{text}` contradicts its time zone, in which that is {}",
             dates::show(&due)
         );
-        Ok(due.with_time_zone(self.zone()?.unwrap_or(zone)))
+        Ok(due)
     }
 }
 

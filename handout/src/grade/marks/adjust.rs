@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use jiff::{Timestamp, Zoned};
+use jiff::Timestamp;
 use serde::Deserialize;
 
+use super::commit::{check_commit, doubt_about_age};
 use super::{Applied, Marks};
 use crate::console::listed;
 use crate::grade::class::Class;
-use crate::grade::dates;
 use crate::grade::grades::{Adjustment, Graded};
 use crate::grade::late::{self, Clue, Clues, Ruling, Time};
 use crate::grade::names::{Names, Target};
-use crate::grade::origin::{Commit, Origin};
+use crate::grade::origin::Origin;
 use crate::grade::typed::Typed;
 
 /// Fewer submissions may all be late by chance.
@@ -292,45 +292,4 @@ fn times(origin: &Origin) -> impl Iterator<Item = Clue<Time>> {
     // Canvas marks every late upload.
     let flag = if origin.late { Some(Time::Late) } else { origin.attachment.map(|_| Time::Punctual) };
     [written, committed, flag.map(|flag| Clue::new(flag, "Canvas's file name"))].into_iter().flatten()
-}
-
-/// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
-fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {
-    match deadline {
-        Ok(deadline) => {
-            let is_in_time =
-                |time: i64| deadline.as_ref().is_none_or(|deadline| time <= deadline.timestamp().as_second());
-            if !is_in_time(commit.time) || commit.next.is_some_and(is_in_time) {
-                ruling.doubts.push(
-                    "another commit is the last before its deadline; run `grade` again with `--resume`"
-                        .to_owned(),
-                );
-            }
-            let shown = format!(
-                "commits until {} (`--deadline` and extensions)",
-                deadline.as_ref().map_or("now".to_owned(), dates::show)
-            );
-            ruling.deadline =
-                if ruling.deadline.is_empty() { shown } else { format!("{}; {shown}", ruling.deadline) };
-        }
-        Err(error) => ruling.error = Some(format!("{error:#}")),
-    }
-}
-
-/// Returns a reason to doubt that a commit was chosen by the right deadline, or that its work is late.
-fn doubt_about_age(
-    commit: &Commit,
-    is_late: bool,
-    cut_off: &Zoned,
-    due: Option<&Zoned>,
-) -> Option<&'static str> {
-    let seconds = |at: &Zoned| at.timestamp().as_second();
-    if commit.next.zip(due).is_some_and(|(next, due)| next <= seconds(due)) {
-        Some("a punctual commit is not graded, since `--deadline` is before `due`")
-    } else if due.is_none() && seconds(cut_off).saturating_sub(commit.time) > dates::TERM.as_secs() {
-        Some("the graded commit is far from `--deadline`")
-    } else {
-        (is_late && commit.is_shallow)
-            .then_some("the clone is shallow, so its work may be older than it seems")
-    }
 }

@@ -2,6 +2,7 @@
 //! results, and are applied whenever these are written. Nothing is compiled or run for them.
 
 mod adjust;
+mod commit;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
