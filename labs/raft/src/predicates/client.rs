@@ -5,7 +5,7 @@ use framework::testing::{Outcome, Predicate};
 use framework::{Address, Node};
 
 use crate::inspect::{EntryKind, EntryView, Inspect};
-use crate::predicates::quorum::is_quorum;
+use crate::predicates::quorum::{is_majority, is_quorum};
 use crate::predicates::{Group, Seen};
 
 /// If a client has the result of a write, a majority has the write in its logs, at the same index and with the same term, so
@@ -78,10 +78,14 @@ fn committed_at<N: Node + Inspect>(
     Err(most.unwrap_or_else(|| servers.iter().filter(|(_, node)| node.first_index() > 1).count()))
 }
 
+/// Returns whether a write that no log shows can be committed. The newest snapshot then contains it, and a majority of that snapshot's
+/// voters has it too. The members of a configuration that was appended later may still lack it.
 fn a_majority_has_discarded<N: Node + Inspect>(group: &Group<N>, servers: &[(Address, Seen<'_, N>)]) -> bool {
     let has_discarded =
         |address| servers.iter().any(|(server, node)| *server == address && node.first_index() > 1);
+    let mut of_snapshots = servers.iter().filter_map(|(_, node)| node.snapshot()?.configuration);
     is_quorum(&group.bootstrap, has_discarded)
+        || of_snapshots.any(|configuration| is_majority(&configuration.voters, has_discarded))
         || servers.iter().any(|(_, node)| is_quorum(group.latest_configuration(node), has_discarded))
 }
 

@@ -15,7 +15,7 @@ pub(crate) fn is_quorum(configuration: &Configuration, contains: impl Fn(Address
         && (!configuration.is_joint() || is_majority(&configuration.outgoing, &contains))
 }
 
-fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address) -> bool) -> bool {
+pub(crate) fn is_majority(voters: &BTreeSet<Address>, contains: impl Fn(Address) -> bool) -> bool {
     let mut missing = voters.len() / 2 + 1;
     for voter in voters {
         missing -= usize::from(contains(*voter));

@@ -31,6 +31,8 @@ struct Fake {
     snapshot: Option<(u64, u64, Option<Configuration>)>,
     /// The number of entries that were discarded from `log`.
     discarded: u64,
+    /// A configuration that is newer than the snapshot's.
+    appended: Option<Configuration>,
 }
 
 impl Node for Fake {
@@ -88,7 +90,7 @@ impl Inspect for Fake {
         &self.store
     }
     fn configuration(&self) -> Option<&Configuration> {
-        self.snapshot()?.configuration
+        self.appended.as_ref().or_else(|| self.snapshot()?.configuration)
     }
 }
 
@@ -407,6 +409,16 @@ fn results_are_committed() {
     // Two copies, but at two indexes: neither is safe.
     let scattered = World::new(&[fake(1, "1a"), fake(2, "2- 2a"), fake(0, "")]).with_client(&[result]);
     insta::assert_snapshot!(fails(&predicate, &scattered), @"client1 has the result of its command 1, but only 1 of 3 servers have it in their logs [client1.results[0]]");
+}
+
+#[test]
+fn a_write_in_snapshots_stays_committed_when_the_next_change_begins() {
+    let predicate = p::results_are_committed(&group(4).with_members([1, 2, 3].map(server)));
+    let (behind, appended) = (fake(1, ""), Some(Configuration::of([3, 4].map(server))));
+    let ahead = Fake { appended, ..fake(1, "").among(&[2, 3, 4]) };
+    let world = |servers: [&Fake; 4]| World::new(&servers.map(Fake::clone)).with_client(&[KvResponse::PutOk]);
+    holds(&predicate, &world([&behind, &ahead, &behind, &ahead]));
+    fails(&predicate, &world([&behind, &ahead, &behind, &behind]));
 }
 
 #[test]
