@@ -19,19 +19,18 @@ pub(crate) struct Recipients {
 
 impl Recipients {
     pub(crate) fn of(class: &Class, roster: &Roster, matches: &Matches) -> Self {
-        let mut groups = BTreeMap::new();
+        let mut is_team = BTreeMap::new();
         for (at, graded) in class.graded.iter().enumerate() {
-            if graded
-                .origin
-                .people
-                .iter()
-                .any(|person| person.moodle.is_some() && !roster.has_student(person))
-            {
-                let numbered =
-                    |(row, _): (&usize, _)| Some((roster.student(*row), roster.participant(*row)?));
-                groups.insert(at, matches.members(at).filter_map(numbered).collect());
-            }
+            let author = graded.origin.people.iter().find(|person| person.moodle.is_some());
+            is_team.extend(author.map(|author| (at, roster.is_team(author))));
         }
+        // An unknown author may be a group, unless the known ones show an assignment for individuals.
+        let has = |kind| is_team.values().any(|other| *other == Some(kind));
+        let may_have_teams = has(true) || !has(false);
+        is_team.retain(|_, is_team| is_team.unwrap_or(may_have_teams));
+        let numbered = |(row, _): (&usize, _)| Some((roster.student(*row), roster.participant(*row)?));
+        let members = |at| (at, matches.members(at).filter_map(numbered).collect());
+        let groups = is_team.into_keys().map(members).collect();
         let scale = Some(roster.scale(class.points())).filter(|scale| *scale != 1.0);
         Self { scale, superseded: matches.superseded.clone(), groups }
     }

@@ -118,8 +118,8 @@ impl<'a> History<'a> {
 
 fn read(folder: &Path, id: &str, course: &Course) -> Result<Work> {
     let project = layout::locate(&git::tree(folder, id)?, course)?;
-    let mut tree = GradedTree::new(&course.handout, &course.files, &project.files);
-    tree.taken = std::mem::take(&mut tree.written);
-    tree.taken.retain(|path, bytes| course.counts(path) && !course.handout.is_skeleton(path, bytes));
-    Ok(if tree.taken.is_empty() { Work::None } else { Work::Hash(tree.hash()) })
+    let mut files = GradedTree::new(&course.handout, &course.files, &project.files).written;
+    files.retain(|path, bytes| course.counts(path) && !course.handout.is_skeleton(path, bytes));
+    let hash = format::hash_files(files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice(), false)));
+    Ok(if files.is_empty() { Work::None } else { Work::Hash(hash) })
 }

@@ -165,9 +165,9 @@ impl Roster {
         matching::matches(people, class, teams)
     }
 
-    /// Returns whether an author in the download is a student of the roster, rather than a team or a stranger.
-    pub(crate) fn has_student(&self, person: &Person) -> bool {
-        People { table: &self.table, index: &self.index }.find(person).is_some_and(|hit| !hit.is_team)
+    /// Returns whether an author in the download is a team, if the roster knows the author.
+    pub(crate) fn is_team(&self, person: &Person) -> Option<bool> {
+        People { table: &self.table, index: &self.index }.find(person).map(|hit| hit.is_team)
     }
 
     /// Returns the rows that a name in the marks fits, and whether they are one team.

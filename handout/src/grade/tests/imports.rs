@@ -69,6 +69,12 @@ fn a_teams_feedback_goes_to_its_members_in_moodle() {
     out.roster = "name,team\nA,Red\nB,Red\nC,Blue".to_owned();
     out.grade(&uploads).gives("30 30 20", "feedback.zip lacks Blue_9, Red_3");
     assert!(!out.path().join("feedback.zip").exists());
+
+    // A student with another name in the roster is not a group.
+    let mut out = Folder::new("name\nA\nRobert", "[[team]]\nsubmission = 'Bob'\nmembers = ['Robert']");
+    out.grade(&[("A_1_assignsubmission_file/a.zip", 30), ("Bob_2_assignsubmission_file/a.zip", 20)])
+        .gives("30 20", "");
+    assert_eq!(names(&out, "feedback.zip"), "A_1 Bob_2");
 }
 
 #[test]
