@@ -8,9 +8,8 @@ use framework::testing::{
 };
 use framework::{Address, Client, Context, Node};
 use search::{Budget, Conclusion, Guided, Query, Settings, State, Strategy, Verdict};
+use search_tests::results::fingerprint;
 use serde::{Deserialize, Serialize};
-
-use crate::together::fingerprint;
 
 #[test]
 fn the_budget_is_exact_and_threads_change_nothing() {

@@ -7,11 +7,10 @@ use std::sync::{Arc, Mutex};
 use framework::testing::{Links, Predicate, System};
 use framework::{Address, Context, Node};
 use search::{BreadthFirst, RandomDfs, Reduction, Settings, State, Verdict};
+use search_tests::dice::Dice;
 use serde::{Deserialize, Serialize};
 use stateright::actor::{Actor, ActorModel, Id, LossyNetwork, Network, Out};
 use stateright::{Checker, Expectation, Model, StateRecorder};
-
-use crate::dice::Dice;
 
 fn address(node: u8) -> Address {
     Address::server(u16::from(node) + 1)

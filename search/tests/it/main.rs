@@ -1,4 +1,4 @@
-//! Tests of the engine from outside: exact counts, independence of threads, random systems, faulty nodes.
+//! Tests of the engine from outside: each feature by itself, independence of threads, faulty nodes.
 
 #![expect(
     clippy::unwrap_used,
@@ -9,8 +9,6 @@
 mod analyses;
 mod caches;
 mod clocks;
-mod dice;
-mod differential;
 mod edges;
 mod effects;
 mod fairness;
@@ -23,10 +21,8 @@ mod lookahead;
 mod memory;
 mod monitors;
 mod on_disk;
-mod oracles;
 mod reduced;
 mod resumes;
-mod sample;
 mod specifications;
 mod starts;
 mod stateright_agrees;

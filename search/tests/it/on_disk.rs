@@ -13,16 +13,9 @@ use models::{paxos, raft};
 use search::{
     BreadthFirst, CancelToken, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict,
 };
+use search_tests::dice::Dice;
+use search_tests::disk::{folder, with_interruptions};
 use serde::{Deserialize, Serialize};
-use tempfile::TempDir;
-
-use crate::dice::Dice;
-
-/// Returns a folder in memory, if the machine has one: tests need no disk that is slow.
-fn folder() -> TempDir {
-    let memory = Path::new("/dev/shm");
-    if memory.exists() { tempfile::tempdir_in(memory).unwrap() } else { tempfile::tempdir().unwrap() }
-}
 
 /// Searches with so little memory that all states rest in the file, and cancels the search now and then if `interrupted`.
 pub(crate) fn search_on_disk(
@@ -44,41 +37,6 @@ pub(crate) fn run_on_disk(
     with_interruptions(settings, dice, if interrupted { usize::MAX } else { 0 }, |settings, disk| {
         BreadthFirst::new(settings).reduce(reduce).run_on_disk(starts, disk).unwrap()
     })
-}
-
-/// Does the same with any search, which it cancels and resumes at most so many times.
-pub(crate) fn with_interruptions<R>(
-    settings: &Settings,
-    dice: &mut Dice,
-    mut times: usize,
-    search: impl Fn(&Settings, &Disk) -> R,
-) -> R {
-    let folder = folder();
-    let interval = if times > 0 { Duration::ZERO } else { Duration::MAX };
-    let mut disk = Disk { interval, ..Disk::new(folder.path()) };
-    loop {
-        let (token, left) = (CancelToken::default(), AtomicU64::new(u64::from(dice.below(4)) + 1));
-        let cancel = token.clone();
-        let settings = Settings {
-            max_memory: settings.max_memory.or(Some(1)),
-            cancel: token.clone(),
-            progress: (times > 0).then(|| -> search::ProgressCallback {
-                Arc::new(move |_| {
-                    if left.fetch_sub(1, Ordering::Relaxed) == 1 {
-                        cancel.cancel();
-                    }
-                })
-            }),
-            ..settings.clone()
-        };
-        let results = search(&settings, &disk);
-        // If the search had just found something, only its trace was not shortened to the end.
-        if !token.is_canceled() {
-            return results;
-        }
-        disk.resume = true;
-        times -= 1;
-    }
 }
 
 /// Everything that a search found and counted, except for time and memory.

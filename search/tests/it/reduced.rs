@@ -7,11 +7,12 @@ use std::time::Duration;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
 use search::{BreadthFirst, Budget, Reduction, Searched, Settings, State, Target, Verdict};
+use search_tests::dice::Dice;
+use search_tests::results::report;
 use serde::{Deserialize, Serialize};
 
-use crate::dice::Dice;
 use crate::on_disk::run_on_disk;
-use crate::together::{report, run_together};
+use crate::together::run_together;
 
 fn reduce(starts: &[State], settings: &Settings) -> Searched {
     BreadthFirst::new(settings).reduce(true).run(starts)

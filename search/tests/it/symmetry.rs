@@ -7,12 +7,12 @@ use std::time::Duration;
 use framework::testing::{Event, Outcome, Predicate, System, View};
 use framework::{Address, Context, Durable, Node};
 use search::{Faults, Results, Settings, State, Stats, Verdict};
+use search_tests::dice::Dice;
+use search_tests::sample::Doing;
 use serde::{Deserialize, Serialize};
 
-use crate::dice::Dice;
 use crate::on_disk::search_on_disk;
 use crate::reduced::{reduce_in_all_ways, tuples};
-use crate::sample::Doing;
 
 /// The behavior of a system's nodes.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -1,66 +1,13 @@
 //! Compares searches that several processes share with those of one process: every number, verdict, trace and report is the same.
 
-use std::io::{BufReader, Read, Write};
+use std::io::Write;
 use std::os::unix::net::UnixStream;
 use std::thread;
 
 use framework::testing::{Lab, LabOptions, Scenario};
 use search::{BreadthFirst, Peers, Results, Searched, Settings, State};
-
-fn number(stream: &mut impl Read) -> usize {
-    let mut bytes = [0; 8];
-    stream.read_exact(&mut bytes).unwrap();
-    usize::try_from(u64::from_le_bytes(bytes)).unwrap()
-}
-
-fn words(numbers: &[usize]) -> Vec<u8> {
-    numbers.iter().flat_map(|number| (*number as u64).to_le_bytes()).collect()
-}
-
-/// Passes on what processes send, as the program `dataflow` does.
-fn pass_on(mut processes: Vec<UnixStream>) {
-    let count = processes.len();
-    for (me, process) in processes.iter_mut().enumerate() {
-        process.write_all(&words(&[count, me])).unwrap();
-    }
-    let mut readers: Vec<_> = processes.iter().map(|p| BufReader::new(p.try_clone().unwrap())).collect();
-    loop {
-        let parcels = readers.iter_mut().map(|reader| -> Vec<Vec<u8>> {
-            let parcels = 0..number(reader);
-            let parcel = |_| {
-                let mut parcel = vec![0; number(reader)];
-                reader.read_exact(&mut parcel).unwrap();
-                parcel
-            };
-            parcels.map(parcel).collect()
-        });
-        let parcels: Vec<_> = parcels.collect();
-        if parcels.iter().all(Vec::is_empty) {
-            return;
-        }
-        for (to, process) in processes.iter_mut().enumerate() {
-            let mut answer = words(&[count]);
-            for of_process in &parcels {
-                let parcel = of_process.get(to).unwrap_or(&of_process[0]);
-                answer.extend(words(&[parcel.len()]));
-                answer.extend(parcel);
-            }
-            process.write_all(&answer).unwrap();
-        }
-    }
-}
-
-/// Runs a search in several processes, which are threads here. Returns the results of each.
-pub(crate) fn in_processes<R: Send>(count: usize, search: impl Fn(usize, Peers) -> R + Sync) -> Vec<R> {
-    let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| UnixStream::pair().unwrap()).unzip();
-    thread::scope(|scope| {
-        scope.spawn(|| pass_on(theirs));
-        let search = &search;
-        let spawn = |(number, socket)| scope.spawn(move || search(number, Peers::join(socket).unwrap()));
-        let searches: Vec<_> = ours.into_iter().enumerate().map(spawn).collect();
-        searches.into_iter().map(|search| search.join().unwrap()).collect()
-    })
-}
+use search_tests::processes::{in_processes, words};
+use search_tests::results::report;
 
 /// Lets several processes share a breadth-first search.
 pub(crate) fn run_together(
@@ -73,29 +20,6 @@ pub(crate) fn run_together(
         let settings = settings.clone().threads(1 + number % 2);
         BreadthFirst::new(&settings).reduce(reduce).run_with(starts, &peers).unwrap()
     })
-}
-
-/// Returns the [`report`] together with the states that were found and the sizes of the engine's tables.
-pub(crate) fn fingerprint(results: &Results) -> String {
-    let Results { trace, goal_states, missed, stats, .. } = results;
-    let near = missed.iter().flat_map(|missed| &missed.goals).map(|near| &near.state);
-    let states = trace.iter().map(|trace| &trace.start).chain(goal_states).chain(near);
-    let states: Vec<_> = states.map(State::encode).collect();
-    let found =
-        (trace.as_ref().map(|trace| trace.found_len), missed.as_ref().map(|missed| &missed.obstacles));
-    let numbers =
-        (stats.depth, stats.handler_calls, stats.components, stats.locals, stats.messages, stats.probes);
-    format!("{}\n{states:?}\n{found:?}\n{numbers:?}", report(results))
-}
-
-/// Returns the verdict, the traces and the counts of a search, as text.
-pub(crate) fn report(results: &Results) -> String {
-    let Results { verdict, trace, missed, coverage, stats, .. } = results;
-    let events = trace.as_ref().map(|trace| &trace.events);
-    let near = missed.iter().flat_map(|missed| &missed.goals);
-    let near: Vec<_> = near.map(|near| (&near.trace.events, near.states, &near.parts)).collect();
-    let numbers = (stats.states, stats.generated, stats.memo_misses, &stats.levels, &stats.digests);
-    format!("{verdict:?}\n{events:?}\n{near:?}\n{coverage:?}\n{numbers:?}")
 }
 
 /// Checks that each of several processes finds what one process finds, and returns that.

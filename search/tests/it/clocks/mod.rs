@@ -2,7 +2,7 @@
 
 mod edges;
 mod protocols;
-pub(crate) mod times;
+mod times;
 
 use std::time::Duration;
 

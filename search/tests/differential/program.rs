@@ -4,11 +4,11 @@
 
 use std::hash::{Hash, Hasher};
 
+use search_tests::dice::Dice;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3Default;
 
 use super::generator::Feature::{self, *};
-use crate::dice::Dice;
 
 /// Nodes are numbers: up to three servers, then up to two clients.
 pub(super) const FIRST_CLIENT: u8 = 3;

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use search_tests::dice::Dice;
+
 use super::case::Case;
 use super::claims::{Claim, Observable};
 use super::enumerator::{Input, Step, World};
 use super::generator::Feature;
 use super::program::Program;
-use crate::dice::Dice;
 
 /// The properties and the limits of a search.
 #[derive(Clone, Debug, Default)]

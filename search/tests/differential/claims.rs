@@ -2,12 +2,12 @@
 
 use framework::Address;
 use framework::testing::{Outcome, Predicate};
+use search_tests::dice::Dice;
 
 use super::enumerator::{Input, Message, World};
 use super::generator::Feature;
 use super::nodes::Machine;
 use super::program::{Body, FIRST_CLIENT, Fields, Program, Timer};
-use crate::dice::Dice;
 
 /// The parts of a state that predicates see. The engine caches by what a predicate reads, so each part is read by itself.
 pub(super) trait Observable {

@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use framework::testing::Predicate;
 use search::{Conclusion, FinishAnswer, Liveness, Query, Report, Strategy, Verdict};
+use search_tests::dice::Dice;
+use search_tests::sample::Doing;
 
 use super::case::Case;
 use super::claims::{Claim, Observable};
@@ -15,8 +17,6 @@ use super::liveness::{Judge, Property};
 use super::program::FIRST_CLIENT;
 use super::safety::Question;
 use super::{Tally, name};
-use crate::dice::Dice;
-use crate::sample::Doing;
 
 /// Compares all properties on a graph of whole handlers.
 pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut Dice, tally: &mut Tally) {

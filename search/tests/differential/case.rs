@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use search::{Query, State, Trace};
+use search_tests::dice::Dice;
 
 use super::claims::{Claim, Observable};
 use super::enumerator::{Event, Input, Semantics, World};
 use super::generator::{Feature, Setup, features};
 use super::graph::Graph;
 use super::program::FIRST_CLIENT;
-use crate::dice::Dice;
 
 pub(super) struct Case {
     seed: u64,

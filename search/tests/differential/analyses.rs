@@ -6,6 +6,9 @@ use ahash::AHashSet;
 use framework::Address;
 use framework::testing::predicate::Part;
 use search::{FinishAnswer, ProfileItem, Settings};
+use search_tests::dice::Dice;
+use search_tests::results::fingerprint;
+use search_tests::sample::systems;
 
 use super::Tally;
 use super::case::Case;
@@ -16,9 +19,6 @@ use super::liveness::Judge;
 use super::nodes::address;
 use super::program::{Fields, Program};
 use super::safety::Question;
-use crate::dice::Dice;
-use crate::sample::systems;
-use crate::together::fingerprint;
 
 /// Draws a system whose states are the same for safety and for liveness, and perhaps a limit on its depth.
 fn draw(seed: u64) -> (Case, Question) {

@@ -7,6 +7,12 @@ use std::sync::{Arc, Mutex};
 use framework::linearizability::Monitor;
 use framework::testing::{Local, Predicate, StepPredicate, View};
 use search::{Budget, Query, Reduction, Report, Results, Settings, State, Stats, Strategy, Target, Verdict};
+use search_tests::dice::Dice;
+use search_tests::disk::with_interruptions;
+use search_tests::processes::in_processes;
+use search_tests::results::{fingerprint, report};
+use search_tests::sample::Doing;
+use search_tests::times::check_times;
 
 use super::case::Case;
 use super::claims::{Observable, Sight};
@@ -15,11 +21,6 @@ use super::generator::Feature::{self, *};
 use super::nodes::Flag;
 use super::safety::{Answer, Finding, Question, leads};
 use super::{Tally, name};
-use crate::clocks::times::check_times;
-use crate::dice::Dice;
-use crate::on_disk::with_interruptions;
-use crate::sample::Doing;
-use crate::together::{fingerprint, in_processes, report};
 
 /// A kind of search.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use framework::testing::Links;
 
 use super::program::Program;
-use crate::dice::Dice;
 
 /// Something that a system may have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -44,6 +43,7 @@ pub(super) enum Feature {
 }
 
 use Feature::*;
+use search_tests::dice::Dice;
 
 /// The kinds of links, in the order of [`Links::ALL`]. A system has one of them.
 pub(super) const LINKS: [Feature; 4] = [Duplicating, AtMostOnce, Fifo, ReliableFifo];

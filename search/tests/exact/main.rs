@@ -1,5 +1,7 @@
 //! Exact state counts of other checkers for the same systems: DSLabs 49c4a1f, TLC, Stateright.
+#![cfg(test)]
 
+use allocator as _;
 use framework::Address;
 use framework::testing::{Lab, LabOptions, System, predicate};
 use search::{Budget, Results, Settings, State, Verdict};

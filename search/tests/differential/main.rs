@@ -8,6 +8,12 @@
 //! | [`safety`], [`liveness`] | judge its graph |
 //! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`] | compare the engine with them |
 
+#![expect(
+    clippy::unwrap_used,
+    clippy::print_stderr,
+    reason = "clippy knows a test by its attribute, and helpers of tests have none"
+)]
+
 mod analyses;
 mod case;
 mod claims;
@@ -26,6 +32,10 @@ mod steps;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 
+use allocator as _;
+use search_tests::dice::Dice;
+use search_tests::sample::systems;
+
 use self::case::Case;
 use self::claims::Claim;
 use self::enumerator::{Input, Semantics, Step};
@@ -34,8 +44,6 @@ use self::generator::LINKS;
 use self::graph::Graph;
 use self::program::{FIRST_CLIENT, Kind};
 use self::safety::Question;
-use crate::dice::Dice;
-use crate::sample::systems;
 
 /// The number of times that each kind of result occurred. A test that only ever sees one kind proves little.
 #[derive(Debug, Default)]

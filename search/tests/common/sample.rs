@@ -6,7 +6,7 @@ use std::env;
 ///
 /// `SEARCH_SYSTEMS` replaces them by one seed, or by a range such as `0..20000`. Returns whether the core was tested, without which
 /// a caller cannot expect results of every kind.
-pub(crate) fn systems(core: u64, rest: u64, test: impl FnMut(u64)) -> bool {
+pub fn systems(core: u64, rest: u64, test: impl FnMut(u64)) -> bool {
     let Ok(chosen) = env::var("SEARCH_SYSTEMS") else {
         let first = core + rest / 4 * (designs::sample() as u64 % 4);
         (0..core).chain(first..first + rest / 4).for_each(test);
@@ -28,7 +28,7 @@ pub(crate) fn systems(core: u64, rest: u64, test: impl FnMut(u64)) -> bool {
 }
 
 /// Prints what a test was doing if it fails.
-pub(crate) struct Doing<'a>(pub(crate) &'a dyn Fn() -> String);
+pub struct Doing<'a>(pub &'a dyn Fn() -> String);
 
 impl Drop for Doing<'_> {
     fn drop(&mut self) {

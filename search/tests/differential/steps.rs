@@ -5,6 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use framework::testing::{Predicate, StepPredicate};
 use search::{Budget, RandomDfs, Settings, State, Verdict};
+use search_tests::dice::Dice;
+use search_tests::sample::systems;
 use trace::file::{Happening, Origin};
 use trace::model::pending;
 
@@ -16,8 +18,6 @@ use super::graph::Graph;
 use super::nodes::address;
 use super::safety::{Finding, Question};
 use super::{Tally, searches};
-use crate::dice::Dice;
-use crate::sample::systems;
 
 fn plain_case(seed: u64) -> Case {
     Case::draw(seed, &[Clocks, Clients, History, Assumption, Attributes])

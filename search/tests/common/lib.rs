@@ -1,0 +1,10 @@
+//! Helpers that the tests of the engine share.
+
+#![expect(clippy::unwrap_used, clippy::print_stderr, reason = "only tests call these functions")]
+
+pub mod dice;
+pub mod disk;
+pub mod processes;
+pub mod results;
+pub mod sample;
+pub mod times;
