@@ -118,6 +118,9 @@ struct Check {
     /// Run all suites, but on the skeleton only: neither the reference nor seeded bugs. Minutes for all labs
     #[arg(long, conflicts_with = "whole")]
     skeleton_only: bool,
+    /// Run only the checks that compile nothing, such as the search for solutions
+    #[arg(long, conflicts_with_all = ["whole", "skeleton_only", "jobs"])]
+    no_build: bool,
     /// The number of parallel builds, for the seeded bugs
     #[arg(long, default_value_t = 1)]
     jobs: usize,
@@ -359,9 +362,10 @@ pub(crate) fn main() -> ExitCode {
         Command::Check(command) => check::run(&check::Options {
             source: command.selected.source(),
             selection: command.selected.selection(),
-            extent: match (command.whole, command.skeleton_only) {
-                (true, _) => check::Extent::Whole,
-                (_, true) => check::Extent::Skeleton,
+            extent: match (command.whole, command.skeleton_only, command.no_build) {
+                (true, _, _) => check::Extent::Whole,
+                (_, true, _) => check::Extent::Skeleton,
+                (_, _, true) => check::Extent::NoBuild,
                 _ => check::Extent::Sample,
             },
             jobs: command.jobs,

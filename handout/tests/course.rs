@@ -135,6 +135,18 @@ fn a_right_course_is_proved() {
 }
 
 #[test]
+fn a_leak_is_found_without_a_build() {
+    let course = Course::new();
+    let (code, text) = course.run(&["check", "--no-build"]);
+    assert_eq!(code, Some(0), "{text}");
+    assert!(text.contains("nothing was compiled or run") && !text.contains("skeleton compiles"), "{text}");
+
+    course.append("labs/echo/README.md", "\nmessage.chars().collect::<String>()\n");
+    let problems = course.problems(&["check", "--no-build"]);
+    assert!(problems.contains("`message.chars().collect::<String>()` is in the handout"), "{problems}");
+}
+
+#[test]
 fn a_skeleton_that_does_not_compile_passes_too_much_or_warns_is_found() {
     let course = Course::new();
     course.replace(

@@ -30,9 +30,11 @@ pub(crate) struct Options {
     pub(crate) jobs: usize,
 }
 
-/// The extent of a check. Properties that need no suite are always checked.
+/// The extent of a check. Properties that need no compiler are always checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Extent {
+    /// Nothing else.
+    NoBuild,
     /// One suite, on the skeleton and on the reference, and one seeded bug. The content of the handout chooses them.
     Sample,
     /// All suites on the skeleton alone.
@@ -85,6 +87,17 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
     }
 
     report.step("the students' changelog has this version", || says_what_is_new(&handout));
+    let suites = manifest::suites(&handout.tree)?;
+    let stubs = report.step_with("every stub names its part and its documentation", || {
+        let stubs = skeleton::Stubs::read(&handout, &suites)?;
+        Ok((count(stubs.len(), "stub"), stubs))
+    });
+    let stubs = stubs.unwrap_or_default();
+    let expected = skeleton::Expected::read(&handout.source)?;
+    report.step("the suites listed as passing on the skeleton exist", || expected.check_suites(&all));
+    if options.extent == Extent::NoBuild {
+        return Ok(report.finish("the handout's files are valid; nothing was compiled or run"));
+    }
 
     let place = Place::of_job(&root, 0)?;
     let cargo = place.cargo();
@@ -101,21 +114,10 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         report.compiles_vendored(&handout, &place);
     }
 
-    let suites = manifest::suites(&handout.tree)?;
-    let stubs = report.step_with("every stub names its part and its documentation", || {
-        let stubs = skeleton::Stubs::read(&handout, &suites)?;
-        Ok((count(stubs.len(), "stub"), stubs))
-    });
-    let stubs = stubs.unwrap_or_default();
-    let chosen = match options.extent {
-        Extent::Sample => sample(&suites, &handout),
-        Extent::Skeleton | Extent::Whole => suites,
-    };
-    let expected = skeleton::Expected::read(&handout.source)?;
+    let chosen = if options.extent == Extent::Sample { sample(&suites, &handout) } else { suites };
     report.step("the labs' unit tests pass on the skeleton", || {
         skeleton::units_pass(&cargo, &handout.description.labs)
     });
-    report.step("the suites listed as passing on the skeleton exist", || expected.check_suites(&all));
     for suite in &chosen {
         report.step(&format!("{}: the skeleton passes what is listed and no more", suite.name), || {
             skeleton::passes_as_listed(&place, suite, &expected, &stubs)
@@ -130,13 +132,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         }
         bugs(&mut report, options, &root, &handout, seeded, &chosen)?;
     }
-    let seconds = report.started.elapsed().as_secs();
-    if report.failed == 0 {
-        say(format!("the handout is valid ({seconds} s)"));
-    } else {
-        say(format!("{} failed ({seconds} s)", count(report.failed, "check")));
-    }
-    Ok(report.failed == 0)
+    Ok(report.finish("the handout is valid"))
 }
 
 fn bugs(
@@ -187,6 +183,17 @@ struct Report {
 }
 
 impl Report {
+    /// Prints the last line, and returns whether all checks hold.
+    fn finish(self, success: &str) -> bool {
+        let seconds = self.started.elapsed().as_secs();
+        if self.failed == 0 {
+            say(format!("{success} ({seconds} s)"));
+        } else {
+            say(format!("{} failed ({seconds} s)", count(self.failed, "check")));
+        }
+        self.failed == 0
+    }
+
     fn step(&mut self, name: &str, check: impl FnOnce() -> Result<String>) {
         self.step_with(name, || check().map(|details| (details, ())));
     }
