@@ -123,6 +123,33 @@ fn a_copy_compiles_the_commands_again_but_not_the_engine() {
 }
 
 #[test]
+fn targets_with_unit_tests_are_tested() {
+    // `test = false` saves compiling a target once more, but would silently drop a test that is added to it later.
+    let mut untested = Vec::new();
+    // The one test of `compat` is compiled as a part of `tickets`.
+    for package in packages().iter().filter(|package| package.name != "compat") {
+        let sources = package.manifest_path.with_file_name("src").into_std_path_buf();
+        let mut found = Vec::new();
+        if sources.exists() {
+            files(&sources, ".rs", &mut found);
+        }
+        for path in found.iter().filter(|path| has_tests(&fs::read_to_string(path).unwrap())) {
+            let with_root = |root: &Path| package.targets.iter().find(|target| target.src_path == root);
+            let roots = [path.clone(), sources.join("lib.rs"), sources.join("main.rs")];
+            if roots.iter().find_map(|root| with_root(root)).is_some_and(|target| !target.test) {
+                untested.push(path.clone());
+            }
+        }
+    }
+    assert!(untested.is_empty(), "these tests never run; remove `test = false`: {untested:#?}");
+}
+
+fn has_tests(source: &str) -> bool {
+    let attributes = ["#[test]", "#[tokio::test", "#[cfg(test)]"];
+    source.lines().any(|line| attributes.iter().any(|attribute| line.trim_start().starts_with(attribute)))
+}
+
+#[test]
 fn markers_of_solutions_are_in_pairs() {
     for (path, text) in all(".rs").into_iter().filter(|(path, _)| path.starts_with(root().join("labs"))) {
         let mut open = false;
