@@ -7,7 +7,10 @@ mod api;
 #[macro_use]
 mod bea1229;
 mod moved;
+#[macro_use]
 mod third;
+// It comes last, since it uses the macros of the others.
+mod fourth;
 
 use std::process::ExitCode;
 use std::time::Duration;
@@ -105,6 +108,13 @@ fn main() -> ExitCode {
         Ok("retries") => return everyorder::main(&third::protocols::RETRIES),
         Ok("queries") => {
             third::queries::ask().expect("the queries run");
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("ledger") => return everyorder::main(&fourth::ledger::Ledger),
+        Ok("suite") => return testkit::main(fourth::suite::part()),
+        Ok(name @ ("drawn" | "explanations" | "progress")) => {
+            fourth::ask(name).expect("the questions have answers");
             println!("all answers are as released");
             return ExitCode::SUCCESS;
         }

@@ -5,6 +5,8 @@
 mod protocol;
 #[path = "../../../tests/compat/src/third/asynchronous.rs"]
 mod released;
+#[path = "../../../tests/compat/src/fourth/asynchronous.rs"]
+mod released_fourth;
 
 use everyorder::{Check, Options};
 

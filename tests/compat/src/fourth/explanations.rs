@@ -1,0 +1,116 @@
+//! Explains the traces that the release stored, and new ones of the same bugs. It panics unless the release's causes are found.
+
+use everyorder::System;
+use everyorder::search::record::Asked;
+use everyorder::search::{CancelToken, Query, Settings, State, Trace};
+use everyorder::trace::file::{Origin, Row};
+use everyorder::trace::model::picture::Room;
+use everyorder::trace::question::{Job, Reply};
+use everyorder::trace::text::Explanation;
+use everyorder::trace::{Model, TraceFile};
+use replayer::Ground;
+
+use super::Fallible;
+use super::ledger::{at_most, kept, rules, system};
+
+pub(super) fn ask() -> Fallible {
+    stored_stages()?;
+    stored_cause("ledger.json", "no entry twice", 2)?;
+    stored_cause("restart.json", "entries are kept", 4)?;
+    new_cause(&system(1, false), Settings::default().invariant(at_most(2)), "no entry twice", 2)?;
+    new_cause(
+        &system(1, true),
+        Settings::default().invariant(kept()).crashes(1).restarts(1),
+        "entries are kept",
+        4,
+    )?;
+    near_a_goal()?;
+    replay()
+}
+
+fn cause(model: &Model) -> Option<(String, usize)> {
+    let explanation = Explanation::of(model)?;
+    explanation.rule.zip(explanation.event)
+}
+
+fn cells(row: &Row) -> Vec<(u64, &str, Option<u64>, bool)> {
+    row[0].cells.iter().map(|cell| (cell.number, &*cell.text, cell.hue, cell.ticked)).collect()
+}
+
+fn stored_stages() -> Fallible {
+    let file = TraceFile::load("target/traces/ledger-t01.json".as_ref())?;
+    let earlier = file.earlier().ok_or("the trace has no earlier stage")?;
+    assert_eq!((earlier.steps.len(), file.history.len(), file.steps.len()), (2, 2, 2));
+    let before = earlier.pictures().ok_or("the earlier stage has no picture")?;
+    assert_eq!(cells(&before.steps[0]), [(1, "2", Some(2), true)]);
+    assert_eq!((&*before.steps[1][0].name, &*before.steps[1][0].text), ("done", "true"));
+    let pictures = file.pictures().ok_or("the trace has no picture")?;
+    assert_eq!((&*pictures.legend, pictures.start.len()), ("writers", 3));
+    assert_eq!(cells(&pictures.steps[0]), [(1, "2", Some(2), true), (2, "1", Some(1), false)]);
+
+    let model = Model::whole(file);
+    assert_eq!((model.len(), model.stage_start(), model.staged().len()), (4, 2, 2));
+    assert_eq!(cause(&model), Some(("no entry twice".to_owned(), 4)));
+    assert!(
+        model.picture(1, Room { width: 80, nodes: 3 }).iter().any(|line| line.text().contains("entries"))
+    );
+    let mut saved = model.saved();
+    assert!(saved.earlier().is_some() && saved.pictures() == Some(pictures));
+    saved.forget_diagnosis();
+    assert_eq!(cause(&Model::whole(saved)), None);
+    Ok(())
+}
+
+fn stored_cause(path: &str, rule: &str, event: usize) -> Fallible {
+    let model = Model::whole(TraceFile::load(path.as_ref())?);
+    assert_eq!(cause(&model), Some((rule.to_owned(), event)));
+    Ok(())
+}
+
+fn new_cause(system: &System, settings: Settings, rule: &str, event: usize) -> Fallible {
+    let query = Query::new(settings);
+    let results = query.run(system)?.results;
+    let mut file = query.record(&results, Origin::default()).ok_or("nothing was recorded")?;
+    let trace = results.trace.ok_or("nothing was found")?;
+    replayer::explain(&mut file, &trace, &rules(), query.settings.supervision);
+    assert!(file.pictures().is_some());
+    assert_eq!(cause(&Model::whole(file)), Some((rule.to_owned(), event)));
+    Ok(())
+}
+
+fn near_a_goal() -> Fallible {
+    let settings = Settings::default();
+    for (is_careful, wrong_event) in [(true, None), (false, Some(2))] {
+        let start = State::initial(&system(1, is_careful))?;
+        let nearest = Trace { start: start.clone(), events: Vec::new(), found_len: 0 };
+        let way = replayer::way_to_wrong_step(&nearest, &settings, &rules());
+        let wrong = way
+            .and_then(|way| replayer::first_wrong_step(start, &way.events, &rules(), settings.supervision));
+        assert_eq!(wrong.map(|wrong| wrong.event), wrong_event);
+    }
+    Ok(())
+}
+
+/// The stored events violate the invariant again, unless the bug is fixed.
+fn replay() -> Fallible {
+    let file = TraceFile::load("ledger.json".as_ref())?;
+    let job = Job::of_events(&file, 0..file.steps.len());
+    let settings = Settings::default().invariant(at_most(2));
+    for is_careful in [false, true] {
+        let ground = Ground {
+            asked: Asked::of(&settings, &[]),
+            delivery: replayer::delivery_of(&file.network),
+            faults: settings.faults.clone(),
+            start: State::initial(&system(2, is_careful))?,
+            origin: file.origin.clone(),
+        };
+        let Reply::Ran { trace, stuck: None } = replayer::perform(&ground, &job, &CancelToken::default())?
+        else {
+            panic!("the events did not happen again")
+        };
+        let model = Model::new(*trace);
+        assert_eq!(model.len(), file.steps.len());
+        assert_eq!(model.broken(model.len()).is_empty(), is_careful);
+    }
+    Ok(())
+}
