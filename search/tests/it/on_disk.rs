@@ -10,9 +10,7 @@ use std::time::Duration;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use framework::{Address, Context, Node};
 use models::{paxos, raft};
-use search::{
-    BreadthFirst, CancelToken, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict,
-};
+use search::{BreadthFirst, Disk, DiskError, Results, Searched, Settings, State, Stats, Verdict};
 use search_tests::dice::Dice;
 use search_tests::disk::{folder, with_interruptions};
 use serde::{Deserialize, Serialize};
