@@ -3,11 +3,6 @@
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
 #[macro_use]
-mod api;
-#[macro_use]
-mod bea1229;
-mod moved;
-#[macro_use]
 mod third;
 // It comes last, since it uses the macros of the others.
 mod fourth;

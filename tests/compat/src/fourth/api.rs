@@ -501,7 +501,7 @@ mod labs {
     }
 }
 
-/// The libraries of graded suites. [`suite`](crate::fourth::suite) uses the new items of `testkit`.
+/// The libraries of graded suites. `suite.rs` uses the new items of `testkit`.
 mod suites {
     use designs::{Case, Judge, Ran};
     use raft::drawn::{Family, Plan};

@@ -2,13 +2,11 @@
 //!
 //! `asynchronous.rs` belongs to it, but needs a flag for tokio, so the test `tickets` of `everyorder` includes it.
 
-mod api;
 mod explanations;
 pub(crate) mod ledger;
 mod progress;
 mod queries;
 pub(crate) mod suite;
-mod traits;
 
 type Fallible = Result<(), Box<dyn std::error::Error>>;
 

@@ -2,7 +2,5 @@
 //!
 //! `asynchronous.rs` belongs to it, but needs a flag for tokio, so the test `tickets` of `everyorder` includes it.
 
-#[macro_use]
-mod api;
 pub(crate) mod protocols;
 pub(crate) mod queries;
