@@ -141,9 +141,9 @@ fn a_leak_is_found_without_a_build() {
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains("nothing was compiled or run") && !text.contains("skeleton compiles"), "{text}");
 
-    course.append("labs/echo/README.md", "\nmessage.chars().collect::<String>()\n");
+    fs::write(course.path("labs/echo/src/fix.patch"), "").unwrap();
     let problems = course.problems(&["check", "--no-build"]);
-    assert!(problems.contains("`message.chars().collect::<String>()` is in the handout"), "{problems}");
+    assert!(problems.contains("`labs/echo/src/fix.patch` is in the handout"), "{problems}");
 }
 
 #[test]
