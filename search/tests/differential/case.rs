@@ -120,7 +120,7 @@ impl Drop for Case {
             let Self { seed, setup, excluded, prune, .. } = self;
             let test = std::thread::current().name().unwrap_or_default().to_owned();
             eprintln!("{setup:?}\n{:?}, excluding {excluded:?}, pruning {prune:?}", setup.program.features());
-            eprintln!("repeat this system with: SEARCH_SYSTEMS={seed} cargo test --test it {test}");
+            eprintln!("repeat this system with: SEARCH_SYSTEMS={seed} cargo test --test differential {test}");
         }
     }
 }
