@@ -160,12 +160,17 @@ fn not_a_path(replayed: &Replayed) -> &str {
 /// A server loses the end of its log, and continues.
 fn a_disk_that_forgets<D: Design>(lab: &Watched<D>) {
     let (dir, replayed_before) = played(lab, |cluster, wait| {
-        let server = Address::server(2);
-        cluster.kill(server);
+        let (server, spare) = (Address::server(2), Address::server(3));
+        // Without the third server, nothing commits unless this one saves it, so the part that is cut has saved changes.
+        cluster.kill(spare);
+        wait(20);
         let log = deploy::logs(cluster.run()).unwrap()[&server].last().unwrap().clone();
         let len = fs::metadata(&log).unwrap().len();
-        File::options().write(true).open(&log).unwrap().set_len(len * 7 / 10).unwrap();
+        wait(40);
+        cluster.kill(server);
+        File::options().write(true).open(&log).unwrap().set_len(len).unwrap();
         cluster.start(server, true).unwrap();
+        cluster.start(spare, true).unwrap();
         wait(10);
     });
     let why = not_a_path(&replayed_before);
