@@ -108,7 +108,7 @@ impl World {
             } else {
                 Local::new(node.boxed())
             };
-            Cell::new(address, local, 0, Fate::Normal)
+            Cell::new(address, local.on(system.links()), 0, Fate::Normal)
         };
         let record = Record {
             seed: settings.seed,
@@ -585,7 +585,8 @@ impl World {
     ) -> Result<usize, RunError> {
         node.join_system();
         self.record.system.add_down(address, node.boxed()).map_err(RunError::System)?;
-        self.nodes.push(Cell::new(address, Local::new_down(node), self.now, fate));
+        let local = Local::new_down(node).on(self.record.system.links());
+        self.nodes.push(Cell::new(address, local, self.now, fate));
         self.draw_clock_rate(self.nodes.len() - 1);
         self.version += 1;
         self.shape_version = self.version;

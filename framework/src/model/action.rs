@@ -25,6 +25,7 @@ pub struct Action {
     guards: Vec<Guard>,
     budget: Option<u32>,
     budget_per_node: Option<u32>,
+    is_optional: bool,
     delay: TimerLength,
 }
 
@@ -46,6 +47,7 @@ impl Action {
             guards: Vec::new(),
             budget: None,
             budget_per_node: None,
+            is_optional: false,
             delay: (Duration::from_millis(1)..=Duration::from_secs(1)).into(),
         }
     }
@@ -76,6 +78,12 @@ impl Action {
         self
     }
 
+    /// Lets it never happen, like a crash. Otherwise the checks of deadlock and liveness assume that it does if it stays enabled.
+    pub fn optional(mut self) -> Self {
+        self.is_optional = true;
+        self
+    }
+
     /// Sets how long a simulation or a deployment waits once the action is enabled; by default 1 ms to 1 s. A search ignores it.
     pub fn after(mut self, delay: impl Into<TimerLength>) -> Self {
         self.delay = delay.into();
@@ -102,6 +110,21 @@ impl Action {
         self.budget.into_iter().chain(self.budget_per_node).min()
     }
 
+    /// Whether it is [optional](Self::optional).
+    pub fn is_optional(&self) -> bool {
+        self.is_optional
+    }
+
+    /// Its nodes. Until it is added to a system, these are only those of [`at`](Self::at).
+    pub fn nodes(&self) -> &[Address] {
+        self.nodes.as_deref().unwrap_or_default()
+    }
+
+    /// Whether its guards hold for the fields of a node.
+    pub fn is_allowed_at(&self, node: &dyn Any) -> bool {
+        self.guards.iter().all(|guard| (guard.holds)(node))
+    }
+
     pub(super) fn has_guard(&self) -> bool {
         !self.guards.is_empty()
     }
@@ -113,7 +136,7 @@ impl Action {
 
     /// Whether it is enabled at a node at which it has happened `spent` times.
     pub(super) fn is_enabled(&self, node: &dyn Any, spent: u32) -> bool {
-        self.limit().is_none_or(|limit| spent < limit) && self.guards.iter().all(|guard| (guard.holds)(node))
+        self.limit().is_none_or(|limit| spent < limit) && self.is_allowed_at(node)
     }
 }
 

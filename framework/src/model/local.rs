@@ -9,7 +9,7 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::context::Durable;
 use crate::encoding::EncodeError;
-use crate::model::any_node::{AnyNode, Effects};
+use crate::model::any_node::{AnyEffect, AnyNode, Effects};
 use crate::model::links::Links;
 use crate::model::timers::{PendingTimer, TimerQueue};
 use crate::model::transition::{Input, Output, Stimulus, Transition};
@@ -36,6 +36,8 @@ pub struct Local {
     cancelled: Vec<usize>,
     /// See [`ended`](Self::ended). Not part of its identity.
     ended: u64,
+    /// See [`on`](Self::on). Not part of its identity.
+    has_reliable_links: bool,
 }
 
 /// A message with its receiver, as a handler sent it.
@@ -115,7 +117,15 @@ impl Local {
             choosing: None,
             cancelled: Vec::new(),
             ended: 0,
+            has_reliable_links: false,
         }
+    }
+
+    /// The same node on these links. If they lose nothing, a crash before a call of persist that changes nothing also makes a
+    /// difference, since it prevents the next send.
+    #[must_use]
+    pub fn on(self, links: Links) -> Self {
+        Self { has_reliable_links: !links.may_lose(), ..self }
     }
 
     /// A node that is down: [`Stimulus::Restart`] starts it.
@@ -149,6 +159,7 @@ impl Local {
             choosing: None,
             cancelled: Vec::new(),
             ended: 0,
+            has_reliable_links: self.has_reliable_links,
         }
     }
 
@@ -213,8 +224,8 @@ impl Local {
     /// handles only a restart, and one that is up ignores restarts.
     ///
     /// A crash in a handler happens only where it makes a difference: something was sent or saved before that call of persist, and the
-    /// call would change what is saved. Otherwise nothing happens. A crash in the start of a node that is up replaces its `init`, so it
-    /// must be the node's first step.
+    /// call would change what is saved, or precedes a send [on reliable links](Self::on). Otherwise nothing happens. A crash in the start of
+    /// a node that is up replaces its `init`, so it must be the node's first step.
     ///
     /// # Errors
     ///
@@ -285,10 +296,10 @@ impl Local {
         input: Input<'_>,
         stop: Option<usize>,
     ) -> Result<Applied, EncodeError> {
-        let effects = self.run(address, input)?;
+        let mut effects = self.run(address, input)?.into_iter();
         let mut applied = Applied::default();
         let (mut persists, mut saved, mut old_timers) = (0, false, self.timers.timers().len());
-        for effect in effects {
+        while let Some(effect) = effects.next() {
             match effect.into() {
                 Output::Send(to, message) if to == address => {
                     message.encoded()?;
@@ -303,7 +314,8 @@ impl Local {
                 Output::Persist(durable) => {
                     durable.encoded()?;
                     let changes = !self.has_saved(&durable)?;
-                    let is_crash_point = changes && (saved || !applied.sent.is_empty());
+                    let matters = changes || self.has_reliable_links && sends_first(effects.as_slice());
+                    let is_crash_point = matters && (saved || !applied.sent.is_empty());
                     if stop == Some(persists) {
                         return Ok(Applied { crash_points: 0, is_interrupted: is_crash_point, ..applied });
                     }
@@ -470,6 +482,12 @@ impl Local {
         self.up = false;
         self.read_back()
     }
+}
+
+/// Whether some effects send a message before they persist anything.
+fn sends_first(effects: &[AnyEffect]) -> bool {
+    let first = effects.iter().find(|effect| !matches!(effect, AnyEffect::SetTimer { .. }));
+    matches!(first, Some(AnyEffect::Send { .. }))
 }
 
 impl fmt::Debug for Local {

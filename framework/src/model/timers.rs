@@ -109,16 +109,21 @@ impl TimerQueue {
         }
     }
 
-    /// Orders the timers from place `first` on, which one handler has set. They all start at the same time, so one that is certain to
-    /// end before another must block it, whichever statement came first. Others keep their order.
+    /// Orders the timers from place `first` on, which one handler has set. They all start at the same time, so one that ends no
+    /// later than another must block it, whichever statement came first. Others keep their order.
     pub(super) fn order_from(&mut self, first: usize) {
         for place in first + 1..self.timers().len() {
-            let length = self.timers[place].length;
-            let is_longer = |other: TimerLength| {
-                let are_leases = length.is_lease() && other.is_lease();
-                length.at_most() < if are_leases { other.at_most() } else { other.at_least() }
+            let timer = &self.timers[place];
+            let is_longer = |other: &PendingTimer| {
+                let is_before = |a: &PendingTimer, b: &PendingTimer| precedes(a.order().1, b.order().0);
+                if timer.length.is_lease() && other.length.is_lease() {
+                    timer.length.at_most() < other.length.at_most()
+                } else {
+                    is_before(timer, other) && !is_before(other, timer)
+                }
             };
-            if let Some(longer) = (first..place).find(|other| is_longer(self.timers[*other].length)) {
+            if let Some(longer) = self.timers[first..place].iter().position(is_longer) {
+                let longer = first + longer;
                 self.timers[longer..=place].rotate_right(1);
             }
         }
@@ -223,6 +228,18 @@ mod tests {
         assert_eq!(values(queue(&[(3, 25, 40), (1, 10, 20)]).fireable()), [3, 1]);
         assert_eq!(values(queue(&[(1, 10, 10), (1, 10, 10)]).fireable()), [1]);
         assert!(queue(&[]).fireable().is_empty());
+    }
+
+    #[test]
+    fn of_one_handler_a_timer_that_ends_no_later_comes_first() {
+        let first = |timers: &[(u8, u64, u64)]| {
+            let mut queue = queue(timers);
+            queue.order_from(0);
+            values(queue.fireable())
+        };
+        assert_eq!(first(&[(1, 10, 20), (2, 5, 10)]), [2]);
+        assert_eq!(first(&[(1, 10, 20), (2, 10, 10), (3, 10, 10)]), [2]);
+        assert_eq!(first(&[(1, 10, 20), (2, 5, 11)]), [1, 2]);
     }
 
     proptest! {

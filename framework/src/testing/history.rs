@@ -2,16 +2,16 @@
 
 use std::any::{Any, TypeId};
 use std::fmt;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use crate::address::Address;
 use crate::encoding::{decode, encode};
 use crate::linearizability::monitor::Monitor;
 use crate::model::{AnyNode, Event, Input, Local, Stimulus, Transition};
 use crate::node::Data;
+use crate::testing::asked::{Asked, Question};
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
-use crate::testing::workload::NextCommand;
 
 type Fold<H> = dyn Fn(&mut H, &Observed<'_>) + Send + Sync;
 type Check<H> = dyn Fn(&H, &View<'_>) -> Outcome + Send + Sync;
@@ -51,7 +51,7 @@ impl<H: Data> HistoryVariable<H> {
         name: impl Into<String>,
         check: impl Fn(&H, &View<'_>) -> Outcome + Send + Sync + 'static,
     ) -> Monitor {
-        Monitor::of_history(name.into(), Arc::new(Checked { variable: self.clone(), check: Box::new(check) }))
+        Monitor::of_history(name.into(), Arc::new(Checked::new(self, Box::new(check))))
     }
 
     /// A property of the variable and the system, for leads-to and "eventually always". Anywhere else it panics; for a property of
@@ -63,7 +63,7 @@ impl<H: Data> HistoryVariable<H> {
     ) -> Predicate {
         let name = name.into();
         let monitor = self.invariant(name.clone(), |_, _| Outcome::holds());
-        let checked = Checked { variable: self.clone(), check: Box::new(check) };
+        let checked = Checked::new(self, Box::new(check));
         let predicate = Predicate::new(name, move |view| {
             let value = view.history_variable(checked.id()).expect(
                 "only leads-to and \"eventually always\" can read a history variable through a predicate",
@@ -88,32 +88,14 @@ impl<H: fmt::Debug> fmt::Debug for HistoryVariable<H> {
     }
 }
 
-/// A type that a fold has asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Question {
-    Node(TypeId),
-    Message(TypeId),
-    Timer(TypeId),
-}
-
-/// All questions of a fold so far. One about a wrong type has an empty answer, so only this list shows the mistake.
-#[derive(Debug, Default)]
-struct Asked(RwLock<Vec<Question>>);
-
-impl Asked {
-    fn note(&self, question: Question) {
-        if !self.0.read().unwrap_or_else(PoisonError::into_inner).contains(&question) {
-            self.0.write().unwrap_or_else(PoisonError::into_inner).push(question);
-        }
-    }
-}
-
 /// One event, as a [`HistoryVariable`] sees it. A handler that [chooses](crate::Context::choose) is seen once, when it completes.
 #[derive(Debug)]
 pub struct Observed<'a> {
     before: &'a Local,
     event: &'a Event,
     after: &'a Local,
+    /// The number of the handler's sends that happen.
+    sends: usize,
     asked: &'a Asked,
 }
 
@@ -126,7 +108,9 @@ impl<'a> Observed<'a> {
     /// The node before, if it is an `N` and was up.
     pub fn before<N: Any>(&self) -> Option<&'a N> {
         self.asked.note(Question::Node(TypeId::of::<N>()));
-        self.before.node.as_any().downcast_ref().filter(|_| self.before.up && !self.restarted())
+        let is_starting = self.input() == Some(Input::Restart)
+            || matches!(self.before.suspended(), Some(Stimulus::Init | Stimulus::Restart));
+        self.before.node.as_any().downcast_ref().filter(|_| self.before.up && !is_starting)
     }
 
     /// The node afterwards, if it is an `N` and is up.
@@ -156,7 +140,10 @@ impl<'a> Observed<'a> {
     pub fn sent<M: Data>(&self) -> Vec<(Address, M)> {
         self.asked.note(Question::Message(TypeId::of::<M>()));
         let sent = self.before.clone().apply(self.node(), self.event.transition()).unwrap_or_default().sent;
-        sent.into_iter().filter_map(|(to, message)| Some((to, message.get::<M>()?.clone()))).collect()
+        sent.into_iter()
+            .take(self.sends)
+            .filter_map(|(to, message)| Some((to, message.get::<M>()?.clone())))
+            .collect()
     }
 
     /// Whether the node crashed, between handlers or in this one.
@@ -166,7 +153,9 @@ impl<'a> Observed<'a> {
 
     /// Whether the node restarted.
     pub fn restarted(&self) -> bool {
-        self.input() == Some(Input::Restart)
+        // A crash in `init` is encoded as an interrupted restart of a node that is up.
+        let is_init = self.before.up && self.event.transition().input() == Some(Input::Restart);
+        self.input() == Some(Input::Restart) && !is_init
     }
 
     fn input(&self) -> Option<Input<'a>> {
@@ -184,13 +173,24 @@ pub trait AnyHistory: Send + Sync {
     fn initial(&self) -> Result<Vec<u8>, String>;
     /// The value after a step of a node.
     fn step(&self, value: &[u8], step: (&Local, &Event, &Local)) -> Result<Vec<u8>, String>;
+    /// The same if a crash prevents all but the handler's first `sends` messages.
+    fn step_sending(
+        &self,
+        value: &[u8],
+        step: (&Local, &Event, &Local),
+        sends: usize,
+    ) -> Result<Vec<u8>, String> {
+        let _ = sends;
+        self.step(value, step)
+    }
     /// The outcome of the invariant.
     fn check(&self, value: &[u8], view: &View<'_>) -> Result<Outcome, String>;
     /// A number that all uses of one variable share.
     fn id(&self) -> usize {
         std::ptr::from_ref(self).addr()
     }
-    /// Whether the fold has asked for a type of message or timer that these nodes do not use, or only for other types of nodes.
+    /// Whether the fold has asked for a type of message or timer that these nodes do not use, or only for other types of nodes; or
+    /// the invariant for any type that they lack.
     fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         let _ = nodes;
         false
@@ -200,6 +200,14 @@ pub trait AnyHistory: Send + Sync {
 struct Checked<H> {
     variable: HistoryVariable<H>,
     check: Box<Check<H>>,
+    /// The questions of `check` that had no answer.
+    unanswered: Asked,
+}
+
+impl<H: Clone> Checked<H> {
+    fn new(variable: &HistoryVariable<H>, check: Box<Check<H>>) -> Self {
+        Self { variable: variable.clone(), check, unanswered: Asked::default() }
+    }
 }
 
 impl<H: Data> AnyHistory for Checked<H> {
@@ -207,23 +215,31 @@ impl<H: Data> AnyHistory for Checked<H> {
         bytes_of(&self.variable.initial)
     }
 
-    fn step(
+    fn step(&self, value: &[u8], step: (&Local, &Event, &Local)) -> Result<Vec<u8>, String> {
+        self.step_sending(value, step, usize::MAX)
+    }
+
+    fn step_sending(
         &self,
         value: &[u8],
         (before, event, after): (&Local, &Event, &Local),
+        sends: usize,
     ) -> Result<Vec<u8>, String> {
         let is_init = after.up && matches!(before.suspended(), Some(Stimulus::Init));
         if after.is_choosing() || is_init {
             return Ok(value.to_vec());
         }
         let mut value = decode(value).map_err(|error| error.to_string())?;
-        (self.variable.fold)(&mut value, &Observed { before, event, after, asked: &self.variable.asked });
+        (self.variable.fold)(
+            &mut value,
+            &Observed { before, event, after, sends, asked: &self.variable.asked },
+        );
         bytes_of(&value)
     }
 
     fn check(&self, value: &[u8], view: &View<'_>) -> Result<Outcome, String> {
         let value: H = decode(value).map_err(|error| error.to_string())?;
-        let outcome = (self.check)(&value, view);
+        let outcome = view.watching(&self.unanswered, || (self.check)(&value, view));
         let is_bare = !outcome.is_ok() && outcome.reason().is_empty();
         Ok(if is_bare { outcome.because(format!("the history is {value:?}")) } else { outcome })
     }
@@ -233,18 +249,13 @@ impl<H: Data> AnyHistory for Checked<H> {
     }
 
     fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
-        let has_answer = |question: &&Question| {
-            nodes.iter().any(|node| match **question {
-                Question::Node(id) => node.as_any().type_id() == id,
-                Question::Message(id) => node.speaks()[0].0 == id,
-                Question::Timer(id) => node.speaks()[1].0 == id || id == TypeId::of::<NextCommand>(),
-            })
-        };
-        let asked = self.variable.asked.0.read().unwrap_or_else(PoisonError::into_inner);
+        let has_answer = |question: &Question| question.fits_any(nodes);
         let (of_nodes, of_events): (Vec<_>, Vec<_>) =
-            asked.iter().partition(|it| matches!(it, Question::Node(_)));
+            self.variable.asked.questions().into_iter().partition(|it| matches!(it, Question::Node(_)));
         // A system may have no node of some role, but all its nodes have the same messages and timers.
-        !of_events.iter().all(has_answer) || !of_nodes.is_empty() && !of_nodes.iter().any(has_answer)
+        !of_events.iter().all(has_answer)
+            || !of_nodes.is_empty() && !of_nodes.iter().any(has_answer)
+            || self.unanswered.is_foreign_to(nodes)
     }
 }
 

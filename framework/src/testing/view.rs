@@ -1,6 +1,6 @@
 //! The read-only view of a whole system that predicates get, and the record of the parts they read.
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::cell::Cell;
 use std::fmt;
 use std::ops::ControlFlow;
@@ -15,6 +15,7 @@ use crate::model::local::Local;
 use crate::model::timers::PendingTimer;
 use crate::model::transition::Stimulus;
 use crate::node::Data;
+use crate::testing::asked::{Asked, Question};
 use crate::testing::workload::Worker;
 
 /// The source of a [`View`]: a state of a search or a running system. Nodes are numbered in the order in which they
@@ -186,13 +187,43 @@ impl ReadSet {
 pub struct View<'a> {
     source: &'a dyn Source,
     read: Cell<ReadSet>,
+    /// The last question about a type that no node has.
+    unanswered: Cell<Option<Question>>,
+    /// The nodes that show their fields even while they are down.
+    revealed: &'a [Address],
 }
 
 impl<'a> View<'a> {
     /// A view of a system.
     #[inline]
     pub fn new(source: &'a dyn Source) -> Self {
-        Self { source, read: Cell::new(ReadSet::default()) }
+        Self { source, read: Cell::new(ReadSet::default()), unanswered: Cell::new(None), revealed: &[] }
+    }
+
+    /// Evaluates something on a view in which these nodes show their first fields while they are down.
+    pub(crate) fn revealing<R>(&self, nodes: &[Address], evaluate: impl FnOnce(&View<'_>) -> R) -> R {
+        let view = View { revealed: nodes, ..View::new(self.source) };
+        let result = evaluate(&view);
+        self.read.set(self.read.get().union(view.read.get()));
+        result
+    }
+
+    /// Evaluates a property, and notes in `unanswered` if it asks for a type that no node has.
+    #[inline]
+    pub(crate) fn watching<R>(&self, unanswered: &Asked, evaluate: impl FnOnce() -> R) -> R {
+        let earlier = self.unanswered.take();
+        let result = evaluate();
+        match self.unanswered.get() {
+            Some(question) => unanswered.note(question),
+            None => self.unanswered.set(earlier),
+        }
+        result
+    }
+
+    pub(crate) fn ask(&self, question: Question) {
+        if !(0..self.source.len()).any(|i| question.fits(self.source.node(i))) {
+            self.unanswered.set(Some(question));
+        }
     }
 
     /// The parts that were read so far.
@@ -268,9 +299,17 @@ impl<'a> View<'a> {
     fn typed<N: Data>(&self, i: usize) -> Option<&'a N> {
         let (fields, is_up) = self.source.fields_of_node(i);
         // A node's type never changes, so a node of another type is not "read".
-        let node = fields.downcast_ref()?;
+        let Some(node) = fields.downcast_ref() else {
+            self.ask(Question::Node(TypeId::of::<N>()));
+            return None;
+        };
         self.reading(i);
-        is_up.then_some(node)
+        (is_up || self.is_revealed(i)).then_some(node)
+    }
+
+    #[cold]
+    fn is_revealed(&self, i: usize) -> bool {
+        self.revealed.contains(&self.source.address(i))
     }
 
     /// The node at `address`, of any type. While it is down, that is the node as it was first made.
@@ -325,6 +364,7 @@ impl<'a> View<'a> {
 
     /// Whether the network holds a message `(from, to, message)` for which `matches` is true.
     pub fn any_message<M: Data>(&self, mut matches: impl FnMut(Address, Address, &M) -> bool) -> bool {
+        self.ask(Question::Message(TypeId::of::<M>()));
         self.any_envelope(|e| e.message.get::<M>().is_some_and(|message| matches(e.from, e.to, message)))
     }
 

@@ -105,6 +105,11 @@ impl Local {
         self.actions().iter().find(|action| action.value() == value)
     }
 
+    /// Whether an entry of its queue is an [optional](Action::optional) action.
+    pub fn is_optional(&self, entry: &PendingTimer) -> bool {
+        entry.is_action() && self.action(&entry.timer).is_some_and(Action::is_optional)
+    }
+
     /// Whether it shares the budget of an action with other nodes, so that [`within_budget`] has to be checked.
     pub fn shares_budget(&self) -> bool {
         self.actions().iter().any(|action| action.shared_budget().is_some())

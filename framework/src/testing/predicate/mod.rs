@@ -13,7 +13,9 @@ use std::sync::Arc;
 use crate::address::Address;
 use crate::context::Durable;
 use crate::model::event::Event;
+use crate::model::{AnyNode, guard};
 use crate::node::Data;
+use crate::testing::asked::Asked;
 use crate::testing::view::View;
 use crate::testing::workload::Worker;
 
@@ -154,11 +156,20 @@ struct Named<F: ?Sized> {
     /// The two predicates of which it is the conjunction, if it is one.
     both: Option<(Predicate, Predicate)>,
     histories: Histories,
+    /// Its questions about types that a system lacked.
+    unanswered: Asked,
 }
 
 impl<F: ?Sized> Named<F> {
     fn new(name: impl Into<String>, check: Box<F>, parts: Parts) -> Self {
-        Self { name: name.into(), check, parts, both: None, histories: Vec::new() }
+        Self {
+            name: name.into(),
+            check,
+            parts,
+            both: None,
+            histories: Vec::new(),
+            unanswered: Asked::default(),
+        }
     }
 }
 
@@ -311,7 +322,8 @@ impl Predicate {
         let inner = self.clone();
         let check = Box::new(move |view: &View<'_>| inner.check(view));
         let (parts, both) = (self.0.parts.clone(), self.0.both.clone());
-        Self(Arc::new(Named { name: name.into(), check, parts, both, histories: self.0.histories.clone() }))
+        let named = Named::<StateCheck>::new(name, check, parts);
+        Self(Arc::new(Named { both, histories: self.0.histories.clone(), ..named }))
     }
 
     pub(crate) fn histories(&self) -> &[Arc<dyn Any + Send + Sync>] {
@@ -326,7 +338,26 @@ impl Predicate {
 
     /// Evaluates it.
     pub fn check(&self, view: &View<'_>) -> Outcome {
-        (self.0.check)(view)
+        view.watching(&self.0.unanswered, || (self.0.check)(view))
+    }
+
+    /// Whether it has asked a view for a type that none of these nodes has.
+    #[doc(hidden)]
+    pub fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
+        self.0.unanswered.is_foreign_to(nodes)
+    }
+
+    /// Holds where this predicate does, unless that is only because it skips some of these nodes, which are down. They then count with
+    /// their first fields; [`View::is_up`] still says that they are down.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_skipping(&self, nodes: Vec<Address>) -> Self {
+        let inner = self.clone();
+        Self::holds(self.name(), move |view| {
+            let holds = |view: &View<'_>| inner.check(view).is_ok();
+            holds(view) && view.revealing(&nodes, |view| guard::catch(|| holds(view)) == Ok(true))
+        })
+        .reading(self.histories().to_vec())
     }
 
     /// The same invariant, except that it holds while some node has an overdue [lease](crate::Context::set_lease).
@@ -369,7 +400,11 @@ impl Predicate {
             if first.holds { b.explained(view) } else { first }
         };
         let histories = [self.histories(), other.histories()].concat();
-        Self(Arc::new(Named { name, check: Box::new(check), parts: Parts::Whole, both, histories }))
+        Self(Arc::new(Named {
+            both,
+            histories,
+            ..Named::<StateCheck>::new(name, Box::new(check), Parts::Whole)
+        }))
     }
 
     /// The two predicates of which it is the conjunction.
@@ -470,7 +505,14 @@ impl StepPredicate {
 
     /// Evaluates it.
     pub fn check(&self, step: &Step<'_>) -> Outcome {
-        (self.named.check)(step)
+        let Named { check, unanswered, .. } = &*self.named;
+        step.before.watching(unanswered, || step.after.watching(unanswered, || check(step)))
+    }
+
+    /// Whether it has asked a view for a type that none of these nodes has.
+    #[doc(hidden)]
+    pub fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
+        self.named.unanswered.is_foreign_to(nodes)
     }
 
     /// As [`check`](Self::check), with the predicate's name as the reason if a failure gives none.

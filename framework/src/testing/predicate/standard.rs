@@ -1,8 +1,11 @@
 //! The predicates that every lab uses, about clients' results and messages (DSLabs `StatePredicate`).
 
+use std::any::TypeId;
+
 use crate::address::Address;
 use crate::model::event::Envelope;
 use crate::node::Data;
+use crate::testing::asked::Question;
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
 use crate::testing::workload::Worker;
@@ -170,7 +173,12 @@ pub fn contains_message_matching<M: Data>(
     name: impl Into<String>,
     matches: impl Fn(&M) -> bool + Send + Sync + 'static,
 ) -> Predicate {
-    contains_envelope_matching(name, move |envelope| envelope.message.get::<M>().is_some_and(&matches))
+    let contains =
+        contains_envelope_matching(name, move |envelope| envelope.message.get::<M>().is_some_and(&matches));
+    Predicate::new(contains.name().to_owned(), move |view| {
+        view.ask(Question::Message(TypeId::of::<M>()));
+        contains.check(view)
+    })
 }
 
 /// A property of all clients' result lists together. (DSLabs `resultsPredicate`)
@@ -182,6 +190,7 @@ pub fn results_predicate<R: Data>(
 }
 
 fn lists<'a, R: Data>(view: &View<'a>) -> Vec<(Address, &'a [R])> {
+    view.ask(Question::Response(TypeId::of::<R>()));
     view.workers().filter_map(|worker| Some((worker.address(), worker.results::<R>()?))).collect()
 }
 

@@ -62,7 +62,7 @@ pub enum Pace {
     /// event, but the client never handles a message or a timer before them.
     #[default]
     Adaptive,
-    /// As `Adaptive`. If a query with a monitor finds no failure, it searches again as with `Lazy`.
+    /// As `Adaptive`. If a query finds no failure, it checks every property again as with `Lazy`.
     AdaptiveThenLazy,
     /// Always in its own event.
     Lazy,
