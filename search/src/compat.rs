@@ -90,10 +90,10 @@ pub fn can_always_finish_within(
         return CanFinish { answer: FinishAnswer::preempted(&search.verdict), search };
     }
     let (results, mut answers) = ask(starts, &settings, Liveness::CanFinish(goal.clone()), max_handler_calls);
-    let answer = answers
-        .can_finish
-        .pop()
-        .map_or_else(|| FinishAnswer::preempted(&results.verdict), |(_, answer)| answer);
+    let answer = match answers.properties.pop().map(|it| it.answer) {
+        Some(Answer::Finish(answer)) => answer,
+        _ => FinishAnswer::preempted(&results.verdict),
+    };
     CanFinish { answer, search }
 }
 
@@ -123,10 +123,10 @@ pub fn livelock(start: &State, settings: &Settings, goal: &Predicate) -> Results
         return safety;
     }
     let (results, answers) = ask(starts, &settings, Liveness::Eventually(goal.clone()), u64::MAX);
-    let verdict = match answers.of_runs.first() {
-        None => return results,
-        Some((_, Answer::Holds)) => return safety,
-        Some((_, Answer::Pruned(_))) if results.verdict == Verdict::Exhausted => {
+    let verdict = match answers.properties.first().map(|it| &it.answer) {
+        None | Some(Answer::Violated) => return results,
+        Some(Answer::Holds) => return safety,
+        Some(Answer::Pruned(_)) if results.verdict == Verdict::Exhausted => {
             Verdict::BudgetSpent(Budget::States)
         }
         Some(_) => results.verdict,

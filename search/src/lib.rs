@@ -101,6 +101,7 @@ pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
 pub use query::allocation::{Allocation, Turn};
 pub use query::auto::{SearchDrawn, SearchTurn, Unsearched};
+pub use query::obligation::{Obligation, ObligationKind, Status};
 pub use query::omission::Omission;
 pub use query::refusal::{Feature, Refusal};
 pub use query::report::{Conclusion, Details, QueryError, Report};

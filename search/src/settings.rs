@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::Delivery;
 use framework::testing::{Predicate, StepPredicate};
@@ -26,8 +27,8 @@ pub struct Settings {
     /// The prunes: a state in which one of them holds is checked, but not expanded. They switch the commutation rule
     /// off.
     pub prunes: Vec<Predicate>,
-    /// The states in which the system may come to rest. A state is stuck if no event except a crash changes anything
-    /// and none of these predicates holds. `None` if stuck states are not looked for; an empty list for a system that
+    /// The states in which the system may come to rest. A state is stuck if no event except a crash or an optional action
+    /// changes anything, and none of these predicates holds. `None` if stuck states are not looked for; an empty list for a system that
     /// must never come to rest. A state that is not expanded, because of a prune or of [`max_depth`](Self::max_depth),
     /// is not checked for this.
     pub stuck: Option<Vec<Predicate>>,
@@ -190,6 +191,25 @@ impl Settings {
     pub fn restarts(mut self, count: u16) -> Self {
         self.faults.restarts(count);
         self
+    }
+
+    /// Checks that the settings of links, timers and crashes name only these nodes, as a [query](crate::Query::run) does.
+    ///
+    /// # Errors
+    ///
+    /// With a message that names the first other address.
+    pub fn check_addresses(&self, nodes: &[Address]) -> Result<(), String> {
+        let of_faults = self.faults.addresses().map(|address| (address, "crashes"));
+        let mut named =
+            of_faults.chain(self.delivery.addresses().map(|address| (address, "links or timers")));
+        let Some((unknown, topic)) = named.find(|(address, _)| !nodes.contains(address)) else {
+            return Ok(());
+        };
+        let nodes: Vec<String> = nodes.iter().map(Address::to_string).collect();
+        let nodes = nodes.join(", ");
+        Err(format!(
+            "an option for {topic} names `{unknown}`, but this system has no such node; its nodes are {nodes}"
+        ))
     }
 
     /// Returns the name of an invariant by its number: those of states, then those of steps, then the monitors.

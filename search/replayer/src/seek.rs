@@ -2,7 +2,7 @@
 
 use framework::testing::{Outcome, Predicate, Step, guard};
 use search::record::{fault, snapshot};
-use search::{CancelToken, Follower, Query, Target, Trace, Verdict};
+use search::{CancelToken, Follower, Target, Trace, Verdict};
 use trace::model::Model;
 use trace::model::expression::{Datum, Expression};
 use trace::numbers::counted;
@@ -72,7 +72,8 @@ pub(super) fn search(
             format!("makes `{text}` true")
         }
     };
-    let results = Query::new(settings.clone()).run(&start).map_err(|error| error.to_string())?.results;
+    // A query would also search with lazy clients, whose traces do not continue this path.
+    let results = search::bfs(&start, &settings);
     let states = counted(results.stats.states, "state");
     let Some(trace) = &results.trace else {
         return Ok(Reply::Nothing(match results.verdict {

@@ -1,4 +1,4 @@
-//! Stuck states: no event except a crash changes anything any more, and the system may not end there.
+//! Stuck states: no event except a crash or an optional action changes anything any more, and the system may not end there.
 
 use framework::model::Input;
 use framework::testing::{Delivery, Event, Outcome, Predicate, View};
@@ -67,11 +67,17 @@ pub(crate) fn is_stuck(state: &State, events: &[Event], settings: &Settings) -> 
 /// The number of choices in one handler after which it counts as progress: it may choose forever.
 const CHOICES_MAX: usize = 32;
 
-/// Returns whether no message, timer or action changes a state. A handler that chooses counts as a whole, and an
+/// Returns whether no message, timer or fair action changes a state. A handler that chooses counts as a whole, and an
 /// event that waits for an overdue lease to expire counts too.
 pub(crate) fn is_idle(state: &State, delivery: &Delivery) -> bool {
     let state = &state.untimed();
-    state.events(delivery).iter().all(|event| leads_back(state, (state, event), delivery, CHOICES_MAX))
+    let is_optional = |event: &Event| {
+        let Event::Fire { node, timer } = event else { return false };
+        let mut nodes = state.addresses.iter().zip(&state.locals);
+        nodes.any(|(address, local)| address == node && local.is_optional(timer))
+    };
+    let events = state.events(delivery);
+    events.iter().all(|event| is_optional(event) || leads_back(state, (state, event), delivery, CHOICES_MAX))
 }
 
 /// Returns whether a step, with all choices that complete its handler, ends in `origin`.

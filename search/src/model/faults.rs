@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use framework::Address;
-use framework::testing::AnyNode;
+use framework::testing::{AnyNode, Local};
 
 use crate::model::ignored::Ignored;
+use crate::model::state::State;
 
 /// The numbers of crashes and restarts that a search may use, counted from its start, and the nodes that may crash. By
 /// default, nothing crashes.
@@ -80,6 +81,28 @@ impl Faults {
     /// Returns whether a restart is left after `used` of them.
     pub(crate) fn restarts_left(&self, used: usize) -> bool {
         used < usize::from(self.restarts)
+    }
+
+    /// Returns the number of restarts that are allowed.
+    pub(crate) fn max_restarts(&self) -> u16 {
+        self.restarts
+    }
+
+    /// Returns the nodes that are explicitly allowed to crash.
+    pub(crate) fn chosen(&self) -> impl Iterator<Item = Address> {
+        self.nodes.iter().filter(|(_, may_crash)| **may_crash).map(|(address, _)| *address)
+    }
+
+    /// Returns the nodes that a search from these states sees both up and down. A predicate skips them while they are down.
+    pub(crate) fn skippable(&self, starts: &[State]) -> Vec<Address> {
+        let changes = |address: Address, local: &Local| match local.up {
+            true => self.crashes > 0 && self.may_crash(address, local.node.as_ref()),
+            false => self.restarts > 0,
+        };
+        let nodes = starts[0].addresses().iter().copied().enumerate();
+        let nodes =
+            nodes.filter(|(i, address)| starts.iter().any(|start| changes(*address, start.local(*i))));
+        nodes.map(|(_, address)| address).collect()
     }
 
     /// Returns every address that a setting names, so that a caller can check that the system has them.

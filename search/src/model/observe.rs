@@ -9,7 +9,9 @@
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
 use framework::model::{Applied, Input, Transition};
-use framework::testing::{AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard};
+use framework::testing::{
+    AnyHistory, AnyWorker, Event, Local, Outcome, Pace, Value, View, decode, encode, guard,
+};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -111,9 +113,8 @@ pub(crate) fn step(
     (before, event, after): (&Local, &Event, &Local),
 ) -> Result<Option<MonitorStep>, String> {
     if let Some(history) = monitor.history() {
-        let next = guard::catch(|| history.step(&Knowledge::read(residual).residual, (before, event, after)));
-        let residual = next.unwrap_or_else(|panic| Err(panic.text))?;
-        return Ok(Some(Knowledge { held: Vec::new(), residual }.write(Outcome::holds())));
+        let residual = fold(history, residual, (before, event, after), usize::MAX)?;
+        return Ok(Some(MonitorStep { residual, outcome: Outcome::holds() }));
     }
     let workers = before.node.as_worker().zip(after.node.as_worker());
     let workers =
@@ -153,6 +154,18 @@ pub(crate) fn step(
         Ok(Some(known.write(outcome)))
     });
     judged.unwrap_or_else(|panic| Err(panic.text))
+}
+
+/// Returns the residual of a history variable after a step, of whose messages at most `sends` are sent.
+pub(crate) fn fold(
+    history: &dyn AnyHistory,
+    residual: &[u8],
+    step: (&Local, &Event, &Local),
+    sends: usize,
+) -> Result<Vec<u8>, String> {
+    let next = guard::catch(|| history.step_sending(&Knowledge::read(residual).residual, step, sends));
+    let residual = next.unwrap_or_else(|panic| Err(panic.text))?;
+    Ok(Knowledge { held: Vec::new(), residual }.write(Outcome::holds()).residual)
 }
 
 /// Checks the invariant of a monitor's history variable in a state. Other monitors judge steps only.

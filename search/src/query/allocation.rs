@@ -45,7 +45,7 @@ impl Turn {
     /// Gives a query the strategy and the budget of this turn, and advances its seed.
     pub fn apply(&self, query: &mut Query) {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
-        query.settings.max_states = Some(self.states);
+        (query.settings.max_states, query.is_turn) = (Some(self.states), true);
     }
 }
 

@@ -1,21 +1,17 @@
 //! [`Strategy::Auto`]: searches one system after the other, as an [`Allocation`] decides.
 
-use std::cell::RefCell;
 use std::time::Instant;
 
-use trace::numbers::counted;
-
 use super::allocation::{Allocation, Turn};
+use super::ledger::{Entry, Key, Ledger, OWN};
+use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::report::{Conclusion, QueryError, Report};
+use super::report::{QueryError, Report};
 use super::run::Run;
 use super::start::Start;
 use super::totals::Totals;
 use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Results, Verdict};
-
-/// The number of the query's own system in turns.
-const OWN: usize = usize::MAX;
 
 /// Runs the search of a turn, or returns `None` if its system cannot be built. Its second argument adapts the query for that system.
 pub type SearchTurn<'a> = &'a mut dyn FnMut(Turn, &dyn Fn(&mut Query)) -> Option<Result<Report, QueryError>>;
@@ -60,42 +56,55 @@ impl Query {
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
     ) -> Result<Report, E> {
-        Self { strategy: Strategy::Auto, ..self.clone() }.validate().map_err(QueryError::from)?;
-        let (mut report, is_own_complete) = self.take_turns(own, search)?;
-        if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
-            report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
+        let query = Self { strategy: Strategy::Auto, ..self.clone() };
+        query.validate().map_err(QueryError::from)?;
+        let mut ledger = Ledger::default();
+        ledger.open(Key::new(Kind::Systems, 0, false), "every drawn system");
+        ledger.open_goals(&query);
+        own.iter().for_each(|_| ledger.open_properties(&query, false));
+        let (mut report, totals) = query.take_turns(own, search, &mut ledger)?;
+        let Some(totals) = totals else {
+            // The turn has concluded on its finding.
+            return Ok(report);
+        };
+        report.ledger = ledger;
+        if let Some(objection) = totals.idle_option().filter(|_| report.earlier.is_empty()) {
+            return Err(QueryError::Unfit(objection.to_owned()).into());
         }
-        if let Some(start) = own.filter(|_| report.earlier.is_empty()) {
-            if is_own_complete && report.omissions.contains(&Omission::IdleClients) {
-                self.repeat_for_idle_clients(start, &mut report)?;
+        if let Some(start) =
+            own.filter(|_| report.earlier.is_empty() && self.is_enough(&report.results.verdict))
+        {
+            // Each strategy gets the whole budget for the goals that those before it have missed.
+            let walks = (!totals.is_complete(OWN)).then_some(Strategy::Guided);
+            for strategy in walks.into_iter().chain([Strategy::Bfs]) {
+                let query = &Self { strategy, ..self.clone() };
+                let settings = self.settings.clone().max_states(self.budget());
+                Run { query, start, settings, report: &mut report }.reach_goals()?;
             }
-            let strategies: &[_] =
-                if is_own_complete { &[Strategy::Bfs] } else { &[Strategy::Guided, Strategy::Bfs] };
-            self.reach_goals_with(strategies, start, &mut report)?;
         }
-        report.conclusion = self.conclude(&report);
-        if report.conclusion == Conclusion::Failed {
-            report.omissions.clear();
+        let mut report = report.concluded(&query);
+        if !report.results.verdict.is_failure() {
+            totals.complete_coverage(&mut report);
         }
         Ok(report)
     }
 
-    /// Runs the searches for failures. Also returns whether one of them visited every state of the query's own system.
+    /// Runs the searches for failures, and adds their entries to the ledger. Returns the report of the one with a finding, or else one
+    /// without a conclusion and the totals of all.
     fn take_turns<E: From<QueryError>>(
         &self,
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
-    ) -> Result<(Report, bool), E> {
+        ledger: &mut Ledger,
+    ) -> Result<(Report, Option<Totals>), E> {
         let begun = Instant::now();
         let mut allocation = Allocation::new(self.budget());
         let mut first = own.map(|_| Turn::first(OWN, self.budget()));
         let mut totals = Totals::default();
         let mut failures: Vec<Results> = Vec::new();
         let mut found_in = Vec::new();
-        let mut finding = None;
         let mut interruption = None;
         while let Some(turn) = first.take().or_else(|| allocation.next_turn()) {
-            let checked = RefCell::default();
             let adapt = |query: &mut Self| {
                 turn.apply(query);
                 query.settings.max_time =
@@ -103,7 +112,6 @@ impl Query {
                 query.accept_bound = self.accept_bound;
                 query.reachable.clear();
                 failures.iter().for_each(|failure| query.ignore(&failure.verdict));
-                checked.replace(query.settings.invariant_names().map(str::to_owned).collect());
             };
             let searched = match own.filter(|_| turn.system == OWN) {
                 Some(start) => {
@@ -132,10 +140,11 @@ impl Query {
             let verdict = &report.results.verdict;
             if verdict.is_failure() || matches!(verdict, Verdict::GoalFound { .. }) {
                 found_in.push(origin);
-                finding = Some(report);
-                break;
+                (report.earlier, report.details.found_in) = (failures, found_in);
+                return Ok((report, None));
             }
-            totals.add(turn.system, &report, checked.into_inner());
+            ledger.adopt(turn.system, &report.ledger);
+            totals.add(turn.system, &report);
             match verdict {
                 Verdict::Exhausted
                 | Verdict::BudgetSpent(Budget::States | Budget::Depth | Budget::Probes) => {}
@@ -150,53 +159,23 @@ impl Query {
                 allocation.record(turn, &report);
             }
         }
-        let is_own_complete = totals.is_complete(OWN);
         let spent = allocation.wants_more().then_some(Verdict::BudgetSpent(Budget::States));
-        let mut report =
-            finding.unwrap_or_else(|| totals.into_report(interruption.or(spent), begun.elapsed()));
-        report.earlier = failures;
-        report.details.found_in = found_in;
-        Ok((report, is_own_complete))
+        let mut report = totals.report(interruption.or(spent), begun.elapsed());
+        let status = match report.results.verdict {
+            Verdict::Refused { .. } => Status::Failed,
+            Verdict::Exhausted | Verdict::BudgetSpent(Budget::Depth) => Status::Exhausted,
+            _ => Status::of(&report.results, true),
+        };
+        let omissions =
+            Vec::from_iter(Some(totals.skipped()).filter(|count| *count > 0).map(Omission::Systems));
+        ledger.settle(Key::new(Kind::Systems, 0, false), Entry { omissions, ..status.into() });
+        (report.earlier, report.details.found_in) = (failures, found_in);
+        Ok((report, Some(totals)))
     }
 
     /// Returns the steps of all searches together.
     fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { DEFAULT_STATES };
         self.settings.max_states.unwrap_or(default)
-    }
-
-    /// Gives the whole budget to the search with lazy clients, which may have more states than the turn that exhausted the system.
-    fn repeat_for_idle_clients(&self, start: &dyn Start, report: &mut Report) -> Result<(), QueryError> {
-        let mut query = Self { strategy: Strategy::Bfs, reachable: Vec::new(), ..self.clone() };
-        query.settings.max_states = Some(self.budget());
-        let repeated = query.run(start)?;
-        if repeated.conclusion == Conclusion::Failed {
-            *report = repeated;
-        } else if !repeated.omissions.contains(&Omission::IdleClients) {
-            report.omissions.retain(|omission| *omission != Omission::IdleClients);
-        }
-        Ok(())
-    }
-
-    /// Gives each strategy the whole budget for the goals that those before it have missed.
-    fn reach_goals_with(
-        &self,
-        strategies: &[Strategy],
-        start: &dyn Start,
-        report: &mut Report,
-    ) -> Result<(), QueryError> {
-        let mut query = self.clone();
-        query.settings.max_states = Some(self.budget());
-        for strategy in strategies {
-            query.strategy = *strategy;
-            Run { query: &query, start, settings: query.settings.clone() }.reach_goals(report)?;
-            query.reachable.retain(|goal| report.missed_goals.iter().any(|missed| missed == goal.name()));
-            if query.reachable.is_empty() || Some(strategy) == strategies.last() {
-                break;
-            }
-            report.missed_goals.clear();
-            report.missed = None;
-        }
-        Ok(())
     }
 }

@@ -1,28 +1,30 @@
-//! Runs the liveness checks of a query, and adds their answers to its report.
+//! Runs the liveness checks of a query, and settles their obligations.
 
 use trace::numbers::counted;
 
-use super::omission::Omission;
-use super::report::{QueryError, Report};
+use super::ledger::{Entry, Key, kind_of};
+use super::obligation::{ObligationKind as Kind, Status};
+use super::omission::{self, Omission};
+use super::report::QueryError;
 use super::run::Run;
+use super::safety::Safety;
 use super::{Liveness, vacuity};
-use crate::analysis::liveness::trap::CanFinish;
-use crate::analysis::liveness::{self, Answer, Answers, Questions};
-use crate::results::{Results, Verdict};
+use crate::analysis::liveness::trap::FinishAnswer;
+use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
+use crate::results::Verdict;
 
 impl Run<'_> {
-    /// Checks the liveness properties, and deadlock where the main search cannot decide it.
-    pub(super) fn check_liveness(&self, report: &mut Report) -> Result<(), QueryError> {
-        let query = self.query;
-        let may_miss_deadlock = query.losses.is_some() || report.details.may_miss_deadlock;
-        let mut stuck = self.settings.stuck.as_deref().filter(|_| may_miss_deadlock);
-        let mut properties = query.liveness.clone();
-        if !report.missed_goals.is_empty() {
-            // That no state satisfies a goal says more than a run that misses it.
-            stuck = None;
-            properties.retain(|property| matches!(property, Liveness::CanFinish(_)));
-        }
-        if !report.results.verdict.is_without_finding() || stuck.is_none() && properties.is_empty() {
+    /// Checks the liveness properties at the pace of a search for violations, and deadlock where that could not decide it.
+    pub(super) fn check_liveness(&mut self, safety: &Safety) -> Result<(), QueryError> {
+        let (query, is_lazy) = (self.query, safety.is_lazy);
+        // That no state satisfies a goal says more than a run that misses it.
+        let has_missed = self.report.ledger.own().any(|(.., entry)| entry.status == Status::Missed);
+        let stuck = query.settings.stuck.as_deref().filter(|_| safety.leaves_deadlock && !has_missed);
+        let is_asked =
+            |(_, property): &(usize, Liveness)| !has_missed || kind_of(property) == Kind::CanFinish;
+        let (numbers, properties): (Vec<usize>, Vec<Liveness>) =
+            query.liveness.iter().cloned().enumerate().filter(is_asked).unzip();
+        if self.is_over() || stuck.is_none() && properties.is_empty() {
             return Ok(());
         }
         let questions = Questions {
@@ -31,74 +33,96 @@ impl Run<'_> {
             losses: query.losses,
             max_handler_calls: query.calls(),
         };
-        let mut answers = Answers::default();
-        let mut vacuous = Vec::new();
-        let found = self.search(&self.settings, &mut Vec::new(), &mut |starts, config| {
+        let (mut answers, mut vacuous, mut has_vacuous_ends) = (Answers::default(), Vec::new(), false);
+        let found = self.search((&self.settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
             let results;
             (results, answers) = liveness::check(starts, &config, questions);
             if results.verdict.is_without_finding() {
-                vacuous = vacuity::of_liveness(&properties, &starts[0]);
+                vacuous = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
+                has_vacuous_ends =
+                    stuck.into_iter().flatten().any(|end| vacuity::is_foreign(end, &starts[0]));
             }
             Ok(results)
         })?;
-        if found.verdict.is_without_finding() {
-            report.omit(vacuous.into_iter().map(Omission::Vacuous));
-            self.add_answers(report, &found, answers);
-        } else {
-            report.results = found;
-        }
-        Ok(())
-    }
 
-    /// Adds the answers of a search without a counterexample.
-    fn add_answers(&self, report: &mut Report, found: &Results, answers: Answers) {
-        let Answers { deadlock, can_finish, of_runs, mut notes } = answers;
-        let states = counted(found.stats.states, "state");
-        let is_settled = deadlock.is_none()
-            && can_finish.is_empty()
-            && of_runs.iter().all(|(_, it)| matches!(it, Answer::Holds));
-        if found.verdict == Verdict::Exhausted {
-            let lost = self.query.losses.map(|lost| counted(lost.into(), "message"));
-            notes.extend(lost.map(|lost| format!("with up to {lost} lost, there are {states}")));
-        } else if !is_settled {
-            notes.push(format!("liveness is not decided after {states}"));
-            if report.results.verdict == Verdict::Exhausted {
-                report.omit([Omission::States(found.stats.states)]);
+        let Answers { deadlock, properties: answered, mut notes } = answers;
+        let deadlock = deadlock.map(|answer| {
+            let answered = Answered { answer, is_untriggered: false, skips_a_node: false };
+            (Key::new(Kind::Deadlock, 0, is_lazy), None, answered, has_vacuous_ends)
+        });
+        let of_properties = answered.into_iter().enumerate().map(|(place, answered)| {
+            let key = Key::new(kind_of(&properties[place]), numbers[place], is_lazy);
+            (key, Some(&properties[place]), answered, vacuous.get(place) == Some(&true))
+        });
+        let mut all = deadlock.into_iter().chain(of_properties);
+        if !found.verdict.is_without_finding() {
+            let is_counterexample = matches!(found.verdict, Verdict::Stuck { .. } | Verdict::Livelock { .. });
+            match all.find(|(_, _, it, _)| is_counterexample && matches!(it.answer, Answer::Violated)) {
+                Some((key, ..)) => self.report.ledger.settle(key, Status::Failed),
+                None if found.verdict.is_failure() => self.fail(&found.verdict, is_lazy),
+                None => {}
             }
-            // A limit that the query accepts must not replace one that it does not.
-            if self.query.is_enough(&report.results.verdict) {
-                report.results.verdict = found.verdict.clone();
-            }
+            self.show_if_worse(found);
+            return Ok(());
         }
-        if let Some(Answer::Prevented(event)) = deadlock {
-            report.undecided.push(prevented("no event can change a state", &event));
-        }
-        for (property, answer) in of_runs {
-            let name = property.name();
-            match answer {
-                Answer::Holds if matches!(property, Liveness::Eventually(_)) => {
-                    notes.push(format!("no livelock: every fair run reaches `{name}`"));
+
+        let scope = Status::of(&found, false);
+        let bounds =
+            [&safety.bounds[..], &safety.fairness, &omission::of_prunes(query, &found.coverage)].concat();
+        let mut is_limited = false;
+        for (key, property, Answered { answer, is_untriggered, skips_a_node }, is_vacuous) in all {
+            let name = property.map(Liveness::name).unwrap_or_default();
+            let mut omissions = bounds.clone();
+            omissions.extend(skips_a_node.then(|| Omission::SkipsNode(name.clone())));
+            let status = match &answer {
+                Answer::Holds | Answer::Finish(FinishAnswer::Always { .. }) => Status::Exhausted,
+                Answer::Violated => Status::Open,
+                Answer::Finish(FinishAnswer::Trap(_)) => Status::Trapped,
+                Answer::Finish(FinishAnswer::NotDecided { reason, .. }) if scope == Status::Exhausted => {
+                    Status::Undecided { reason: format!("whether `{name}` can always be reached: {reason}") }
                 }
-                Answer::Holds => notes.push(format!("holds in every fair run: {name}")),
-                Answer::Vacuous => report.omit([Omission::Vacuous(name)]),
-                Answer::Limited => {}
-                Answer::Pruned(_) if self.query.required.contains(&name) => report.omit([Omission::Unchecked(name)]),
-                Answer::Pruned(prune) => report.undecided.push(format!(
-                    "the prune `{prune}` cuts a run short, which leaves `{name}` open; there is no counterexample within the bound"
-                )),
-                Answer::Prevented(event) => report.undecided.push(prevented(&format!("a run violates `{name}`"), &event)),
+                // The model, not the query, asks for it, so a bound may rule it out as other options do.
+                Answer::Pruned(_) if query.required.contains(&name) => {
+                    omissions.push(Omission::Unchecked(name.clone()));
+                    is_limited |= scope != Status::Exhausted;
+                    if scope == Status::Exhausted { Status::LeftOut } else { scope.clone() }
+                }
+                Answer::Pruned(prune) => Status::Undecided {
+                    reason: format!(
+                        "the prune `{prune}` cuts a run short, which leaves `{name}` open; there is no counterexample within the bound"
+                    ),
+                },
+                Answer::Prevented(event) => prevented(property.map(|_| name.as_str()), event),
+                Answer::Limited | Answer::Finish(FinishAnswer::NotDecided { .. }) => {
+                    is_limited = true;
+                    scope.clone()
+                }
+            };
+            if let Answer::Finish(answer) = answer {
+                self.report.note_finish(key.number, name, answer);
             }
+            let applied = Some(!is_vacuous && !is_untriggered);
+            self.report.ledger.settle(key, Entry { status, applied, omissions });
         }
-        report.notes.append(&mut notes);
-        let search = Results { missed: None, ..report.results.clone() };
-        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: search.clone() });
-        report.can_finish = can_finish.into_iter().map(with_search).collect();
+        let states = counted(found.stats.states, "state");
+        let clients = if is_lazy { "with lazy clients, " } else { "" };
+        if is_limited {
+            notes.push(format!("{clients}liveness is not decided after {states}"));
+            self.show_if_worse(found);
+        } else if let Some(lost) = query.losses.filter(|_| scope == Status::Exhausted && !is_lazy) {
+            notes.push(format!("with up to {} lost, there are {states}", counted(lost.into(), "message")));
+        }
+        self.report.notes.append(&mut notes);
+        Ok(())
     }
 }
 
-/// Explains a finding that rests on an event which an assumption prevents.
-fn prevented(finding: &str, event: &str) -> String {
-    format!(
+/// Explains a deadlock, or a run against the property with this name, that rests on an event which an assumption prevents.
+fn prevented(property: Option<&str>, event: &str) -> Status {
+    let finding =
+        property.map_or("no event can change a state".to_owned(), |name| format!("a run violates `{name}`"));
+    let reason = format!(
         "{finding} because {event}. That is a bug if the environment guarantees the assumption; if it only bounds the search, make it a prune"
-    )
+    );
+    Status::Undecided { reason }
 }

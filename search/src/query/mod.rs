@@ -3,15 +3,20 @@
 //! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
 //! its refusals.
 
+mod advice;
 pub(crate) mod allocation;
 pub(crate) mod auto;
-mod idle_clients;
+mod budgets;
+mod goals;
 pub(crate) mod keep_going;
+mod ledger;
 mod liveness;
+pub(crate) mod obligation;
 pub(crate) mod omission;
 pub(crate) mod refusal;
 pub(crate) mod report;
 mod run;
+mod safety;
 pub(crate) mod start;
 mod text;
 mod totals;
@@ -110,7 +115,7 @@ pub struct Query {
     pub strategy: Strategy,
     /// The seed of walks.
     pub seed: u64,
-    /// The hints for guided walks.
+    /// The hints for guided walks. Other strategies list its healing property as left out.
     pub guidance: Guidance,
     /// Whether a breadth-first search [drops dominated states](crate::BreadthFirst::reduce).
     pub reduce: bool,
@@ -118,6 +123,8 @@ pub struct Query {
     pub keep_going: bool,
     /// The failures that earlier turns of [`Strategy::Auto`] have reported.
     ignored: Option<Ignored>,
+    /// Whether it is such a turn. Others may have the crashes that its options are about.
+    is_turn: bool,
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.
     pub reachable: Vec<Predicate>,
@@ -132,7 +139,7 @@ pub struct Query {
     unchecked: Vec<String>,
     /// The names of the other required properties. One that a prune leaves open is an omission too.
     required: Vec<String>,
-    /// Whether a skipped field, or a property that is vacuous or was not checked, prevents a pass.
+    /// Whether a skipped field, or another [suspicious](crate::Omission::is_suspicious) omission, prevents a pass.
     pub strict: bool,
 
     /// The number of random walks.
@@ -191,6 +198,13 @@ impl Query {
     /// Returns the [profile](fn@crate::profile) of the states within the query's limits and assumptions.
     pub fn profile(&self, start: &State) -> Profile {
         profile::assuming(start, &self.settings, &self.assumptions)
+    }
+
+    /// Returns the goals that end the search, and then the other reachable ones.
+    fn goals(&self) -> impl Iterator<Item = &Predicate> {
+        let ending = &self.settings.goals;
+        let is_other = |goal: &&Predicate| ending.iter().all(|it| it.name() != goal.name());
+        ending.iter().chain(self.reachable.iter().filter(is_other))
     }
 
     /// Returns whether the query needs [`DEFAULT_STATES`] in order to end.

@@ -1,13 +1,16 @@
 //! The omissions of a search that found no failure.
 
 use std::fmt;
+use std::sync::Arc;
 
-use framework::testing::Delivery;
+use framework::Address;
+use framework::testing::{Delivery, Local};
 use trace::numbers::counted;
 
-use super::Query;
-use super::report::Details;
-use crate::results::{Budget, Results, Verdict};
+use super::{Query, budgets};
+use crate::model::state::State;
+use crate::results::{Coverage, Results};
+use crate::strategy::exhaustive::Remarks;
 
 /// Something about which a pass says nothing.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -29,8 +32,8 @@ pub enum Omission {
     SkippedField(String),
     /// A sentence on a type that cannot be decoded. Its values are searched as they are, and cannot be deployed.
     Undecodable(String),
-    /// A property that applied to no node; an invariant that applied to none that ever changed; a history variable that asks for a type
-    /// which the system lacks; a leads-to whose trigger never holds.
+    /// A property that applied to no node; an invariant that applied to none that ever changed; a property that asks for a type
+    /// which the system lacks; a leads-to whose trigger never holds; a healing property for which no run had anything to do.
     Vacuous(String),
     /// The states that violate the assumption with this name.
     Assumed(String),
@@ -38,17 +41,34 @@ pub enum Omission {
     Losses(u16),
     /// A required liveness property that the strategy or the options cannot check.
     Unchecked(String),
-    /// In the check of linearizability, the executions in which a client handles an event between two commands; see
-    /// [`Pace`](framework::testing::Pace).
+    /// The executions in which a client handles an event between two commands; see [`Pace`](framework::testing::Pace).
     IdleClients,
     /// A behavior of existing code that its adapter does not model, such as other orders of async tasks.
     Unmodeled(String),
+    /// The executions with more restarts than this, which is too few for every node that is down.
+    Restarts(u16),
+    /// The crashes of this node, which is not a client with a workload.
+    Spared(String),
+    /// The executions that the budget of an action rules out, in words.
+    Budget(String),
+    /// An action, with its nodes, that happened in no execution.
+    NeverHappened(String),
+    /// In the checks of deadlock and liveness, the runs that neglect this action; see [`Action::optional`](framework::testing::Action::optional).
+    Fair(String),
+    /// The healing property with this name, which only guided walks check, and only with all links and timers on.
+    Healing(String),
+    /// A goal that was reached only after a crash.
+    NeedsCrash(String),
+    /// A goal or a liveness property that holds only because it skips a node while that is down.
+    SkipsNode(String),
+    /// This many drawn systems, which do not fit the options.
+    Systems(u64),
 }
 
 impl Omission {
     /// Returns whether it points to a mistake in the model, and so fails a [strict](Query::strict) query.
     pub fn is_suspicious(&self) -> bool {
-        matches!(self, Self::SkippedField(_) | Self::Vacuous(_) | Self::Unchecked(_))
+        matches!(self, Self::SkippedField(_) | Self::Vacuous(_) | Self::Unchecked(_) | Self::SkipsNode(_))
     }
 
     /// Returns the line of a report for some omissions, unless there are none.
@@ -69,6 +89,7 @@ impl Omission {
     fn listed(&self) -> Option<(&'static str, &str)> {
         match self {
             Self::Pruned(name) => Some(("states after", name)),
+            Self::Spared(node) => Some(("crashes of", node)),
             Self::Vacuous(name) => Some(("properties that applied to nothing:", name)),
             _ => None,
         }
@@ -94,7 +115,29 @@ impl fmt::Display for Omission {
             Self::Losses(0) => f.write_str("lost messages, for liveness"),
             Self::Losses(count) => write!(f, "lost messages beyond {count}, for liveness"),
             Self::IdleClients => f.write_str("events of a client between its commands"),
-            Self::Unmodeled(behavior) => f.write_str(behavior),
+            Self::Unmodeled(text) | Self::Budget(text) => f.write_str(text),
+            Self::Restarts(0) => f.write_str("restarts, so predicates skip a node that stays down"),
+            Self::Restarts(count) => {
+                write!(f, "restarts beyond {count}, so predicates skip a node that stays down")
+            }
+            Self::Spared(node) => write!(f, "crashes of `{node}`"),
+            Self::NeverHappened(action) => write!(f, "{action}, which never happened"),
+            Self::Fair(action) => {
+                write!(f, "runs in which {action} stays enabled and never happens, for liveness")
+            }
+            Self::Healing(name) => {
+                write!(
+                    f,
+                    "progress after healing (`{name}`), which needs guided walks with all links and timers on"
+                )
+            }
+            Self::NeedsCrash(goal) => write!(f, "reaching `{goal}` without a crash, which no search did"),
+            Self::SkipsNode(name) => {
+                write!(f, "`{name}` at a node that is down: it holds only by skipping that node")
+            }
+            Self::Systems(count) => {
+                write!(f, "{} that could not be searched", counted(*count, "drawn system"))
+            }
             Self::Unchecked(name) => {
                 write!(
                     f,
@@ -105,31 +148,59 @@ impl fmt::Display for Omission {
     }
 }
 
-/// Lists the omissions of a query's main search.
-pub(super) fn of(query: &Query, results: &Results, details: &Details) -> Vec<Omission> {
-    let Results { verdict, stats, coverage, .. } = results;
-    let mut omissions = Vec::from_iter(match verdict {
-        Verdict::BudgetSpent(_) if query.strategy.samples() => Some(Omission::Sampled),
-        Verdict::BudgetSpent(Budget::Depth) => Some(Omission::Depth(stats.depth)),
-        Verdict::BudgetSpent(_) => Some(Omission::States(stats.states)),
-        _ => None,
-    });
-    let cutting = coverage.prunes.iter().skip(query.assumptions.len()).filter(|(_, states)| *states > 0);
-    omissions.extend(cutting.map(|(prune, _)| Omission::Pruned(prune.clone())));
+/// Lists what a query and its system keep out of every search, given the one for violations.
+pub(super) fn of_system(
+    query: &Query,
+    starts: &[State],
+    results: &Results,
+    remarks: &Remarks,
+) -> Vec<Omission> {
+    let start = &starts[0];
+    let mut omissions = of_faults(query, starts);
     omissions.extend(query.assumptions.iter().map(|it| Omission::Assumed(it.name().to_owned())));
-    omissions.extend(query.unchecked.iter().cloned().map(Omission::Unchecked));
-    if query.settings.stuck.is_some() || !query.liveness.is_empty() {
-        omissions.push(Omission::Losses(query.losses.unwrap_or(0)));
-    }
     omissions.extend((query.settings.delivery != Delivery::default()).then_some(Omission::SwitchedOff));
-    omissions.push(Omission::Crashes(query.settings.faults.max_crashes()));
-    omissions.extend(coverage.ignored_fields.iter().cloned().map(|entry| {
-        if details.undecodable.contains(&entry) {
+    omissions.extend(results.coverage.ignored_fields.iter().cloned().map(|entry| {
+        if remarks.undecodable.contains(&entry) {
             Omission::Undecodable(entry)
         } else {
             Omission::SkippedField(entry)
         }
     }));
-    omissions.extend(coverage.vacuous_invariants.iter().cloned().map(Omission::Vacuous));
     omissions
+        .extend(start.locals.iter().flat_map(|local| local.node.unmodeled(&[])).map(Omission::Unmodeled));
+    let cut = remarks.actions.iter().filter(|it| it.is_cut);
+    omissions.extend(cut.map(|it| Omission::Budget(budgets::beyond(&it.action))));
+    omissions
+}
+
+fn of_faults(query: &Query, starts: &[State]) -> Vec<Omission> {
+    let faults = &query.settings.faults;
+    let nodes = || starts[0].addresses().iter().copied().zip(&starts[0].locals);
+    let may_crash =
+        |(address, local): &(Address, &Arc<Local>)| faults.may_crash(*address, local.node.as_ref());
+    let crashes = if nodes().any(|node| may_crash(&node)) { faults.max_crashes() } else { 0 };
+    let mut omissions = vec![Omission::Crashes(crashes)];
+    let spared = nodes().filter(|node| crashes > 0 && !may_crash(node) && node.1.node.as_worker().is_none());
+    omissions.extend(spared.map(|(address, _)| Omission::Spared(address.to_string())));
+    let down = starts.iter().map(|start| start.locals.iter().filter(|local| !local.up).count()).max();
+    let needed = usize::from(crashes) + down.unwrap_or(0);
+    omissions.extend(
+        (usize::from(faults.max_restarts()) < needed).then(|| Omission::Restarts(faults.max_restarts())),
+    );
+    omissions
+}
+
+/// Lists the prunes of a query, except those that are known to have cut nothing in a search.
+pub(super) fn of_prunes(query: &Query, coverage: &Coverage) -> Vec<Omission> {
+    let prunes = (query.assumptions.len()..).zip(&query.settings.prunes);
+    let cutting =
+        prunes.filter(|(place, _)| coverage.prunes.get(*place).is_none_or(|(_, states)| *states > 0));
+    cutting.map(|(_, prune)| Omission::Pruned(prune.name().to_owned())).collect()
+}
+
+/// Lists what checks of deadlock and liveness take for granted.
+pub(super) fn of_fairness(query: &Query, remarks: &Remarks) -> Vec<Omission> {
+    let fair = remarks.actions.iter().filter(|it| it.has_happened && !it.action.is_optional());
+    let fair = fair.map(|it| Omission::Fair(budgets::described(&it.action)));
+    fair.chain([Omission::Losses(query.losses.unwrap_or(0))]).collect()
 }

@@ -1,8 +1,14 @@
-//! The combinations of options that a query refuses.
+//! The options that a query refuses: those that do not combine, and those that do not fit its system.
 
 use std::fmt;
 
+use framework::testing::guard;
+
+use super::report::QueryError;
 use super::{Liveness, Query, Strategy};
+use crate::config::Config;
+use crate::model::state::State;
+use crate::results::{Results, Trace, Verdict};
 
 /// An option of a [`Query`] that can conflict with another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,6 +133,57 @@ impl Query {
         refuse(&[Symmetry], "properties of states only", &[Feature::StepInvariants])?;
         let single = [&[UntilGoal], &liveness[..], &[Checkpoint, Processes]].concat();
         refuse(&[KeepGoing], "a search that it can repeat in memory", &single)
+    }
+
+    /// Refuses an unknown address, and an option that has no effect. For a turn, it returns the objection to such an option instead.
+    pub(super) fn fit(&self, starts: &[State]) -> Result<Option<String>, QueryError> {
+        self.settings.check_addresses(starts[0].addresses()).map_err(QueryError::Unfit)?;
+        let faults = &self.settings.faults;
+        let is_any_down = || starts.iter().flat_map(|start| &start.locals).any(|local| !local.up);
+        let idle = match faults.chosen().next() {
+            _ if faults.max_crashes() > 0 => None,
+            Some(node) => Some(format!("letting `{node}` crash has no effect without `crashes`")),
+            // Whether a node is down in a later state depends on the protocol.
+            None => (faults.max_restarts() > 0 && starts[0].depth() == 0 && !is_any_down())
+                .then(|| "`restarts` has no effect without `crashes`, since no node is down".to_owned()),
+        };
+        match idle {
+            Some(objection) if !self.is_turn => Err(QueryError::Unfit(objection)),
+            idle => Ok(idle),
+        }
+    }
+
+    /// Returns the results of a query that makes no sense for these states.
+    pub(super) fn objection(&self, starts: &[State], config: &Config) -> Option<Results> {
+        let refuse = |reason| Some(Verdict::Refused { reason }.into());
+        let links = starts[0].links();
+        if self.losses.is_some() && !links.may_lose() {
+            return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
+        }
+        if self.assumptions.is_empty() {
+            return None;
+        }
+        // Searches evaluate prunes, and so assumptions, only in the states that a step reaches.
+        for start in State::with_crashes_in_init(starts, config) {
+            for assumption in &self.assumptions {
+                let name = assumption.name();
+                match guard::catch(|| assumption.check(&start.view()).is_ok()) {
+                    Ok(true) => {}
+                    Ok(false) => {
+                        return refuse(format!(
+                            "the assumption `{name}` does not hold at the start, so it excludes every execution"
+                        ));
+                    }
+                    Err(panic) => {
+                        let verdict =
+                            Verdict::PredicatePanicked { predicate: name.to_owned(), panic: panic.text };
+                        let trace = Trace { start, events: Vec::new(), found_len: 0 }.with_crashes_in_init();
+                        return Some(Results { trace: Some(trace), ..verdict.into() });
+                    }
+                }
+            }
+        }
+        None
     }
 
     fn uses(&self, feature: Feature) -> bool {

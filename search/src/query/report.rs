@@ -1,23 +1,25 @@
 //! The answer to a query.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use trace::TraceFile;
 use trace::file::{Finding, Origin};
+use trace::numbers::counted;
 
-use super::Query;
 use super::allocation::Turn;
+use super::ledger::Ledger;
+use super::obligation::{Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::refusal::Refusal;
+use super::refusal::{Feature, Refusal};
+use super::{DEFAULT_STATES, Query, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
-use crate::model::order;
 use crate::model::state::State;
 use crate::results::missed::Missed;
-use crate::results::{Results, Trace};
+use crate::results::{Budget, Results, Trace, Verdict};
 use crate::storage::disk::DiskError;
 use crate::storage::peers::{Lost, Share};
-use crate::strategy::exhaustive::Reduction;
+use crate::strategy::exhaustive::{Reduction, Remarks};
 use crate::strategy::guided::Reach;
 
 /// The reason why a query has no report.
@@ -33,6 +35,9 @@ pub enum QueryError {
     /// Another process exited, or computed something else.
     #[error(transparent)]
     Lost(#[from] Lost),
+    /// An option names a node that the system lacks, or has no effect on it.
+    #[error("{0}")]
+    Unfit(String),
 }
 
 /// The outcome of a whole query. Where several apply, it is the first in this order.
@@ -45,7 +50,7 @@ pub enum Conclusion {
     GoalNotFound,
     /// A goal is unreachable from some state.
     Trapped,
-    /// A limit was reached that the query does not accept, or it was canceled.
+    /// An obligation is open, or holds only up to a limit that the query does not accept.
     Undecided,
     /// The query is strict, and an omission is [suspicious](Omission::is_suspicious).
     Vacuous,
@@ -60,7 +65,9 @@ pub enum Conclusion {
 pub struct Report {
     /// The outcome.
     pub conclusion: Conclusion,
-    /// The main search, unless a later one found a failure. With `keep_going`, the last one.
+    /// All that the query had to establish, with the result for each. The conclusion and the omissions follow from these.
+    pub obligations: Vec<Obligation>,
+    /// The main search, unless a later one found a failure or stopped sooner. With `keep_going`, the last one.
     pub results: Results,
     /// With `keep_going`, the searches before the last one. Each found a distinct failure.
     pub earlier: Vec<Results>,
@@ -79,6 +86,13 @@ pub struct Report {
     pub notes: Vec<String>,
     /// The strategy's details about the main search.
     pub details: Details,
+    /// The options with which a search that ran out of budget would get further.
+    pub advice: Vec<Feature>,
+    pub(super) ledger: Ledger,
+    /// By the number of a goal, the reason why a search missed it.
+    pub(super) misses: BTreeMap<usize, Missed>,
+    /// By the number of a property, its name and the worst answer to whether its goal stays reachable.
+    finishes: BTreeMap<usize, (String, FinishAnswer)>,
 }
 
 /// The parts of a [`Report`] that depend on the strategy.
@@ -97,10 +111,9 @@ pub struct Details {
     pub recovered: Option<State>,
     /// For each finding of [`Query::run_drawn`], the turn that made it; `None`, or no entry, in the query's own system.
     pub found_in: Vec<Option<Turn>>,
-    /// See [`Searched::undecodable`](crate::Searched).
-    pub(super) undecodable: BTreeSet<String>,
-    /// See [`Searched::may_miss_deadlock`](crate::Searched).
-    pub(super) may_miss_deadlock: bool,
+    pub(super) remarks: Remarks,
+    /// The objection to an option that had no effect in this turn.
+    pub(super) idle_option: Option<String>,
 }
 
 impl Report {
@@ -117,7 +130,57 @@ impl Report {
             omissions: Vec::new(),
             notes: Vec::new(),
             details: Details::default(),
+            obligations: Vec::new(),
+            advice: Vec::new(),
+            ledger: Ledger::default(),
+            misses: BTreeMap::new(),
+            finishes: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn note_finish(&mut self, number: usize, goal: String, answer: FinishAnswer) {
+        let badness = |answer: &FinishAnswer| match answer {
+            FinishAnswer::Always { .. } => 0,
+            FinishAnswer::NotDecided { .. } => 1,
+            FinishAnswer::Trap(_) => 2,
+        };
+        if self.finishes.get(&number).is_none_or(|(_, known)| badness(&answer) > badness(known)) {
+            self.finishes.insert(number, (goal, answer));
+        }
+    }
+
+    /// Derives the conclusion, and all that explains it, from the ledger. No other code sets these.
+    pub(super) fn concluded(mut self, query: &Query) -> Self {
+        let omissions = self.ledger.omissions();
+        self.conclusion = match self.ledger.conclusion(query.accept_bound) {
+            Conclusion::Passed if query.strict && omissions.iter().any(Omission::is_suspicious) => {
+                Conclusion::Vacuous
+            }
+            conclusion => conclusion,
+        };
+        self.obligations = self.ledger.obligations();
+        if query.is_unlimited() && self.results.verdict == Verdict::BudgetSpent(Budget::States) {
+            self.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
+        }
+        self.advice = advice::of(query, &self);
+        if self.conclusion == Conclusion::Failed {
+            return self;
+        }
+        self.omissions = omissions;
+        for (key, name, _) in self.ledger.own().filter(|(.., entry)| entry.status == Status::Missed) {
+            self.missed_goals.push(name.to_owned());
+            self.missed = self.missed.or(self.misses.remove(&key.number));
+        }
+        for Obligation { status, .. } in &self.obligations {
+            if let Status::Undecided { reason } = status {
+                self.undecided.push(reason.clone());
+            }
+        }
+        let search = Results { missed: None, ..self.results.clone() };
+        let with_search = |(goal, answer)| (goal, CanFinish { answer, search: search.clone() });
+        self.can_finish = std::mem::take(&mut self.finishes).into_values().map(with_search).collect();
+        self.notes.extend(confirmations(&self.obligations));
+        self
     }
 
     /// Returns the searches that found a failure, in order.
@@ -125,17 +188,24 @@ impl Report {
         self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())
     }
 
-    /// Adds omissions, and keeps the list sorted.
-    pub(super) fn omit(&mut self, omissions: impl IntoIterator<Item = Omission>) {
-        self.omissions.extend(omissions);
-        order::sort_by(&mut self.omissions, Ord::cmp);
-        self.omissions.dedup();
-    }
-
     /// Returns whether dominated states were dropped.
     pub fn is_reduced(&self) -> bool {
         matches!(self.details.reduction, Some(Reduction::On { .. }))
     }
+}
+
+/// Returns a note for each property of fair runs that holds at every pace at which it was to be checked.
+fn confirmations(obligations: &[Obligation]) -> impl Iterator<Item = String> {
+    let is_confirmed = |first: &&Obligation| {
+        let mut all = obligations.iter().filter(|it| (it.kind, &it.name) == (first.kind, &first.name));
+        (first.lazy_clients, first.vacuous, &first.status) == (false, false, &Status::Exhausted)
+            && all.all(|it| matches!(it.status, Status::Exhausted | Status::LeftOut))
+    };
+    obligations.iter().filter(is_confirmed).filter_map(|Obligation { kind, name, .. }| match kind {
+        Kind::Livelock => Some(format!("no livelock: every fair run reaches `{name}`")),
+        Kind::Liveness => Some(format!("holds in every fair run: {name}")),
+        _ => None,
+    })
 }
 
 impl Query {

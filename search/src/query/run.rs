@@ -1,23 +1,21 @@
-//! Runs a query: the main search, then a search for each goal, then the liveness checks.
+//! Runs a query: the search for violations, then a search for each goal, then the liveness checks. Each settles the obligations that it
+//! has checked.
 
-use framework::testing::guard;
-use trace::numbers::counted;
+use framework::testing::{Pace, guard};
 
 use super::auto::Unsearched;
-use super::omission::Omission;
-use super::report::{Conclusion, Details, QueryError, Report};
+use super::report::{Details, QueryError, Report};
 use super::start::Start;
-use super::{DEFAULT_STATES, Query, Strategy, idle_clients, keep_going, omission, vacuity};
-use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
+use super::{DEFAULT_STATES, Query, Strategy, budgets};
 use crate::config::Config;
-use crate::model::ignored::Ignored;
+use crate::counterexample::record::system_of;
 use crate::model::state::State;
 use crate::model::unserialized::Unserialized;
-use crate::results::{Budget, Results, Trace, Verdict};
+use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::strategy::engine::memory::Scope;
-use crate::strategy::exhaustive::{Exhaustive, Searched};
+use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
 use crate::strategy::walk::{self, RandomDfs};
 
@@ -26,7 +24,7 @@ impl Query {
     ///
     /// # Errors
     ///
-    /// When its options do not combine, or its files or peers fail.
+    /// When its options do not combine or do not fit the system, or its files or peers fail.
     ///
     /// # Panics
     ///
@@ -41,100 +39,56 @@ impl Query {
         if self.is_unlimited() {
             settings.max_states = Some(DEFAULT_STATES);
         }
-        let run = Run { query: self, start, settings };
-        let mut report = run.main_search()?;
-        if self.is_unlimited() && report.results.verdict == Verdict::BudgetSpent(Budget::States) {
-            report.notes.push(format!("no limit was given, assumed {}", counted(DEFAULT_STATES, "state")));
-        }
-        if report.earlier.is_empty() {
-            run.reach_goals(&mut report)?;
-            run.check_liveness(&mut report)?;
-        }
-        report.conclusion = self.conclude(&report);
-        if report.conclusion == Conclusion::Failed {
-            report.omissions.clear();
-        }
-        Ok(report)
+        let mut report = Report::of(Verdict::Canceled.into());
+        report.ledger.open_properties(self, false);
+        report.ledger.open_goals(self);
+        Run { query: self, start, settings, report: &mut report }.answer()?;
+        Ok(report.concluded(self))
     }
 
-    /// Runs the strategy once.
+    /// Runs the strategy once. Its files, if any, are in this subfolder of the query's.
     pub(super) fn search(
         &self,
         starts: &[State],
         config: &Config,
-        disk: Option<&Disk>,
+        subfolder: Option<&str>,
     ) -> Result<(Results, Details), QueryError> {
-        let of_walks = || {
-            let unserialized = guard::catch(|| Unserialized::of(&starts[0])).unwrap_or_default();
-            Details { undecodable: unserialized.undecodable, ..Details::default() }
-        };
-        // Printing a node may end the process; a report that has done it shows that it does not.
-        let is_printed = |results: &Results| !results.coverage.ignored_fields.is_empty();
-        let (results, reach, recovered) = match self.strategy {
+        let (results, reach, recovered, actions) = match self.strategy {
             Strategy::Bfs => {
                 let search =
                     Exhaustive { settings: config, reduce: self.reduce, max_handler_calls: self.calls() };
-                let Searched { results, reduction, shares, out_of_work, undecodable, may_miss_deadlock } =
-                    match (&self.peers, disk) {
-                        (Some(peers), _) => search.run_with(starts, peers)?,
-                        (None, Some(disk)) => search.run_on_disk(starts, disk)?,
-                        (None, None) => search.run(starts),
+                let Searched { results, reduction, shares, out_of_work, remarks } =
+                    match (&self.peers, &self.disk, subfolder) {
+                        (Some(peers), ..) => search.run_with(starts, peers)?,
+                        (None, Some(disk), None) => search.run_on_disk(starts, disk)?,
+                        (None, Some(disk), Some(name)) => {
+                            search.run_on_disk(starts, &Disk::new(disk.folder.join(name)).or_resume())?
+                        }
+                        (None, None, _) => search.run(starts),
                     };
-                let details = Details {
-                    reduction,
-                    shares,
-                    out_of_work,
-                    undecodable,
-                    may_miss_deadlock,
-                    ..Details::default()
-                };
-                return Ok((results, details));
+                return Ok((
+                    results,
+                    Details { reduction, shares, out_of_work, remarks, ..Details::default() },
+                ));
             }
             Strategy::Random => {
                 let random = RandomDfs { seed: self.seed, probes: self.probes };
-                (walk::search(only(starts), config, random), None, None)
+                let (results, actions) = walk::search(only(starts), config, random);
+                (results, None, None, actions)
             }
             Strategy::Guided | Strategy::Auto => {
-                let Guided { results, reach, recovered } =
+                let Guided { results, reach, recovered, actions } =
                     guided::search(only(starts), config, &self.guidance, self.seed);
-                (results, Some(reach), recovered)
+                (results, Some(reach), recovered, actions)
             }
         };
-        let details = if is_printed(&results) { of_walks() } else { Details::default() };
-        Ok((results, Details { reach, recovered, ..details }))
-    }
-
-    /// Returns the results of a query that makes no sense for these states.
-    fn objection(&self, starts: &[State], config: &Config) -> Option<Results> {
-        let refuse = |reason| Some(Verdict::Refused { reason }.into());
-        let links = starts[0].links();
-        if self.losses.is_some() && !links.may_lose() {
-            return refuse(format!("{links} links lose no messages; choose other links, or allow no losses"));
+        let mut remarks = Remarks { actions, ..Remarks::default() };
+        // Printing a node may end the process; a report that has done it shows that it does not.
+        if !results.coverage.ignored_fields.is_empty() {
+            remarks.undecodable =
+                guard::catch(|| Unserialized::of(&starts[0])).unwrap_or_default().undecodable;
         }
-        if self.assumptions.is_empty() {
-            return None;
-        }
-        // Searches evaluate prunes, and so assumptions, only in the states that a step reaches.
-        for start in State::with_crashes_in_init(starts, config) {
-            for assumption in &self.assumptions {
-                let name = assumption.name();
-                match guard::catch(|| assumption.check(&start.view()).is_ok()) {
-                    Ok(true) => {}
-                    Ok(false) => {
-                        return refuse(format!(
-                            "the assumption `{name}` does not hold at the start, so it excludes every execution"
-                        ));
-                    }
-                    Err(panic) => {
-                        let verdict =
-                            Verdict::PredicatePanicked { predicate: name.to_owned(), panic: panic.text };
-                        let trace = Trace { start, events: Vec::new(), found_len: 0 }.with_crashes_in_init();
-                        return Some(Results { trace: Some(trace), ..verdict.into() });
-                    }
-                }
-            }
-        }
-        None
+        Ok((results, Details { reach, recovered, remarks, ..Details::default() }))
     }
 
     pub(super) fn calls(&self) -> u64 {
@@ -149,140 +103,83 @@ impl Query {
             _ => false,
         }
     }
-
-    pub(super) fn conclude(&self, report: &Report) -> Conclusion {
-        let verdict = &report.results.verdict;
-        let answers = || report.can_finish.iter().map(|(_, found)| found);
-        // An exhausted search leaves it open if a prune hides successors, which is not an accepted bound.
-        let is_open = |found: &CanFinish| {
-            let verdict = &found.search.verdict;
-            matches!(found.answer, FinishAnswer::NotDecided { .. })
-                && (*verdict == Verdict::Exhausted || !self.is_enough(verdict))
-        };
-        let is_decided = matches!(verdict, Verdict::GoalFound { .. }) || self.is_enough(verdict);
-        if report.failures().next().is_some() {
-            Conclusion::Failed
-        } else if !report.missed_goals.is_empty() {
-            Conclusion::GoalNotFound
-        } else if answers().any(|found| matches!(found.answer, FinishAnswer::Trap(_))) {
-            Conclusion::Trapped
-        } else if !is_decided || !report.undecided.is_empty() || answers().any(is_open) {
-            Conclusion::Undecided
-        } else if self.strict && report.omissions.iter().any(|omission| omission.is_suspicious()) {
-            Conclusion::Vacuous
-        } else {
-            Conclusion::Passed
-        }
-    }
 }
 
 /// One search of a query, given its start states and its configuration.
 type ConfiguredSearch<'a> = &'a mut dyn FnMut(&[State], Config) -> Result<Results, QueryError>;
 
-/// A query with its start, and its settings with the defaults filled in.
+/// A query with its start, its settings with the defaults filled in, and its report so far.
 pub(super) struct Run<'a> {
     pub(super) query: &'a Query,
     pub(super) start: &'a dyn Start,
     pub(super) settings: Settings,
+    pub(super) report: &'a mut Report,
 }
 
 impl Run<'_> {
-    fn main_search(&self) -> Result<Report, QueryError> {
-        let query = self.query;
-        let mut notes = Vec::new();
-        let mut details = Details::default();
-        let mut vacuous = Vec::new();
-        let mut unmodeled = Vec::new();
-        let mut pace = None;
-        let mut once = |settings: &Settings, ignored: &Ignored| {
-            self.search(settings, &mut notes, &mut |starts, config| {
-                if let Some(results) = query.objection(starts, &config) {
-                    return Ok(results);
-                }
-                let config = Config { ignored: ignored.clone(), ..config };
-                let results;
-                (results, details) = query.search(starts, &config, query.disk.as_ref())?;
-                // Only predicates that the search has survived are safe to call again.
-                if results.stats.states > 0 && !results.verdict.is_failure() {
-                    vacuous = vacuity::of_safety(settings, &starts[0]);
-                    unmodeled = starts[0].locals.iter().flat_map(|local| local.node.unmodeled(&[])).collect();
-                    pace = idle_clients::unchecked_pace(settings, &starts[0]);
-                }
-                Ok(results)
-            })
-        };
-        let (earlier, results) = if query.keep_going {
-            let findings = keep_going::repeat(&self.settings, query.ignored().clone(), once)?;
-            (findings.failures, findings.rest)
-        } else {
-            (Vec::new(), once(&self.settings, query.ignored())?)
-        };
-        let omissions = omission::of(query, &results, &details);
-        let mut report = Report { omissions, details, earlier, notes, ..Report::of(results) };
-        report.omit(vacuous.into_iter().map(Omission::Vacuous));
-        report.omit(unmodeled.into_iter().map(Omission::Unmodeled));
-        report.omit(pace.map(|_| Omission::IdleClients));
-        if report.earlier.is_empty() {
-            self.check_idle_clients(&mut report, pace)?;
+    fn answer(&mut self) -> Result<(), QueryError> {
+        let Some(first) = self.check_safety(false)? else { return Ok(()) };
+        let is_enough = self.query.is_enough(&first.verdict);
+        // Walks always end at a limit.
+        let has_walked = self.query.strategy.samples()
+            && matches!(first.verdict, Verdict::BudgetSpent(Budget::States | Budget::Probes));
+        let lazy =
+            if first.repeats_lazily && (is_enough || has_walked) { self.check_safety(true)? } else { None };
+        if is_enough {
+            self.reach_goals()?;
         }
-        Ok(report)
+        [first].iter().chain(&lazy).try_for_each(|safety| self.check_liveness(safety))
     }
 
-    /// Searches for each goal, within the limits of the main search.
-    pub(super) fn reach_goals(&self, report: &mut Report) -> Result<(), QueryError> {
-        let query = self.query;
-        if !query.is_enough(&report.results.verdict) {
-            return Ok(());
-        }
-        if !self.settings.goals.is_empty() {
-            report.missed_goals = self.settings.goals.iter().map(|goal| goal.name().to_owned()).collect();
-            return Ok(());
-        }
-        for (number, goal) in (1..).zip(&query.reachable) {
-            let folder = |disk: &Disk| Disk::new(disk.folder.join(format!("goal-{number}"))).or_resume();
-            let disk = query.disk.as_ref().map(folder);
-            let mut is_vacuous = false;
-            let settings = self.settings.clone().goal(goal.clone());
-            let found = self.search(&settings, &mut Vec::new(), &mut |starts, config| {
-                let (results, _) = query.search(starts, &config, disk.as_ref())?;
-                is_vacuous = matches!(results.verdict, Verdict::GoalFound { .. })
-                    && vacuity::applies_to_nothing(goal, &starts[0]);
-                Ok(results)
-            })?;
-            if let Verdict::GoalFound { .. } = found.verdict {
-                let is_least = !report.is_reduced() && !query.strategy.samples();
-                let first =
-                    if is_least { format!(", first at depth {}", found.stats.depth) } else { String::new() };
-                report.notes.push(format!("goal reached: {}{first}", goal.name()));
-                report.omit(is_vacuous.then(|| Omission::Vacuous(goal.name().to_owned())));
-            } else if query.is_enough(&found.verdict) {
-                report.missed_goals.push(goal.name().to_owned());
-                report.missed = report.missed.take().or(found.missed);
-            } else {
-                report.results = found;
-                break;
-            }
-        }
-        Ok(())
+    /// Returns whether a search has failed or was canceled, so that no other follows.
+    pub(super) fn is_over(&self) -> bool {
+        let verdict = &self.report.results.verdict;
+        verdict.is_failure() || *verdict == Verdict::Canceled
     }
 
-    /// Runs one search from the query's start. This is where its settings become the engine's configuration.
+    /// Makes a later search the one that the report shows, if it says more about why the query does not simply pass.
+    pub(super) fn show_if_worse(&mut self, results: Results) {
+        let badness = |verdict: &Verdict| match verdict {
+            Verdict::Exhausted | Verdict::GoalFound { .. } => 0,
+            Verdict::BudgetSpent(Budget::Depth) => 1,
+            Verdict::BudgetSpent(Budget::Memory) => 3,
+            Verdict::BudgetSpent(_) => 2,
+            _ => 4,
+        };
+        if badness(&results.verdict) > badness(&self.report.results.verdict) {
+            self.report.results = results;
+        }
+    }
+
+    /// Runs one search from the query's start, or from the same system with lazy clients. This is where settings become the engine's
+    /// configuration.
     pub(super) fn search(
         &self,
-        settings: &Settings,
+        (settings, is_lazy): (&Settings, bool),
         notes: &mut Vec<String>,
         search: ConfiguredSearch<'_>,
     ) -> Result<Results, QueryError> {
         let mut error = None;
         let mut configured = |starts: &[State], settings: &Settings| {
+            let lazy = is_lazy.then(|| {
+                let mut system = system_of(&starts[0]);
+                system.set_pace(Pace::Lazy);
+                State::supervised(&system, settings.supervision).map(|start| [start])
+            });
+            let starts = match &lazy {
+                None => starts,
+                Some(Ok(lazy)) => lazy,
+                Some(Err(fault)) => return Verdict::from(fault.clone()).into(),
+            };
             let config = Config::new(settings, starts, &self.query.assumptions);
-            search(starts, Config { ignored: self.query.ignored().clone(), ..config }).unwrap_or_else(
-                |failure| {
+            match search(starts, Config { ignored: self.query.ignored().clone(), ..config }) {
+                Ok(results) => budgets::named_in(results, &settings.delivery),
+                Err(failure) => {
                     // A start needs results. It has nothing to confirm in these.
                     error = Some(failure);
                     Verdict::Canceled.into()
-                },
-            )
+                }
+            }
         };
         let results = self.start.search(settings, &mut configured, notes);
         error.map_or(Ok(results), Err)

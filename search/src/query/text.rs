@@ -5,6 +5,7 @@ use std::fmt;
 use trace::numbers::{counted, grouped, rough, seconds};
 use trace::text::one_line;
 
+use super::obligation::{Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::report::{Conclusion, Report};
 use crate::analysis::liveness::trap::FinishAnswer;
@@ -29,11 +30,17 @@ impl Report {
             Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),
             Conclusion::Trapped => "trap: a goal is unreachable from some states".to_owned(),
             Conclusion::Vacuous => {
-                "not a pass in strict mode: a field is skipped, or a property is vacuous or was not checked"
+                "not a pass in strict mode: a field or a node is skipped, or a property is vacuous or was not checked"
                     .to_owned()
             }
             Conclusion::Undecided if !self.undecided.is_empty() => {
                 format!("not decided: {}", self.undecided[0])
+            }
+            Conclusion::Undecided if matches!(verdict, Verdict::Exhausted | Verdict::GoalFound { .. }) => {
+                "not decided: no search has established all that was asked".to_owned()
+            }
+            Conclusion::Passed if *verdict == Verdict::Exhausted && self.omissions.contains(&Omission::Sampled) => {
+                "exhausted: every reachable state was visited, but progress after healing was only sampled".to_owned()
             }
             Conclusion::Passed if matches!(verdict, Verdict::BudgetSpent(_)) => {
                 "passed within its bound: no failure in the visited states".to_owned()
@@ -60,16 +67,77 @@ impl Report {
             0 => add("no state was visited".to_owned()),
             _ => add(results.coverage.to_string()),
         }
-        if self.omissions.contains(&Omission::Sampled) {
-            lines.push(SAMPLED.to_owned());
-        }
-        if matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous) {
-            lines.extend(Omission::line(&self.omissions).map(|line| one_line(&line)));
-        }
+        let has_walked = |it: &Obligation| (it.kind, &it.status) == (Kind::Handlers, &Status::Sampled);
+        lines.extend(self.obligations.iter().any(has_walked).then(|| SAMPLED.to_owned()));
+        lines.extend(self.established());
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
         lines.extend(self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)));
         lines
     }
+
+    /// Returns the obligations of a query without a finding, one line for each scope, and then what a pass has left out.
+    pub fn established(&self) -> Vec<String> {
+        let is_pass = matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous);
+        if !is_pass && self.conclusion != Conclusion::Undecided {
+            // A larger budget might reach the goal.
+            let budgets = self.omissions.iter().filter(|it| matches!(it, Omission::Budget(_)));
+            return Vec::from_iter(Omission::line(budgets).map(|line| one_line(&line)));
+        }
+        let mut groups: Vec<((bool, String), Vec<&Obligation>)> = Vec::new();
+        for obligation in &self.obligations {
+            let Some(heading) = heading(obligation).map(|it| (obligation.lazy_clients, it)) else { continue };
+            match groups.iter_mut().find(|(known, _)| *known == heading) {
+                Some((_, group)) => group.push(obligation),
+                None => groups.push((heading, vec![obligation])),
+            }
+        }
+        let line = |((is_lazy, heading), group): &((bool, String), Vec<&Obligation>)| {
+            let names = listed(group);
+            let is_repeated = || listed(&groups[0].1) == names && !groups[0].0.0;
+            match is_lazy {
+                true if is_repeated() => format!("{heading}, with lazy clients: the same"),
+                true => format!("{heading}, with lazy clients: {names}"),
+                false => format!("{heading}: {names}"),
+            }
+        };
+        // Those with lazy clients follow the first line, which they may refer to.
+        let (lazy, own): (Vec<_>, Vec<_>) = groups.iter().partition(|((is_lazy, _), _)| *is_lazy);
+        let ordered = own.iter().take(1).chain(&lazy).chain(own.iter().skip(1));
+        let left_out = Omission::line(&self.omissions).filter(|_| is_pass);
+        ordered.map(|group| line(group)).chain(left_out).map(|line| one_line(&line)).collect()
+    }
+}
+
+/// Returns the beginning of an obligation's line, unless an omission stands for it or it goes without saying.
+fn heading(obligation: &Obligation) -> Option<String> {
+    Some(match obligation.status {
+        Status::Open | Status::Undecided { .. } => "open".to_owned(),
+        _ if obligation.vacuous || obligation.kind == Kind::Systems => return None,
+        Status::Exhausted => "checked exhaustively".to_owned(),
+        Status::UpToDepth { depth } => format!("checked up to depth {depth}"),
+        Status::UpToStates { states } => format!("checked in the first {}", counted(states, "state")),
+        Status::Sampled => "checked by sampling".to_owned(),
+        Status::Reached => "reached".to_owned(),
+        Status::Failed | Status::Missed | Status::Trapped | Status::LeftOut => return None,
+    })
+}
+
+/// Names some obligations, which are sorted by kind.
+fn listed(obligations: &[&Obligation]) -> String {
+    let of_kind = |group: &[&Obligation]| {
+        let names = Vec::from_iter(group.iter().map(|it| format!("`{}`", it.name))).join(", ");
+        let plural = if group.len() > 1 { "s" } else { "" };
+        match group[0].kind {
+            Kind::Handlers | Kind::Deadlock | Kind::Systems => group[0].name.clone(),
+            Kind::Invariant => format!("invariant{plural} {names}"),
+            Kind::CanFinish => format!("no trap before {names}"),
+            Kind::Livelock => format!("no livelock before {names}"),
+            Kind::Liveness => names,
+            Kind::Healing => format!("progress after healing ({names})"),
+            Kind::Goal => format!("goal{plural} {names}"),
+        }
+    };
+    Vec::from_iter(obligations.chunk_by(|a, b| a.kind == b.kind).map(of_kind)).join("; ")
 }
 
 impl fmt::Display for Report {

@@ -1,6 +1,7 @@
-//! Combines the searches of [`Strategy::Auto`](super::Strategy::Auto) that have no finding into one report.
+//! Adds up the statistics and the coverage of the searches of [`Strategy::Auto`](super::Strategy::Auto). What they have established is in
+//! the [ledger](super::ledger).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use trace::numbers::counted;
@@ -8,20 +9,22 @@ use trace::numbers::counted;
 use super::allocation::is_complete;
 use super::omission::Omission;
 use super::report::Report;
-use crate::results::{Coverage, Stats, Verdict};
-use crate::strategy::engine::VACUITY_STATES;
+use crate::model::state::State;
+use crate::results::{Coverage, Results, Stats, Verdict};
 use crate::strategy::guided::Reach;
 
 /// The searches so far.
 #[derive(Default)]
 pub(super) struct Totals {
-    all: Sum,
+    all: Option<Results>,
     /// The searches that visited every state of their system. They make the other searches of that system redundant.
-    complete: Sum,
+    complete: Option<Results>,
     systems: BTreeMap<usize, Searched>,
     healed: Option<u64>,
-    /// The invariants that applied to something in some search.
-    applied: BTreeSet<String>,
+    recovered: Option<State>,
+    /// The crashes and restarts of searches in words, by the number of crashes.
+    faults: BTreeMap<u16, String>,
+    idle_option: Option<String>,
     /// The reason for each system that was skipped.
     skipped: Vec<String>,
 }
@@ -35,116 +38,106 @@ struct Searched {
 }
 
 impl Totals {
-    /// Adds a search that checked the invariants with these names.
-    pub(super) fn add(&mut self, system: usize, report: &Report, checked: Vec<String>) {
+    /// Adds a search without a finding.
+    pub(super) fn add(&mut self, system: usize, report: &Report) {
+        let Report { results, details, .. } = report;
         let searched = self.systems.entry(system).or_default();
-        let states = report.results.stats.states;
-        if let Some(reach) = &report.details.reach {
+        if let Some(reach) = &details.reach {
             self.healed = reach.healed.map(|runs| runs + self.healed.unwrap_or(0)).or(self.healed);
-            if states >= searched.longest.0 {
-                searched.longest = (states, reach.clone());
+            if results.stats.states >= searched.longest.0 {
+                searched.longest = (results.stats.states, reach.clone());
             }
         }
         if is_complete(report) {
             searched.is_complete = true;
-            self.complete.add(report);
+            add(&mut self.complete, results);
         }
-        self.all.add(report);
-        // A shorter search calls no invariant vacuous because nothing changed.
-        if states >= VACUITY_STATES {
-            let applied = |name: &String| !report.omissions.contains(&Omission::Vacuous(name.clone()));
-            self.applied.extend(checked.into_iter().filter(applied));
+        add(&mut self.all, results);
+        if let Some(crashes) = crashes(report) {
+            self.faults.entry(crashes).or_insert_with(|| results.coverage.faults.clone());
         }
+        self.recovered = self.recovered.take().or_else(|| details.recovered.clone());
+        self.idle_option = self.idle_option.take().or_else(|| details.idle_option.clone());
     }
 
     pub(super) fn skip(&mut self, reason: String) {
         self.skipped.push(reason);
     }
 
+    pub(super) fn skipped(&self) -> u64 {
+        self.skipped.len() as u64
+    }
+
     pub(super) fn is_complete(&self, system: usize) -> bool {
         self.systems.get(&system).is_some_and(|searched| searched.is_complete)
     }
 
-    /// Returns the report, without a conclusion. `limit` is the verdict if a limit ended the searches.
-    pub(super) fn into_report(self, limit: Option<Verdict>, elapsed: Duration) -> Report {
+    /// Returns the objection to an option for crashes, if no system had any.
+    pub(super) fn idle_option(&self) -> Option<&str> {
+        self.idle_option.as_deref().filter(|_| self.faults.keys().all(|crashes| *crashes == 0))
+    }
+
+    /// Returns a report without obligations. `limit` is the verdict if a limit ended the searches.
+    pub(super) fn report(&self, limit: Option<Verdict>, elapsed: Duration) -> Report {
         let systems = self.systems.len() as u64;
         let complete = self.systems.values().filter(|searched| searched.is_complete).count() as u64;
-        let steps = self.all.report.as_ref().map_or(0, |report| report.results.stats.states);
-        let recovered = self.all.report.as_ref().and_then(|report| report.details.recovered.clone());
-        let is_cut = self.complete.report.as_ref().is_some_and(|it| it.results.verdict != Verdict::Exhausted);
-        let mut report = if limit.is_none() && systems > 0 && complete == systems {
-            self.complete.into_report(BTreeMap::pop_first)
-        } else {
-            let mut report = self.all.into_report(BTreeMap::pop_last);
-            let reason = "a system could not be built".to_owned();
-            report.results.verdict = limit.unwrap_or(Verdict::Refused { reason });
-            report.results.coverage.exhausted = false;
-            report.results.coverage.complete_depth = None;
-            report.omissions.retain(|omission| !matches!(omission, Omission::States(_) | Omission::Depth(_)));
-            report
+        let mut results = match &self.complete {
+            Some(results) if limit.is_none() && complete == systems => results.clone(),
+            _ => {
+                let verdict =
+                    limit.unwrap_or(Verdict::Refused { reason: "a system could not be built".to_owned() });
+                let mut all = self.all.clone().unwrap_or_else(|| verdict.clone().into());
+                (all.verdict, all.coverage.exhausted, all.coverage.complete_depth) = (verdict, false, None);
+                all
+            }
         };
-        report.omissions.retain(|it| !matches!(it, Omission::Vacuous(name) if self.applied.contains(name)));
-        report.results.coverage.vacuous_invariants.retain(|name| !self.applied.contains(name));
+        results.stats.elapsed = elapsed;
+        let mut report = Report::of(results);
         let longest = || self.systems.values().map(|searched| (searched, &searched.longest.1));
         report.details.reach = Some(Reach {
             abstract_states: longest().map(|(_, reach)| reach.abstract_states).sum(),
             growing: longest().any(|(searched, reach)| reach.growing && !searched.is_complete),
             healed: self.healed,
         });
-        report.details.recovered = recovered;
-        report.missed_goals.clear();
-        report.results.stats.elapsed = elapsed;
+        report.details.recovered.clone_from(&self.recovered);
         let systems = counted(systems, "system");
-        let steps = counted(steps, "step");
+        let steps = counted(self.all.as_ref().map_or(0, |all| all.stats.states), "step");
+        let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
         if let Some(first) = self.skipped.first() {
-            let skipped = counted(self.skipped.len() as u64, "drawn system");
-            report.notes.push(format!("skipped {skipped}; the first: {first}"));
+            report
+                .notes
+                .push(format!("skipped {}; the first: {first}", counted(self.skipped(), "drawn system")));
         }
         report
     }
+
+    /// Makes the coverage of a concluded report state the crashes and the vacuous invariants that its omissions have.
+    pub(super) fn complete_coverage(&self, report: &mut Report) {
+        let faults = crashes(report).and_then(|crashes| self.faults.get(&crashes));
+        let coverage = &mut report.results.coverage;
+        coverage.faults = faults.or(self.faults.values().last()).cloned().unwrap_or_default();
+        coverage
+            .vacuous_invariants
+            .retain(|name| report.omissions.contains(&Omission::Vacuous(name.clone())));
+    }
 }
 
-/// The crashes and restarts of searches in words, by the number of crashes.
-type FaultTexts = BTreeMap<u16, String>;
-
-/// The sum of some reports.
-#[derive(Default)]
-struct Sum {
-    report: Option<Report>,
-    faults: FaultTexts,
+fn crashes(report: &Report) -> Option<u16> {
+    report.omissions.iter().find_map(|it| if let Omission::Crashes(count) = it { Some(*count) } else { None })
 }
 
-impl Sum {
-    fn add(&mut self, next: &Report) {
-        for omission in &next.omissions {
-            if let Omission::Crashes(crashes) = omission {
-                self.faults.entry(*crashes).or_insert_with(|| next.results.coverage.faults.clone());
-            }
-        }
-        let Some(all) = &mut self.report else {
-            self.report = Some(next.clone());
-            return;
-        };
-        if all.results.verdict == Verdict::Exhausted {
-            all.results.verdict = next.results.verdict.clone();
-        }
-        add_stats(&mut all.results.stats, &next.results.stats);
-        add_coverage(&mut all.results.coverage, &next.results.coverage);
-        unite(&mut all.omissions, &next.omissions);
-        all.details.recovered = all.details.recovered.take().or_else(|| next.details.recovered.clone());
+fn add(sum: &mut Option<Results>, next: &Results) {
+    let Some(all) = sum else {
+        *sum = Some(next.clone());
+        return;
+    };
+    if all.verdict == Verdict::Exhausted {
+        all.verdict = next.verdict.clone();
     }
-
-    /// `choose` selects the crashes that the report states: the most that were sampled, or the fewest that were exhausted.
-    fn into_report(mut self, choose: fn(&mut FaultTexts) -> Option<(u16, String)>) -> Report {
-        let mut report = self.report.unwrap_or_else(|| Report::of(Verdict::Exhausted.into()));
-        report.omissions.retain(|omission| !matches!(omission, Omission::Crashes(_)));
-        let faults = choose(&mut self.faults);
-        report.results.coverage.faults = faults.as_ref().map(|(_, text)| text.clone()).unwrap_or_default();
-        report.omit(faults.map(|(crashes, _)| Omission::Crashes(crashes)));
-        report
-    }
+    add_stats(&mut all.stats, &next.stats);
+    add_coverage(&mut all.coverage, &next.coverage);
 }
 
 fn add_stats(all: &mut Stats, next: &Stats) {

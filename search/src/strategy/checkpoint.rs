@@ -6,7 +6,8 @@
 //!
 //! `checkpoint` is a sequence of postcard values: the [`Identity`]; since version 2 the [`Mode`] and the hash of all steps; the
 //! difference that ended symmetry; the [`Tables`] and the progress of the search, if there is any. A checksum follows.
-//! Since version 3, the hash of the steps covers shared budgets and the steps of monitors.
+//! Since version 3, the hash of the steps covers shared budgets and the steps of monitors. Since version 4, the progress of a plain
+//! search ends with a hash of the pruned states.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Write};
@@ -30,7 +31,7 @@ use crate::strategy::exhaustive::plan::{Mode, Plan};
 const STATES: &str = "states";
 
 /// Changes with the format of the files.
-const VERSION: u32 = 3;
+const VERSION: u32 = 4;
 
 /// The files of a search.
 pub(crate) struct Files {
@@ -91,6 +92,8 @@ struct Checkpoint {
 /// The progress that a search has saved.
 pub(crate) struct Resumed<T> {
     pub(crate) search: T,
+    /// The hash of the pruned states, if the checkpoint has one.
+    pub(crate) pruned: Option<u64>,
     /// The number of replayed steps whose handlers are faulty.
     pub(crate) faults: usize,
 }
@@ -226,9 +229,9 @@ impl Files {
             return Err(changed(self));
         }
         self.learned = tables.learned;
-        let search =
-            postcard::from_bytes(&search).map_err(|_| DiskError::Damaged(self.folder.join(CHECKPOINT)))?;
-        Ok(Some(Resumed { search, faults }))
+        let (search, rest) = postcard::take_from_bytes(&search)
+            .map_err(|_| DiskError::Damaged(self.folder.join(CHECKPOINT)))?;
+        Ok(Some(Resumed { search, pruned: postcard::from_bytes(rest).ok(), faults }))
     }
 
     /// Returns the error for a checkpoint that the handlers contradict.

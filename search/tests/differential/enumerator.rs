@@ -114,6 +114,8 @@ pub(super) struct Step {
     pub(super) event: Event,
     /// Whether it has a crash or a loss, and so never has to happen.
     pub(super) is_fault: bool,
+    /// Whether it begins an optional action, which never has to happen either, but may do so forever.
+    pub(super) is_optional: bool,
     /// Whether it changes a node or the network.
     pub(super) changes: bool,
     /// Whether its handler panics in the fragile variant of the system.
@@ -121,6 +123,12 @@ pub(super) struct Step {
     pub(super) sent: Vec<Message>,
     /// The pending timers that it cancels or resets.
     pub(super) cancelled: Vec<Timer>,
+}
+
+impl Step {
+    pub(super) fn is_certain(&self) -> bool {
+        !self.is_fault && !self.is_optional
+    }
 }
 
 /// The steps that count for a property.
@@ -145,7 +153,7 @@ fn blocks(earlier: &Timer, later: &Timer) -> bool {
 fn add_timer(new: &mut Vec<Timer>, timer: Timer) {
     let is_longer = |other: &Timer| match (timer.kind, other.kind) {
         (Kind::Lease, Kind::Lease) => timer.max < other.max,
-        _ => timer.max < other.min,
+        _ => blocks(&timer, other) && !blocks(other, &timer),
     };
     new.insert(new.iter().position(is_longer).unwrap_or(new.len()), timer);
 }
@@ -284,7 +292,13 @@ impl<'a> Enumerator<'a> {
                 let mut next = world.clone();
                 next.local_mut(node).spent[number] +=
                     u8::from(action.budget_per_node.or(action.budget).is_some());
-                self.begin(next, node, Input::Action(action.value), false);
+                let input = Input::Action(action.value);
+                self.run(
+                    Step { is_optional: action.is_optional, ..step(node, input, false) },
+                    next,
+                    input,
+                    &[],
+                );
             }
         }
     }
@@ -359,8 +373,8 @@ impl<'a> Enumerator<'a> {
         let mut persists = 0;
         let mut has_saved = false;
         let cut = |step: &Step, cut| Step { event: Event { cut: Some(cut), ..step.event }, ..step.clone() };
-        for effect in effects {
-            match effect {
+        for (place, effect) in effects.iter().enumerate() {
+            match *effect {
                 Effect::Set(timer) => new.push(timer),
                 Effect::Cancel(value) => {
                     new.retain(|timer| timer.value != value);
@@ -380,7 +394,12 @@ impl<'a> Enumerator<'a> {
                 }
                 Effect::Persist(value) => {
                     let durable = Some(self.setup.program.decoded(value));
-                    if durable != world.local(node).durable && (has_saved || !step.sent.is_empty()) {
+                    let mut later = effects[place + 1..].iter();
+                    let next = later.find(|it| matches!(it, Effect::Send(..) | Effect::Persist(_)));
+                    let cuts_send =
+                        self.setup.links == Links::ReliableFifo && matches!(next, Some(Effect::Send(..)));
+                    let matters = durable != world.local(node).durable || cuts_send;
+                    if matters && (has_saved || !step.sent.is_empty()) {
                         self.crash(cut(&step, Cut::Persist(persists)), &world, input);
                     }
                     has_saved |= durable != saved;
@@ -455,5 +474,13 @@ impl<'a> Enumerator<'a> {
 
 fn step(node: u8, input: Input, is_fault: bool) -> Step {
     let event = Event::new(node, input);
-    Step { event, is_fault, changes: false, panics: false, sent: Vec::new(), cancelled: Vec::new() }
+    Step {
+        event,
+        is_fault,
+        is_optional: false,
+        changes: false,
+        panics: false,
+        sent: Vec::new(),
+        cancelled: Vec::new(),
+    }
 }

@@ -102,6 +102,7 @@ pub(super) struct Action {
     pub(super) unless: u8,
     pub(super) budget_per_node: Option<u8>,
     pub(super) budget: Option<u8>,
+    pub(super) is_optional: bool,
 }
 
 /// A random system.
@@ -153,6 +154,7 @@ impl Setup {
             unless: dice.below(modes + 1),
             budget_per_node: dice.once_in(2).then(|| dice.pick(&[0, 1, 1, 2])),
             budget: dice.once_in(3).then(|| dice.pick(&[0, 1, 1, 2])),
+            is_optional: Dice::keyed(self.program.seed, &[b'o', value]).once_in(3),
         }
     }
 

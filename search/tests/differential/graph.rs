@@ -56,13 +56,16 @@ impl Graph {
         Some(graph)
     }
 
-    /// Returns whether only faults can change a state. A handler that chooses counts as a whole.
+    /// Returns whether only faults and optional actions can change a state. A handler that chooses counts as a whole.
     pub(super) fn is_at_rest(&self, state: usize) -> bool {
         let origin = &self.worlds[state];
         let mut open = vec![(state, None)];
         while let Some((state, chooser)) = open.pop() {
-            let counts = |Step { event, .. }: &Step| {
-                !event.is_crash() && event.input != Input::Loss && chooser.is_none_or(|it| it == event.node)
+            let counts = |Step { event, is_optional, .. }: &Step| {
+                !is_optional
+                    && !event.is_crash()
+                    && event.input != Input::Loss
+                    && chooser.is_none_or(|it| it == event.node)
             };
             if self.untimely[state].iter().any(|step| counts(step) && step.changes) {
                 return false;

@@ -57,12 +57,12 @@ impl<'a> Judge<'a> {
             let postponed =
                 graph.untimely[state].iter().filter(|step| case.setup.has_timers_on(step.event.node));
             let enabled = graph.edges[state].iter().map(|(step, _)| step).chain(postponed);
-            enabled.filter(|step| !step.is_fault).map(|step| step.event).chain(pending).collect()
+            enabled.filter(|step| step.is_certain()).map(|step| step.event).chain(pending).collect()
         };
         let demands: Demands = states.clone().map(demanded).collect();
         let mut relaxed_demands = demands.clone();
         for state in states {
-            let steps = || graph.edges[state].iter().filter(|(step, _)| !step.is_fault);
+            let steps = || graph.edges[state].iter().filter(|(step, _)| step.is_certain());
             let is_allowed = |event: Event| steps().any(|(step, to)| step.event == event && allowed[*to]);
             let is_held_up =
                 |node| steps().any(|(step, _)| step.event.node == node && !is_allowed(step.event));
@@ -88,8 +88,9 @@ impl<'a> Judge<'a> {
             Property::NoDeadlock => {
                 let short = || self.among(!goal).filter(|state| !self.pruned[*state]);
                 let is_hindered = |state: usize| {
-                    let steps =
-                        || self.graph.edges[state].iter().filter(|(step, _)| !step.is_fault && step.changes);
+                    let steps = || {
+                        self.graph.edges[state].iter().filter(|(step, _)| step.is_certain() && step.changes)
+                    };
                     steps().next().is_some() && steps().all(|(_, to)| !self.visited[*to])
                 };
                 (short().any(|state| self.graph.is_at_rest(state)), short().any(is_hindered))
@@ -117,7 +118,9 @@ impl<'a> Judge<'a> {
         let mut is_trap = vec![false; self.visited.len()];
         traps.iter().for_each(|state| is_trap[*state] = true);
         let escapes = |state: usize, is_trap: &[bool]| {
-            self.graph.edges[state].iter().any(|(_, to)| self.visited[*to] && !is_trap[*to])
+            self.graph.edges[state]
+                .iter()
+                .any(|(step, to)| step.is_certain() && self.visited[*to] && !is_trap[*to])
         };
         while let Some(place) = traps.iter().rposition(|state| escapes(*state, &is_trap)) {
             is_trap[traps.remove(place)] = false;

@@ -7,6 +7,7 @@
 //! | [`enumerator`], [`clocks`], [`graph`] | interpret it without the engine |
 //! | [`safety`], [`liveness`] | judge its graph |
 //! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`] | compare the engine with them |
+//! | [`laws`] | compares whole queries with each other |
 
 #![expect(
     clippy::unwrap_used,
@@ -21,6 +22,7 @@ mod clocks;
 mod enumerator;
 mod generator;
 mod graph;
+mod laws;
 mod liveness;
 mod nodes;
 mod program;

@@ -202,7 +202,7 @@ impl Setup {
             if let Some(times) = drawn.budget {
                 action = action.budget(times.into());
             }
-            system.add_action(action).unwrap();
+            system.add_action(if drawn.is_optional { action.optional() } else { action }).unwrap();
         }
         system
     }

@@ -14,6 +14,7 @@ use super::enumerator::{Event, Input, Step};
 use super::generator::Feature;
 use super::graph::Graph;
 use super::liveness::{Judge, Property};
+use super::nodes::address;
 use super::program::FIRST_CLIENT;
 use super::safety::Question;
 use super::{Tally, name};
@@ -75,7 +76,9 @@ fn compare_states(comparison: Comparison<'_>) {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
     let (noted, excluded, program) = (Arc::clone(&seen), case.excluded, case.setup.program);
     let goal = Predicate::holds("noted", move |view| {
-        if !excluded.is_some_and(|claim| claim.holds(program, view)) {
+        // The engine also asks whether a goal holds if nodes that are down show their first fields.
+        let is_real = program.nodes().all(|node| view.is_up(address(node)) == view.fields(node).is_some());
+        if is_real && !excluded.is_some_and(|claim| claim.holds(program, view)) {
             noted.lock().unwrap().insert(view.sight());
         }
         true

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use format::StageRecord;
 use framework::testing::predicate::Rule;
-use search::{Omission, Settings, State};
+use search::{Report, Settings, State};
 use supervisor::{Child, Supervision};
 use trace::TraceFile;
 use trace::file::TestOrigin;
@@ -104,8 +104,8 @@ impl Context {
     }
 
     /// Records what a stage with these settings left out.
-    pub(crate) fn note_omissions(&self, omissions: &[Omission], settings: &Settings) {
-        locked(&self.reporter.left_out).add(omissions, settings);
+    pub(crate) fn note_omissions(&self, report: &Report, settings: &Settings) {
+        locked(&self.reporter.left_out).add(report, settings);
     }
 
     /// Notes that a stage could not decide whether a goal is always possible, since the design needs timers that are off.

@@ -209,7 +209,7 @@ impl SearchTest {
         let mut report = query.run(&starts)?;
         // A breadth-first turn only adds to the walks of its system.
         if query.strategy.samples() {
-            context.note_omissions(&report.omissions, settings);
+            context.note_omissions(&report, settings);
         }
         if is_timed {
             report.results.stats.elapsed = cpu_time() - begun;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use search::{Omission, Settings};
+use search::{Omission, Report, Settings};
 
 /// The omissions of a test's stages. Its scenario decides which links, timers and crashes it has, so those are not listed.
 #[derive(Debug, Default)]
 pub(crate) struct LeftOut {
     omissions: BTreeSet<Omission>,
-    /// The invariants that applied to something in some stage.
+    /// The properties that applied to something in some stage.
     applied: BTreeSet<String>,
     /// The goals that some state reaches only with lent timers.
     pub(crate) undecided: BTreeSet<String>,
@@ -16,19 +16,19 @@ pub(crate) struct LeftOut {
 
 impl LeftOut {
     /// Adds the omissions of a stage with these settings.
-    pub(crate) fn add(&mut self, omissions: &[Omission], settings: &Settings) {
+    pub(crate) fn add(&mut self, report: &Report, settings: &Settings) {
         let is_relevant = |omission: &&Omission| match omission {
-            Omission::SwitchedOff | Omission::Crashes(_) | Omission::IdleClients => false,
+            Omission::SwitchedOff
+            | Omission::Crashes(_)
+            | Omission::Restarts(_)
+            | Omission::Spared(_)
+            | Omission::IdleClients => false,
             // A stage that looks for a goal claims nothing about the other states.
             _ => omission.is_suspicious() || settings.goals.is_empty(),
         };
-        self.omissions.extend(omissions.iter().filter(is_relevant).cloned());
-        let states = settings.invariants.iter().map(|invariant| invariant.name());
-        let steps = settings.step_invariants.iter().map(|invariant| invariant.name());
-        let names = states.chain(steps).chain(settings.monitors.iter().map(|monitor| monitor.name()));
-        let applied =
-            names.map(str::to_owned).filter(|name| !omissions.contains(&Omission::Vacuous(name.clone())));
-        self.applied.extend(applied);
+        self.omissions.extend(report.omissions.iter().filter(is_relevant).cloned());
+        let applied = report.obligations.iter().filter(|it| !it.vacuous && !it.lazy_clients);
+        self.applied.extend(applied.map(|it| it.name.clone()));
     }
 
     /// Returns the line for the student, unless nothing was left out.

@@ -179,9 +179,9 @@ impl<'a, Aim> Stage<'a, Aim> {
             context.end_stage(stage_record(&self.name, &results, Some(&failure)));
             return Err(failure.into());
         }
-        let Report { results, details, omissions, .. } = search(&self.settings)?;
-        let out_of_work = details.out_of_work;
-        context.note_omissions(&omissions, &self.settings);
+        let report = search(&self.settings)?;
+        context.note_omissions(&report, &self.settings);
+        let (results, out_of_work) = (report.results, report.details.out_of_work);
         let mut failure = judge(&stage, &results);
         if let Some(failure) = failure.as_mut().filter(|_| out_of_work) {
             let calls = trace::numbers::grouped(results.stats.handler_calls);
@@ -352,7 +352,7 @@ impl Stage<'_, StillPossible> {
         query.liveness.push(Liveness::CanFinish(self.aim.goal.clone()));
         query.max_handler_calls = Some(effort::handler_calls(settings, need));
         let report = query.run(&starts)?;
-        context.note_omissions(&report.omissions, settings);
+        context.note_omissions(&report, settings);
         let is_deferred = |found: &CanFinish| {
             let FinishAnswer::Trap(trap) = &found.answer else { return Ok(false) };
             let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };

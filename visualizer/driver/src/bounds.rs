@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clap::{Arg, ArgMatches, value_parser};
 use framework::testing::{Bound, System};
-use search::{Delivery, Settings};
+use search::{Omission, Settings};
 use trace::numbers::counted;
 
 /// Returns the option of a bound.
@@ -22,7 +22,7 @@ pub(crate) fn given(bounds: Vec<Bound>, matches: &ArgMatches) -> Vec<(Bound, u64
 pub(crate) fn exhausted(
     system: &System,
     bounds: &[(Bound, u64)],
-    crashes: u16,
+    omissions: &[Omission],
     settings: &Settings,
 ) -> String {
     let (mut nodes, mut commands) = (BTreeMap::new(), Some(0));
@@ -35,12 +35,20 @@ pub(crate) fn exhausted(
     let mut parts: Vec<String> = nodes.iter().map(|(label, count)| counted(*count, label)).collect();
     parts.extend(commands.filter(|count| *count > 0).map(|count| counted(count, "command")));
     let mut limits: Vec<String> = bounds.iter().map(|(bound, max)| format!("{} {max}", bound.unit)).collect();
+    let crashes = settings.faults.max_crashes();
     limits.extend((crashes > 0).then(|| format!("{crashes} crash{}", if crashes == 1 { "" } else { "es" })));
     let up_to = if limits.is_empty() { String::new() } else { format!(", up to {}", listed(&limits)) };
-    let is_restricted = settings.delivery != Delivery::default()
+    let has = |is_it: fn(&Omission) -> bool| omissions.iter().any(is_it);
+    let allowed = if has(|it| matches!(it, Omission::Budget(_) | Omission::Assumed(_))) {
+        ", within the bounds that are listed as left out"
+    } else if has(|it| matches!(it, Omission::SwitchedOff | Omission::Spared(_) | Omission::Restarts(_)))
+        || !omissions.contains(&Omission::Crashes(crashes))
         || settings.prunes.len() > bounds.len()
-        || settings.faults != Settings::default().crashes(crashes).restarts(crashes).faults;
-    let allowed = if is_restricted { ", that the other options allow" } else { "" };
+    {
+        ", that the other options allow"
+    } else {
+        ""
+    };
     format!("exhausted: no violation in any execution of {}{up_to}, of any length{allowed}", listed(&parts))
 }
 

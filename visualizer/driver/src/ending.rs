@@ -11,7 +11,7 @@ pub(crate) fn conclusion_code(report: &Report) -> ExitCode {
         Conclusion::Trapped => ExitCode::CannotFinish,
         Conclusion::Vacuous => ExitCode::Vacuous,
         _ => match exit_code(&report.failures().next().unwrap_or(&report.results).verdict) {
-            // The search is exhausted, but a liveness property is undecided.
+            // The search is exhausted, but an obligation is open.
             ExitCode::Success => ExitCode::BudgetSpent,
             code => code,
         },

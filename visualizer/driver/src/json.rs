@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use search::{Coverage, Reach, Reduction, Results, Verdict};
+use search::{Coverage, Obligation, Reach, Reduction, Results, Verdict};
 use serde::Serialize;
 use shell::ExitCode;
 
@@ -56,6 +56,9 @@ pub(crate) struct Report<'a> {
     pub(crate) can_finish: Vec<finish::Report<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) notes: &'a [String],
+    /// All that the search had to establish, with the result for each.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub(crate) obligations: &'a [Obligation],
     /// The omissions of a search that found no failure.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) left_out: Vec<String>,
@@ -165,6 +168,7 @@ impl<'a> Report<'a> {
             missed: None,
             can_finish: Vec::new(),
             notes: &[],
+            obligations: &[],
             left_out: Vec::new(),
             failures: Vec::new(),
             rest: None,

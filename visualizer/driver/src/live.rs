@@ -6,7 +6,7 @@ use framework::Address;
 use framework::testing::{Envelope, Lab, Local, Scenario};
 use replayer::{Ground, delivery_of};
 use search::record::Asked;
-use search::{CancelToken, Delivery, Faults, State};
+use search::{CancelToken, Delivery, Faults, Settings, State};
 use supervisor::{Activity, Supervision};
 use trace::file::{Encoded, Options, Origin, TraceFile};
 use trace::question::{Job, Reply, Setup};
@@ -48,8 +48,13 @@ pub(crate) fn ground(
     }
     let (delivery, faults) = match (switches, network) {
         (Some(switches), _) => {
-            let (delivery, _notes) = switches.delivery(&nodes).map_err(|error| error.to_string())?;
-            (delivery, switches.faults())
+            let settings = Settings {
+                delivery: switches.delivery(&nodes).0,
+                faults: switches.faults(),
+                ..Settings::default()
+            };
+            settings.check_addresses(&nodes)?;
+            (settings.delivery, settings.faults)
         }
         (None, network) => (network.map_or_else(Delivery::default, delivery_of), Faults::default()),
     };

@@ -41,19 +41,9 @@ pub(crate) struct Switches {
     pub(crate) crash: Vec<NodeSwitch>,
 }
 
-/// An address that the system does not have.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{option}` names `{address}`, but this system has no such node; its nodes are {known}")]
-pub(crate) struct NoSuchNode {
-    option: &'static str,
-    address: Address,
-    known: String,
-}
-
 impl Switches {
     /// Returns the delivery settings for a system with these nodes, and notes for the user.
-    pub(crate) fn delivery(&self, nodes: &[Address]) -> Result<(Delivery, Vec<String>), NoSuchNode> {
-        self.check(nodes)?;
+    pub(crate) fn delivery(&self, nodes: &[Address]) -> (Delivery, Vec<String>) {
         let mut delivery = Delivery::default();
         let mut notes = Vec::new();
         // The partition comes first, because it replaces the settings of links.
@@ -81,10 +71,10 @@ impl Switches {
         for timer in &self.timers {
             delivery.node_timers(timer.node, timer.on);
         }
-        Ok((delivery, notes))
+        (delivery, notes)
     }
 
-    /// The permitted crashes and restarts. [`delivery`](Self::delivery) checks that the nodes exist.
+    /// The permitted crashes and restarts.
     pub(crate) fn faults(&self) -> Faults {
         let mut faults = Faults::default();
         faults.crashes(self.crashes).restarts(self.restarts.unwrap_or(self.crashes));
@@ -92,25 +82,6 @@ impl Switches {
             faults.node(crash.node, crash.on);
         }
         faults
-    }
-
-    fn check(&self, nodes: &[Address]) -> Result<(), NoSuchNode> {
-        let named = |option, switches: &[NodeSwitch]| -> Vec<(&'static str, Address)> {
-            switches.iter().map(|switch| (option, switch.node)).collect()
-        };
-        let mut all = Vec::new();
-        if let Some(partition) = &self.partition {
-            all.extend(partition.groups.iter().flatten().map(|address| ("--partition", *address)));
-        }
-        all.extend(self.links.iter().flat_map(|link| [("--link", link.from), ("--link", link.to)]));
-        all.extend(named("--sender", &self.senders));
-        all.extend(named("--receiver", &self.receivers));
-        all.extend(named("--timers", &self.timers));
-        all.extend(named("--crash", &self.crash));
-        match all.into_iter().find(|(_, address)| !nodes.contains(address)) {
-            Some((option, address)) => Err(NoSuchNode { option, address, known: join(nodes) }),
-            None => Ok(()),
-        }
     }
 }
 
@@ -190,7 +161,7 @@ mod tests {
             no_timers: true,
             ..Switches::default()
         };
-        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]).unwrap();
+        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]);
         assert!(!delivery.may_deliver(S1, S2) && delivery.may_deliver(S2, S1));
         assert!(!delivery.may_deliver(S3, S1) && !delivery.may_deliver(S1, C1));
         assert!(delivery.may_fire(C1) && !delivery.may_fire(S1));
@@ -204,8 +175,6 @@ mod tests {
         let crash = vec![node_switch("server2=off").unwrap()];
         let switches = Switches { crashes: 1, restarts: Some(0), crash, ..Switches::default() };
         assert_eq!(switches.faults(), *Faults::default().crashes(1).node(S2, false));
-        let error = switches.delivery(&[S1]).unwrap_err();
-        insta::assert_snapshot!(error, @"`--crash` names `server2`, but this system has no such node; its nodes are server1");
     }
 
     #[test]
@@ -215,20 +184,12 @@ mod tests {
             links: vec![link_switch("server1:server3=on").unwrap()],
             ..Switches::default()
         };
-        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]).unwrap();
+        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]);
         assert!(
             delivery.may_deliver(S1, S2) && delivery.may_deliver(S1, S3) && !delivery.may_deliver(S3, S1)
         );
         assert!(!delivery.may_deliver(C1, S1));
         assert_eq!(notes, ["in no group of the partition, so each is alone: client1"]);
-    }
-
-    #[test]
-    fn names_the_nodes_there_are() {
-        let switches =
-            Switches { links: vec![link_switch("server1:server9=off").unwrap()], ..Switches::default() };
-        let error = switches.delivery(&[S1, C1]).unwrap_err();
-        insta::assert_snapshot!(error, @"`--link` names `server9`, but this system has no such node; its nodes are server1, client1");
     }
 
     #[test]

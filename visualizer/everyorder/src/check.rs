@@ -9,7 +9,7 @@ use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use search::{
-    Disk, DrawnOption, Liveness, Omission, Query, Results, Search, Settings, Start, Strategy, Turn,
+    Disk, DrawnOption, Liveness, Query, QueryError, Results, Search, Settings, Start, Strategy, Turn,
     Unsearched, Variation, Verdict,
 };
 use trace::file::{Options, Origin};
@@ -67,10 +67,16 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the protocol rejects the options.
+    /// When the protocol rejects the options, or lacks one of them.
     #[track_caller]
     pub fn of(protocol: &dyn Lab, mut options: LabOptions) -> Self {
         let given = options.clone();
+        let known = Vec::from_iter(protocol.options().iter().map(|option| option.name));
+        let is_known =
+            |name: &str| known.contains(&name) || [shell::LINKS_OPTION, shell::DRIFT_OPTION].contains(&name);
+        if let Some(unknown) = given.own.keys().find(|name| !is_known(name)) {
+            panic!("`{}` has no option `{unknown}`; its options are {known:?}", protocol.name());
+        }
         for option in protocol.options() {
             options.own.entry(option.name.to_owned()).or_insert_with(|| option.default.to_owned());
         }
@@ -118,7 +124,7 @@ impl Check {
         self
     }
 
-    /// Lets only these nodes crash, which may include clients. By default, all nodes except clients may.
+    /// Lets only these nodes have the [`crashes`](Self::crashes), which may include clients. By default, all nodes except clients may.
     pub fn crashing(mut self, nodes: impl IntoIterator<Item = Address>) -> Self {
         self.crashes.only.get_or_insert_default().extend(nodes);
         self
@@ -160,7 +166,8 @@ impl Check {
         self
     }
 
-    /// Fails if serde skips a field, or an invariant applies to nothing. Otherwise a pass only mentions them.
+    /// Fails on a [suspicious](search::Omission::is_suspicious) omission, such as an invariant that applies to nothing. Otherwise a pass
+    /// only mentions it.
     pub fn strict(mut self) -> Self {
         self.query.strict = true;
         self
@@ -251,7 +258,7 @@ impl Check {
         self
     }
 
-    /// Searches. A pass prints what it left out, unless that is only crashes.
+    /// Searches. A pass prints what it established, and what it left out.
     ///
     /// # Panics
     ///
@@ -260,28 +267,31 @@ impl Check {
     pub fn assert_ok(self) {
         let report = self.run();
         assert!(report.is_ok(), "{report}");
-        if report.left_out().iter().any(|omission| !matches!(omission, Omission::Crashes(_))) {
-            notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), report.left_out());
-        }
+        notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), &report.established());
     }
 
     /// Searches for a known bug.
     ///
     /// # Panics
     ///
-    /// Unless it finds a violation of the invariant with this name.
+    /// Unless it finds a violation of the property with this name: an invariant, a monitor, a healing property, a goal that
+    /// [`livelock`](Self::livelock) or [`can_finish`](Self::can_finish) checks, `P leads to Q`, `eventually always P`, or `no deadlock`.
     #[track_caller]
     pub fn assert_violates(self, name: &str) {
         let report = self.run();
         let is_it = |found: &Results| matches!(&found.verdict, Verdict::Violated { invariant, .. } if invariant == name);
-        assert!(report.failures.iter().any(is_it), "expected a violation of `{name}`, but:\n{report}");
+        let violated = Vec::from_iter(report.violated());
+        assert!(
+            report.failures.iter().any(is_it) || violated.contains(&name),
+            "expected a violation of `{name}`, but found {violated:?}:\n{report}"
+        );
     }
 
     /// Searches, and saves the trace of each failure in `target/traces`.
     ///
     /// # Panics
     ///
-    /// When the model has no nodes, the options do not combine or name a node that the model lacks,
+    /// When the model has no nodes, the options do not combine, have no effect or name a node that the model lacks,
     /// or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
@@ -302,7 +312,7 @@ impl Check {
     }
 
     fn answer(&self, name: &str) -> Result<Report, Box<dyn Error>> {
-        let query = self.query()?;
+        let query = self.query();
         let links = self.model.system().links();
         let drift = self.model.system().drift();
         let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
@@ -319,9 +329,12 @@ impl Check {
         let mut finders = Vec::new();
         let mut answer = query.run_drawn::<Box<dyn Error>>(Some(start), &mut |turn, adapt| {
             let (check, variation) = self.drawn(turn)?;
-            let mut query = check.query().map_err(Unsearched::Refused)?;
+            let mut query = check.query();
             adapt(&mut query);
-            let answer = query.run(check.model.system()).map_err(|error| Unsearched::Error(error.into()))?;
+            let answer = query.run(check.model.system()).map_err(|error| match error {
+                QueryError::Unfit(reason) => Unsearched::Refused(reason),
+                error => Unsearched::Error(error.into()),
+            })?;
             if answer.failures().next().is_some() {
                 finders.push((turn, query, check.origin, variation));
             }
@@ -338,11 +351,11 @@ impl Check {
         Ok(Report::new(answer, own, &finders, name))
     }
 
-    /// Returns the complete query, unless it names a node that the model lacks.
-    fn query(&self) -> Result<Query, String> {
+    /// Returns the complete query.
+    fn query(&self) -> Query {
         let mut query = self.query.clone();
         let nodes: Vec<Address> = self.model.system().nodes().map(|(address, _)| address).collect();
-        let Settings { faults, delivery, .. } = &mut query.settings;
+        let faults = &mut query.settings.faults;
         if let Some(only) = &self.crashes.only {
             for node in nodes.iter().chain(only) {
                 faults.node(*node, only.contains(node));
@@ -351,17 +364,8 @@ impl Check {
         for node in &self.crashes.spared {
             faults.node(*node, false);
         }
-        if let Some(unknown) =
-            faults.addresses().chain(delivery.addresses()).find(|node| !nodes.contains(node))
-        {
-            let nodes: Vec<String> = nodes.iter().map(Address::to_string).collect();
-            let nodes = nodes.join(", ");
-            return Err(format!(
-                "the check names `{unknown}`, but the model has no such node; its nodes are {nodes}"
-            ));
-        }
         query.require(&self.model.requirements);
-        Ok(query)
+        query
     }
 
     /// Returns the same check of the system of a turn, with the options that were drawn for it.

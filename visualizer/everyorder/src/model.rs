@@ -109,7 +109,7 @@ impl Model {
         self.paced()
     }
 
-    /// Lets checks of linearizability cover the events of idle clients, unless the system came with a pace.
+    /// Lets the checks of a model with a monitor cover the events of idle clients, unless the system came with a pace.
     fn paced(mut self) -> Self {
         let Scenario { system, monitors, .. } = &mut self.scenario;
         let has_pace = (system.nodes().filter_map(|(_, node)| node.as_worker()))

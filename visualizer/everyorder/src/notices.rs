@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Once};
 
-use search::{Omission, ProgressCallback};
+use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
 
 /// The prefix that packaging gives to the names of the inner crates.
@@ -39,11 +39,10 @@ pub(crate) fn warn_if_unoptimized() {
     }
 }
 
-/// Says what a passing check left out.
-pub(crate) fn passed(name: &str, omissions: &[Omission]) {
-    if let Some(line) = Omission::line(omissions) {
-        let _closed = writeln!(io::stderr(), "{name}: passed; {}", trace::text::one_line(&line));
-    }
+/// Says what a passing check has established, in one write, since tests run side by side.
+pub(crate) fn passed(name: &str, lines: &[String]) {
+    let text = lines.iter().fold(format!("{name}: passed\n"), |text, line| format!("{text}  {line}\n"));
+    let _closed = io::stderr().write_all(text.as_bytes());
 }
 
 /// Prints whole lines with the test's name, since tests run side by side.

@@ -81,10 +81,14 @@ fn model(options: &Options) -> Result<Model, String> {
         return Err("there is one server and no workload; `--clients` sets the number of workers".into());
     }
     let mut model = Model::new().node(SERVER, Server::default());
-    for number in 1..=options.clients.unwrap_or(3) {
+    let workers = options.clients.unwrap_or(3);
+    for number in 1..=workers {
         model = model.node(Address::numbered("worker", number), Worker::default());
     }
-    let done = Predicate::holds("all done", |view| view.nodes::<Worker>().all(|(_, worker)| worker.done));
+    // A view skips the nodes that are down, so `all` would also hold after a crash.
+    let done = Predicate::holds("all done", move |view| {
+        view.nodes::<Worker>().filter(|(_, worker)| worker.done).count() == usize::from(workers)
+    });
     Ok(model.invariant(Predicate::for_each_pair("mutual exclusion", exclusive)).goal(done))
 }
 

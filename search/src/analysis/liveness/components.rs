@@ -15,8 +15,12 @@ pub(super) struct Components {
 }
 
 impl Components {
-    /// Finds the components of the states `within`, with Tarjan's algorithm and without recursion.
-    pub(super) fn new<'g>(within: &[bool], edges: impl Fn(u32) -> &'g [Edge]) -> Self {
+    /// Finds the components of the states `within` and the edges that count, with Tarjan's algorithm and without recursion.
+    pub(super) fn new<'g>(
+        within: &[bool],
+        edges: impl Fn(u32) -> &'g [Edge],
+        counts: impl Fn(&Edge) -> bool,
+    ) -> Self {
         let mut of = vec![NONE; within.len()];
         let mut order = Vec::new();
         // For each state a number in the order in which states are found, from 1; then the least number that it leads to, among
@@ -40,6 +44,7 @@ impl Components {
                 let here = *state as usize;
                 if let Some(edge) = left.first() {
                     match least[edge.to as usize] {
+                        _ if !counts(edge) => *left = &left[1..],
                         0 if within[edge.to as usize] => entering = Some(edge.to),
                         0 => *left = &left[1..],
                         there => {

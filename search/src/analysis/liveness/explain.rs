@@ -65,7 +65,7 @@ impl Graph<'_> {
     pub(super) fn prevention(&mut self, starts: &[State], state: u32) -> String {
         let (trace, losses, _) = self.way_to(starts, state);
         // An event may also choose between an excluded state and no change.
-        let excluded = self.fair(state).iter().filter(|edge| self.is(edge.to, Status::Excluded));
+        let excluded = self.certain(state).filter(|edge| self.is(edge.to, Status::Excluded));
         let edge = self.prevented(state).chain(excluded).next().expect("the caller found one");
         let (node, event) = self.place(edge);
         let excluded = self.space().state_ref(self.ids(edge.to));

@@ -4,7 +4,7 @@
 //! can, so it is enough to judge that tour.
 //!
 //! - A message, an action or a restart has its turn where it happens, changes nothing or is impossible. If it has none in the component,
-//!   it is possible in all its states, and no part of the component is fair either.
+//!   it is possible in all its states, and no part of the component is fair either. An optional action needs no turn.
 //! - A timer has its turn where it fires, or where a *fresh* step cancels or resets it. If it has none, a fair run must avoid the
 //!   states in which it is pending. So those are removed, and the components of the rest are judged.
 //!
@@ -51,7 +51,7 @@ impl Graph<'_> {
         let mut within: Vec<bool> =
             self.states().map(|state| within[state as usize] && self.is(state, Status::Expanded)).collect();
         while within.contains(&true) {
-            let components = Components::new(&within, |state| self.fair(state));
+            let components = Components::new(&within, |state| self.fair(state), |_| true);
             within.fill(false);
             for members in components.iter() {
                 let is_inside = |state: u32| components.are_together(members[0], state);
@@ -75,9 +75,9 @@ impl Graph<'_> {
         fair
     }
 
-    /// Returns whether only crashes, losses and excluded steps leave a component.
+    /// Returns whether only crashes, losses, optional actions and excluded steps leave a component.
     fn is_cut_off(&self, members: &[u32], is_inside: &dyn Fn(u32) -> bool) -> bool {
-        let mut edges = members.iter().flat_map(|state| self.fair(*state));
+        let mut edges = members.iter().flat_map(|state| self.certain(*state));
         edges.all(|edge| is_inside(edge.to) || self.is(edge.to, Status::Excluded))
     }
 
@@ -161,7 +161,7 @@ impl Graph<'_> {
     pub(super) fn demanded(&self, state: u32, excluded: Excluded) -> Vec<Place> {
         let steps = self.fair(state).iter().map(|edge| self.place(edge));
         let mut places: Vec<Place> = steps.chain(self.space().postponed(self.ids(state))).collect();
-        places.retain(|place| self.timer(*place).is_none());
+        places.retain(|place| self.timer(*place).is_none() && !self.space().is_optional(*place));
         if excluded == Excluded::Impossible {
             places.retain(|place| !self.is_held_up(state, place.0) || self.is_allowed(state, *place));
         }
@@ -194,7 +194,7 @@ impl Graph<'_> {
         let is_prevented = move |edge: &&Edge| {
             self.is(edge.to, Status::Excluded) && !self.is_allowed(state, self.place(edge))
         };
-        self.fair(state).iter().filter(is_prevented)
+        self.certain(state).filter(is_prevented)
     }
 
     /// Returns whether an assumption prevents an event at a node. Its later timers wait behind a timer, and all its events behind the

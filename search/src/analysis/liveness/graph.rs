@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use framework::testing::{Locals, Predicate};
+use framework::testing::{Action, Locals, Predicate};
 use hashbrown::HashTable;
 use supervisor::Progress;
 
@@ -67,6 +67,7 @@ pub(super) struct Graph<'s> {
     levels: Vec<u32>,
     /// The number of the prune that holds in the states which are [`Status::Done`].
     done: Option<usize>,
+    has_optional_actions: bool,
     /// `Exhausted`, or the limit that was reached.
     pub(super) verdict: Verdict,
 }
@@ -74,7 +75,9 @@ pub(super) struct Graph<'s> {
 impl<'s> Graph<'s> {
     pub(super) fn new(stepper: Stepper<'s>, done: Option<usize>) -> Self {
         let space = &stepper.engine.space;
+        let mut actions = space.nodes.iter().flat_map(|node| node.locals[0].local.actions());
         Self {
+            has_optional_actions: actions.any(Action::is_optional),
             width: space.width() + 1,
             labels: vec![vec![Vec::new(); space.len() + 1]; space.len()],
             stepper,
@@ -121,6 +124,15 @@ impl<'s> Graph<'s> {
     /// Returns the steps of a state that have no crash and no loss.
     pub(super) fn fair(&self, state: u32) -> &[Edge] {
         self.edges_up_to(state, 0)
+    }
+
+    /// Returns the steps of a state on which a system can rely: the fair ones without the optional actions.
+    pub(super) fn certain(&self, state: u32) -> impl Iterator<Item = &Edge> {
+        self.fair(state).iter().filter(|edge| self.is_certain(edge))
+    }
+
+    pub(super) fn is_certain(&self, edge: &Edge) -> bool {
+        !self.has_optional_actions || !self.space().is_optional(self.place(edge))
     }
 
     fn edges_up_to(&self, state: u32, end: usize) -> &[Edge] {

@@ -12,6 +12,7 @@ mod round;
 mod steps;
 pub(crate) mod trap;
 
+use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{Predicate, View};
 
@@ -78,27 +79,36 @@ pub(crate) struct Questions<'a> {
     pub(crate) max_handler_calls: u64,
 }
 
-/// The answer to a question about fair runs that has no counterexample.
+/// The answer to one question.
 pub(crate) enum Answer {
     Holds,
-    /// It holds in every run, because this leads-to is never triggered.
-    Vacuous,
+    /// The results have its counterexample.
+    Violated,
     /// A limit hides runs that matter.
     Limited,
     /// The prune with this name does.
     Pruned(String),
     /// A run misses the goal only because an assumption prevents an event, which this describes.
     Prevented(String),
+    /// The answer to [`Liveness::CanFinish`].
+    Finish(FinishAnswer),
+}
+
+/// The answer for a property, with the reasons to distrust it.
+pub(crate) struct Answered {
+    pub(crate) answer: Answer,
+    /// Whether it is a leads-to whose trigger never holds.
+    pub(crate) is_untriggered: bool,
+    /// Whether the answer needs a state in which the goal holds only because it skips a node that has yet to restart.
+    pub(crate) skips_a_node: bool,
 }
 
 /// The answers of [`check`], as far as it got.
 #[derive(Default)]
 pub(crate) struct Answers {
     pub(crate) deadlock: Option<Answer>,
-    /// Those to [`Liveness::CanFinish`], with the names of their goals.
-    pub(crate) can_finish: Vec<(String, FinishAnswer)>,
-    /// Those to the other properties.
-    pub(crate) of_runs: Vec<(Liveness, Answer)>,
+    /// In the order of the properties.
+    pub(crate) properties: Vec<Answered>,
     /// The losses on the way into a trap.
     pub(crate) notes: Vec<String>,
 }
@@ -117,8 +127,12 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     // Some systems have infinitely many states only after their goals.
     let is_eventually = |property: &Liveness| matches!(property, Liveness::Eventually(_));
     let ends_at_goals = questions.stuck.is_none() && questions.properties.iter().all(is_eventually);
+    let restarting =
+        if config.faults.restarts_left(0) { config.faults.skippable(starts) } else { Vec::new() };
     let all_goals =
         questions.properties.iter().map(|it| it.goal().clone()).reduce(|all, goal| all.and(&goal));
+    let all_goals = all_goals
+        .map(|all| if restarting.is_empty() { all } else { all.without_skipping(restarting.clone()) });
     let mut prunes = config.prunes.clone();
     let done = all_goals.filter(|_| ends_at_goals).map(|goals| {
         prunes.insert(config.assumptions.len(), goals);
@@ -145,17 +159,17 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     };
     engine.max_handler_calls = questions.max_handler_calls;
     let graph = Graph::new(Stepper::new(engine, &starts[0], questions.losses), done);
-    let mut checker = Checker { graph, starts, answers: Answers::default() };
+    let mut checker =
+        Checker { graph, starts, restarting, counterexample: None, answers: Answers::default() };
     let ending = checker.run(questions);
-    let Checker { mut graph, answers, .. } = checker;
+    let Checker { mut graph, answers, counterexample, .. } = checker;
     let (states, bytes) = (graph.states().end.into(), graph.bytes());
     let engine = &mut graph.stepper.engine;
     (engine.stats.states, engine.stats.bytes) = (states, bytes);
-    let mut results = match ending {
-        Ok(()) => engine.finish(Ending::Verdict(graph.verdict, None), starts),
-        Err(Stop::Fault(ending)) => engine.finish(ending, starts),
-        Err(Stop::Counterexample(found)) => {
-            let (verdict, trace) = *found;
+    let mut results = match (ending, counterexample) {
+        (Err(fault), _) => engine.finish(fault, starts),
+        (Ok(()), None) => engine.finish(Ending::Verdict(graph.verdict, None), starts),
+        (Ok(()), Some((verdict, trace))) => {
             Results { trace: Some(trace), ..engine.finish(Ending::Verdict(verdict, None), starts) }
         }
     };
@@ -164,19 +178,6 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
         results.coverage.prunes.remove(done);
     }
     (results, answers)
-}
-
-/// A finding that ends all checks.
-enum Stop {
-    Counterexample(Box<(Verdict, Trace)>),
-    /// A handler or a predicate has failed.
-    Fault(Ending),
-}
-
-impl From<Ending> for Stop {
-    fn from(ending: Ending) -> Self {
-        Self::Fault(ending)
-    }
 }
 
 /// The runs that could violate a property.
@@ -192,75 +193,108 @@ struct Suspects {
 struct Checker<'s> {
     graph: Graph<'s>,
     starts: &'s [State],
+    /// The nodes that can be down, and restart later.
+    restarting: Vec<Address>,
+    counterexample: Option<(Verdict, Trace)>,
     answers: Answers,
 }
 
 impl Checker<'_> {
-    fn run(&mut self, questions: Questions<'_>) -> Result<(), Stop> {
+    /// Answers the questions up to the first counterexample. An error is the fault of a handler or of a predicate.
+    fn run(&mut self, questions: Questions<'_>) -> Result<(), Ending> {
         self.graph.explore(self.starts)?;
         if self.graph.verdict == Verdict::Canceled {
             return Ok(());
         }
-        let roots = 0..self.graph.roots.len() as u32;
-        if !roots.is_empty() && roots.clone().all(|root| self.graph.is(root, Status::Excluded)) {
+        let mut roots = 0..self.graph.roots.len() as u32;
+        if !roots.is_empty() && roots.all(|root| self.graph.is(root, Status::Excluded)) {
             let reason = "every choice in `init` violates an assumption, so they exclude every execution";
-            return Err(Ending::Verdict(Verdict::Refused { reason: reason.to_owned() }, None).into());
+            return Err(Ending::Verdict(Verdict::Refused { reason: reason.to_owned() }, None));
         }
         if let Some(ends) = questions.stuck {
             self.answers.deadlock = Some(self.deadlock(ends)?);
         }
         for property in questions.properties {
-            let answer = match property {
-                Liveness::CanFinish(goal) => {
-                    let (answer, losses) = self.graph.can_finish(self.starts, goal)?;
-                    let note = |loss| format!("on the way into the trap of `{}`, {loss}", goal.name());
-                    self.answers.notes.extend(losses.into_iter().map(note));
-                    self.answers.can_finish.push((property.name(), answer));
-                    continue;
-                }
-                Liveness::Eventually(goal) => {
-                    let suspects = self.waiting(roots.clone().collect(), goal)?;
-                    self.judge(property, &suspects)?
-                }
-                Liveness::LeadsTo(trigger, response) => {
-                    let holds = self.graph.truth(trigger)?;
-                    let triggers: Vec<u32> =
-                        self.graph.states().filter(|state| holds[*state as usize]).collect();
-                    let is_vacuous = triggers.is_empty();
-                    let suspects = self.waiting(triggers, response)?;
-                    match self.judge(property, &suspects)? {
-                        Answer::Holds | Answer::Limited if is_vacuous => Answer::Vacuous,
-                        answer => answer,
-                    }
-                }
-                Liveness::EventuallyAlways(goal) => {
-                    let holds = self.graph.truth(goal)?;
-                    let candidates = self.graph.states().filter(|state| !holds[*state as usize]).collect();
-                    let (within, parents) = (vec![true; holds.len()], vec![NONE; holds.len()]);
-                    self.judge(property, &Suspects { within, candidates, parents })?
-                }
-            };
-            self.answers.of_runs.push((property.clone(), answer));
+            if self.counterexample.is_some() {
+                break;
+            }
+            let answered = self.answer(property)?;
+            self.answers.properties.push(answered);
         }
         Ok(())
     }
 
-    /// Returns whether only a crash or a loss can change a state, or a history variable in it.
+    fn answer(&mut self, property: &Liveness) -> Result<Answered, Ending> {
+        let triggers: Vec<u32> = match property {
+            Liveness::LeadsTo(trigger, _) => {
+                let holds = self.graph.truth(trigger)?;
+                self.graph.states().filter(|state| holds[*state as usize]).collect()
+            }
+            _ => (0..self.graph.roots.len() as u32).collect(),
+        };
+        let holds = self.graph.truth(property.goal())?;
+        let lasting = self.lasting(property, &holds)?;
+        let (answer, skips_a_node) = if let Liveness::CanFinish(goal) = property {
+            let (answer, losses) = self.graph.can_finish(self.starts, goal, holds);
+            let note = |loss| format!("on the way into the trap of `{}`, {loss}", goal.name());
+            self.answers.notes.extend(losses.into_iter().map(note));
+            let is_certain = matches!(answer, FinishAnswer::Always { .. });
+            let skips_a_node = lasting.is_some_and(|mut finishes| {
+                let is_unknown =
+                    |state: u32, finishes: &[bool]| self.graph.is_hidden(state) && !finishes[state as usize];
+                !self.graph.traps(&mut finishes).is_empty()
+                    || is_certain && self.graph.states().any(|state| is_unknown(state, &finishes))
+            });
+            (Answer::Finish(answer), skips_a_node)
+        } else {
+            let answer = self.judge(property, &self.suspects(property, &triggers, &holds));
+            let skips_a_node = lasting.filter(|_| self.counterexample.is_none()).is_some_and(|lasting| {
+                let again = self.judge(property, &self.suspects(property, &triggers, &lasting));
+                self.counterexample = None;
+                match again {
+                    Answer::Holds => false,
+                    Answer::Limited | Answer::Pruned(_) => matches!(answer, Answer::Holds),
+                    _ => true,
+                }
+            });
+            (answer, skips_a_node)
+        };
+        let is_untriggered = matches!(property, Liveness::LeadsTo(..)) && triggers.is_empty();
+        Ok(Answered { answer, is_untriggered, skips_a_node })
+    }
+
+    /// Returns the states in which a goal `holds`, without those in which that rests on skipping a node while a restart is left. Returns
+    /// `None` if there are no such states, or if the property ignores passing states anyway.
+    fn lasting(&mut self, property: &Liveness, holds: &[bool]) -> Result<Option<Vec<bool>>, Ending> {
+        if self.restarting.is_empty() || matches!(property, Liveness::EventuallyAlways(_)) {
+            return Ok(None);
+        }
+        let mut lasting = self.graph.truth(&property.goal().without_skipping(self.restarting.clone()))?;
+        for state in self.graph.states() {
+            lasting[state as usize] |=
+                holds[state as usize] && !self.graph.space().has_restart_left(self.graph.ids(state));
+        }
+        Ok((lasting != holds).then_some(lasting))
+    }
+
+    /// Returns whether only a crash, a loss or an optional action can change a state, or a history variable in it.
     fn rests(&self, state: u32) -> bool {
         let graph = &self.graph;
         let has_histories = !graph.stepper.engine.settings.monitors.is_empty();
-        let stays = || graph.fair(state).iter().all(|edge| edge.to == state);
+        let stays = || graph.certain(state).all(|edge| edge.to == state);
         (!has_histories || stays()) && graph.space().is_idle(graph.ids(state))
     }
 
-    fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Stop> {
+    fn deadlock(&mut self, ends: &[Predicate]) -> Result<Answer, Ending> {
         let mut held_up = None;
         for state in self.graph.states() {
             let graph = &self.graph;
-            let goes_nowhere = |edge: &Edge| edge.to == state || graph.is(edge.to, Status::Excluded);
+            let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
+            // A step that changes only a history variable or the zone is no progress.
+            let stays = |edge: &Edge| graph.space().have_same_system(graph.ids(state), graph.ids(edge.to));
             let is_idle = graph.is(state, Status::Expanded) && graph.space().is_idle(graph.ids(state));
-            let is_held_up = graph.fair(state).iter().all(goes_nowhere)
-                && graph.fair(state).iter().any(|edge| edge.to != state);
+            let is_held_up = graph.certain(state).all(|edge| is_excluded(edge) || stays(edge))
+                && graph.certain(state).any(is_excluded);
             if !is_idle && !is_held_up {
                 continue;
             }
@@ -271,23 +305,30 @@ impl Checker<'_> {
             if is_idle {
                 let (trace, losses, _) = self.graph.way_to(self.starts, state);
                 let outcome = self.graph.outcome(state, &|view| deadlock::unmet_ends(ends, view), losses);
-                return Err(Stop::Counterexample(Box::new((Verdict::Stuck { outcome }, trace))));
+                self.counterexample = Some((Verdict::Stuck { outcome }, trace));
+                return Ok(Answer::Violated);
             }
             held_up.get_or_insert(state);
         }
-        Ok(held_up
-            .map_or(Answer::Holds, |state| Answer::Prevented(self.graph.prevention(self.starts, state))))
+        Ok(match held_up {
+            Some(state) => Answer::Prevented(self.graph.prevention(self.starts, state)),
+            None if self.graph.verdict == Verdict::Exhausted => Answer::Holds,
+            None => Answer::Limited,
+        })
     }
 
-    /// Returns the runs from one of `triggers` in which `response` never holds.
-    fn waiting(&mut self, mut triggers: Vec<u32>, response: &Predicate) -> Result<Suspects, Ending> {
-        let is_answered = self.graph.truth(response)?;
-        let is_waiting = |state: u32| !is_answered[state as usize] && !self.graph.is(state, Status::Excluded);
-        triggers.retain(|state| is_waiting(*state));
-        let mut within = vec![false; is_answered.len()];
-        let mut parents = vec![NONE; is_answered.len()];
-        triggers.iter().for_each(|state| within[*state as usize] = true);
-        let mut candidates = triggers;
+    /// Returns the runs that could violate a property whose goal `holds` in some states: those from one of `triggers` in which it never
+    /// does, or for "eventually always" all runs.
+    fn suspects(&self, property: &Liveness, triggers: &[u32], holds: &[bool]) -> Suspects {
+        let mut parents = vec![NONE; holds.len()];
+        if matches!(property, Liveness::EventuallyAlways(_)) {
+            let candidates = self.graph.states().filter(|state| !holds[*state as usize]).collect();
+            return Suspects { within: vec![true; holds.len()], candidates, parents };
+        }
+        let is_waiting = |state: u32| !holds[state as usize] && !self.graph.is(state, Status::Excluded);
+        let mut candidates: Vec<u32> = triggers.iter().copied().filter(|state| is_waiting(*state)).collect();
+        let mut within = vec![false; holds.len()];
+        candidates.iter().for_each(|state| within[*state as usize] = true);
         let mut done = 0;
         while let Some(&state) = candidates.get(done) {
             done += 1;
@@ -299,11 +340,11 @@ impl Checker<'_> {
                 }
             }
         }
-        Ok(Suspects { within, candidates, parents })
+        Suspects { within, candidates, parents }
     }
 
     /// Looks for a fair run among the suspects of a property.
-    fn judge(&mut self, property: &Liveness, suspects: &Suspects) -> Result<Answer, Stop> {
+    fn judge(&mut self, property: &Liveness, suspects: &Suspects) -> Answer {
         let Suspects { within, candidates, .. } = suspects;
         let first_in = |fair: &[u32]| candidates.iter().copied().find(|state| fair[*state as usize] != NONE);
         let fair = self.graph.fair_components(within, Excluded::Possible);
@@ -311,8 +352,9 @@ impl Checker<'_> {
             // A deadlock is easier to understand than a cycle.
             let at_rest =
                 candidates.iter().copied().find(|state| fair[*state as usize] != NONE && self.rests(*state));
-            let found = self.lasso(property, &suspects.parents, at_rest.unwrap_or(first), &fair);
-            return Err(Stop::Counterexample(Box::new(found)));
+            self.counterexample =
+                Some(self.lasso(property, &suspects.parents, at_rest.unwrap_or(first), &fair));
+            return Answer::Violated;
         }
         let graph = &mut self.graph;
         if graph.status.contains(&Status::Excluded) {
@@ -322,7 +364,7 @@ impl Checker<'_> {
                 let state =
                     graph.states().filter(is_member).find(|state| graph.prevented(*state).next().is_some());
                 let state = state.expect("the component is unfair if it has no such event");
-                return Ok(Answer::Prevented(graph.prevention(self.starts, state)));
+                return Answer::Prevented(graph.prevention(self.starts, state));
             }
         }
         let having =
@@ -332,13 +374,13 @@ impl Checker<'_> {
             let config = graph.stepper.engine.settings;
             let mut prunes = config.prunes[config.assumptions.len()..].iter();
             let prune = prunes.find(|prune| prune.check(&View::new(&view)).is_ok());
-            return Ok(Answer::Pruned(prune.map_or("", Predicate::name).to_owned()));
+            return Answer::Pruned(prune.map_or("", Predicate::name).to_owned());
         }
         // Only a goal that every run reaches within the graph does not depend on what lies beyond it.
         let is_settled = matches!(property, Liveness::Eventually(_))
             && !graph.roots.is_empty()
             && having(Status::Open).is_none();
-        Ok(if graph.verdict == Verdict::Exhausted || is_settled { Answer::Holds } else { Answer::Limited })
+        if graph.verdict == Verdict::Exhausted || is_settled { Answer::Holds } else { Answer::Limited }
     }
 
     /// Returns the counterexample that goes to a state of a fair component, and then rests or repeats a round.

@@ -156,7 +156,7 @@ impl<'s> Stepper<'s> {
                 if may_crash || crash.is_some() && self.budget.is_some() {
                     let init = crash.map_or(Transition::Handle(Input::Init), Event::transition);
                     let effects = Effects::of(&start.local(node).unstarted(), address, init);
-                    self.interrupt(&[], root.to, node, &effects, &mut roots)?;
+                    self.interrupt(None, root.to, node, &effects, &mut roots)?;
                 }
             }
         }
@@ -301,8 +301,7 @@ impl<'s> Stepper<'s> {
             steps.push(Step { to: next, moves: &self.moves, fair });
             if self.may_interrupt(from, node) {
                 let effects = self.effects((place, self.engine.space.local_of(node, from[node])));
-                let before = self.losses_at(from, node);
-                self.interrupt(&before, next, node, &effects, steps)?;
+                self.interrupt(Some((from, event)), next, node, &effects, steps)?;
             }
         }
         self.moves.truncate(depth);
@@ -335,10 +334,11 @@ impl<'s> Stepper<'s> {
     }
 
     /// Adds the crashes between the sends that end a handler. Each is the whole handler, then a crash, and then its last messages
-    /// are taken back. The engine itself tries the crashes before a write. `before` is what the node had in flight.
+    /// are taken back. The engine itself tries the crashes before a write. `cause` is the state before and the event,
+    /// unless the handler is `init`.
     fn interrupt(
         &mut self,
-        before: &[Loss],
+        cause: Option<(&[ComponentId], EventId)>,
         after: &[ComponentId],
         node: usize,
         Effects { sent, sent_before_write, .. }: &Effects,
@@ -348,12 +348,15 @@ impl<'s> Stepper<'s> {
             return Ok(());
         }
         let depth = self.moves.len();
+        let before = cause.map(|(from, _)| self.losses_at(from, node)).unwrap_or_default();
         let mut at = after.to_vec();
+        let mut crash = None;
         if self.local(after, node).up {
             let events = self.events(after)?;
             let is_crash = |((of, event), _): &(Place, _)| *of == node && self.engine.space.is_crash(*event);
-            let Some(crash) = events.into_iter().find(is_crash) else { return Ok(()) };
-            self.advance((after, &mut at), crash)?;
+            let Some(step) = events.into_iter().find(is_crash) else { return Ok(()) };
+            self.advance((after, &mut at), step)?;
+            crash = Some(step);
         }
         for (number, message) in sent.iter().enumerate().skip(*sent_before_write).rev() {
             let is_it = |loss: &&Loss| *loss.envelope == *message;
@@ -364,11 +367,33 @@ impl<'s> Stepper<'s> {
             {
                 at[self.network_word(node)] = loss.word;
             }
+            if let Some((from, event)) = cause.filter(|_| !self.engine.settings.monitors.is_empty()) {
+                let seen = self.sending((from, after), (node, event), number, crash)?;
+                self.engine.space.copy_monitors(&seen, &mut at);
+            }
             self.moves.push(Move::Unsend(Rc::new(message.clone())));
             steps.push(Step { to: &at, moves: &self.moves, fair: None });
         }
         self.moves.truncate(depth);
         Ok(())
+    }
+
+    /// Returns a state whose history variables have seen only the first `sends` messages of a step, and then the crash.
+    fn sending(
+        &mut self,
+        (from, after): (&[ComponentId], &[ComponentId]),
+        place: Place,
+        sends: usize,
+        crash: Option<(Place, ComponentId)>,
+    ) -> Result<Vec<ComponentId>, Halt> {
+        let mut seen = after.to_vec();
+        let folded = self.engine.space.fold_sends((from, &mut seen), place, sends);
+        folded.map_err(|fault| Halt::History(fault, self.moves.clone()))?;
+        if let Some(crash) = crash {
+            self.advance((&seen.clone(), &mut seen), crash)?;
+            self.moves.pop();
+        }
+        Ok(seen)
     }
 
     /// Returns the effects of the event that ends a handler.

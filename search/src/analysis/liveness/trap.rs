@@ -9,7 +9,6 @@ use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Trace, Verdict};
 use crate::storage::visited::mix;
-use crate::strategy::engine::Ending;
 
 /// The greatest number of states from which a healed network is tried.
 const SAMPLES: usize = 64;
@@ -92,22 +91,15 @@ impl FinishAnswer {
 }
 
 impl Graph<'_> {
-    /// Decides whether a goal is reachable from every state. Also returns the losses on the way into a trap, in words.
-    pub(super) fn can_finish(
-        &mut self,
-        starts: &[State],
-        goal: &Predicate,
-    ) -> Result<(FinishAnswer, Vec<String>), Ending> {
-        let mut finishes = self.truth(goal)?;
-        let goal_states = finishes.iter().filter(|holds| **holds).count() as u64;
-        let is_hidden = |state: &u32| self.is(*state, Status::Open) || self.is(*state, Status::Pruned);
-        let mut hidden: Vec<u32> = self.states().filter(is_hidden).collect();
-        let mut may_finish: Vec<bool> = self.states().map(|state| is_hidden(&state)).collect();
-        for members in Components::new(&vec![true; finishes.len()], |state| self.edges(state)).iter() {
-            for reaches in [&mut finishes, &mut may_finish] {
+    /// Returns the states that reach neither a goal state nor a hidden one, and extends `finishes` from the goal states to those that
+    /// reach one. Crashes, losses and optional actions never have to happen, so the way may not depend on them.
+    pub(super) fn traps(&self, finishes: &mut [bool]) -> Vec<u32> {
+        let mut may_finish: Vec<bool> = self.states().map(|state| self.is_hidden(state)).collect();
+        let all = vec![true; finishes.len()];
+        for members in Components::new(&all, |state| self.fair(state), |edge| self.is_certain(edge)).iter() {
+            for reaches in [&mut *finishes, &mut may_finish] {
                 let is_near = |state: &u32| {
-                    reaches[*state as usize]
-                        || self.edges(*state).iter().any(|edge| reaches[edge.to as usize])
+                    reaches[*state as usize] || self.certain(*state).any(|edge| reaches[edge.to as usize])
                 };
                 if members.iter().any(is_near) {
                     members.iter().for_each(|state| reaches[*state as usize] = true);
@@ -117,24 +109,41 @@ impl Graph<'_> {
         let is_trap = |state: &u32| {
             self.is(*state, Status::Expanded) && !finishes[*state as usize] && !may_finish[*state as usize]
         };
-        let traps: Vec<u32> = self.states().filter(is_trap).collect();
+        self.states().filter(is_trap).collect()
+    }
+
+    pub(super) fn is_hidden(&self, state: u32) -> bool {
+        self.is(state, Status::Open) || self.is(state, Status::Pruned)
+    }
+
+    /// Decides whether a goal is reachable from every state, given the states in which it holds. Also returns the losses on the way into
+    /// a trap, in words.
+    pub(super) fn can_finish(
+        &mut self,
+        starts: &[State],
+        goal: &Predicate,
+        mut finishes: Vec<bool>,
+    ) -> (FinishAnswer, Vec<String>) {
+        let goal_states = finishes.iter().filter(|holds| **holds).count() as u64;
+        let mut hidden: Vec<u32> = self.states().filter(|state| self.is_hidden(*state)).collect();
+        let traps = self.traps(&mut finishes);
         let exhausted = self.verdict == Verdict::Exhausted;
         if let Some(first) = self.least(starts, &traps) {
             let at_rest = traps.iter().filter(|state| self.space().is_idle(self.ids(**state))).count() as u64;
             let (trace, losses, state) = self.way_to(starts, first);
             let trap = Trap { state, trace, traps: traps.len() as u64, at_rest, goal_states, exhausted };
-            return Ok((FinishAnswer::Trap(Box::new(trap)), losses));
+            return (FinishAnswer::Trap(Box::new(trap)), losses);
         }
         let unknown = hidden.iter().filter(|state| !finishes[**state as usize]).count();
         let reason = match self.verdict {
             Verdict::Exhausted if unknown == 0 => {
-                return Ok((FinishAnswer::Always { goal_states }, Vec::new()));
+                return (FinishAnswer::Always { goal_states }, Vec::new());
             }
             Verdict::Exhausted => format!(
                 "prunes hide the successors of {unknown} states, so it is unknown whether these reach the goal"
             ),
             Verdict::BudgetSpent(Budget::Memory) => {
-                return Ok((FinishAnswer::preempted(&self.verdict), Vec::new()));
+                return (FinishAnswer::preempted(&self.verdict), Vec::new());
             }
             _ => format!(
                 "the search was not complete: the successors of {} of its states are unknown",
@@ -147,6 +156,6 @@ impl Graph<'_> {
         let samples: Vec<State> =
             hidden.iter().take(SAMPLES).map(|state| self.way_to(starts, *state).2).collect();
         let probe = healed::probe(&samples, self.stepper.engine.settings, goal, RUN_EVENTS);
-        Ok((FinishAnswer::NotDecided { reason, probe: Some(probe) }, Vec::new()))
+        (FinishAnswer::NotDecided { reason, probe: Some(probe) }, Vec::new())
     }
 }

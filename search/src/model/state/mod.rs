@@ -364,9 +364,9 @@ impl State {
             started.store(i, Ordering::Relaxed);
             let _noted = note_init(supervision, address);
             if system.is_down(address) {
-                state.locals.push(Arc::new(Local::new_down(node.boxed())));
+                state.locals.push(Arc::new(Local::new_down(node.boxed()).on(system.links())));
             } else {
-                state.locals.push(Arc::new(Local::new(node.boxed())));
+                state.locals.push(Arc::new(Local::new(node.boxed()).on(system.links())));
                 state.run(i, Transition::Handle(Input::Init))?;
             }
         }

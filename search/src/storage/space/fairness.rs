@@ -2,7 +2,7 @@
 
 use framework::testing::PendingTimer;
 
-use super::{CRASH_BIT, ComponentId, EventId, OwnEvent, Space};
+use super::{CRASH_BIT, ComponentId, EventId, OwnEvent, RESTART_BIT, Space};
 
 impl Space {
     /// Returns the events that happen without changing a state: timers that set themselves again, and deliveries that only send
@@ -44,6 +44,21 @@ impl Space {
             OwnEvent::Timer(entry) => Some(entry),
             OwnEvent::Crash | OwnEvent::Restart => None,
         }
+    }
+
+    /// Returns whether an event is an optional action.
+    pub(crate) fn is_optional(&self, (node, event): (usize, EventId)) -> bool {
+        self.entry_of(node, event).is_some_and(|entry| self.nodes[node].locals[0].local.is_optional(entry))
+    }
+
+    /// Returns whether two states differ at most in their history variables and zones.
+    pub(crate) fn have_same_system(&self, a: &[ComponentId], b: &[ComponentId]) -> bool {
+        a[..self.zone_word()] == b[..self.zone_word()]
+    }
+
+    /// Returns whether a state has a restart left.
+    pub(crate) fn has_restart_left(&self, ids: &[ComponentId]) -> bool {
+        self.faults.is_some() && self.allows(ids, EventId::new(self.own_group(), RESTART_BIT))
     }
 
     /// Returns whether a node may crash, and a state has a crash left for it.

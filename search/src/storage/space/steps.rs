@@ -91,11 +91,11 @@ impl Space {
         found.expect("the step to a visited state is known")
     }
 
-    /// Returns whether a state can change: some event other than a crash may happen, perhaps after a lease has expired, and is
-    /// not known to change nothing.
+    /// Returns whether a state can change: some event other than a crash or an optional action may happen, perhaps after a lease has
+    /// expired, and is not known to change nothing.
     pub(crate) fn can_change(&self, ids: &[ComponentId]) -> bool {
         !self.for_each_untimed_step(ids, |node, event, next| {
-            self.crashes(event) || self.stutters(ids, node, event, next)
+            self.crashes(event) || self.is_optional((node, event)) || self.stutters(ids, node, event, next)
         })
     }
 
@@ -130,6 +130,7 @@ impl Space {
             || self.choosing.as_ref().is_some_and(|system| {
                 self.for_each_untimed_step(ids, |node, event, next| {
                     self.crashes(event)
+                        || self.is_optional((node, event))
                         || self.stutters(ids, node, event, next)
                         || opens_choice(node, event, next)
                 }) && deadlock::is_idle(&self.to_state(ids, system, &[]), &self.delivery)

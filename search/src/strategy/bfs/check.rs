@@ -9,7 +9,7 @@ use crate::model::deadlock;
 use crate::model::order;
 use crate::storage::failure::Fallible;
 use crate::storage::space::ComponentId;
-use crate::storage::visited::{Moved, Shard, StateIndex, state_index};
+use crate::storage::visited::{Moved, Shard, StateIndex, mix, state_index};
 use crate::strategy::engine::{Ending, Found};
 use crate::strategy::properties::{Changed, Finding, Role};
 
@@ -83,7 +83,10 @@ impl Bfs<'_> {
                         keep_least(&mut findings.violated, (invariant, hash, state));
                     }
                     Finding::Matches(goal) => findings.goals.push((goal, hash, state)),
-                    Finding::Pruned(prune) => self.engine.pruned[prune] += 1,
+                    Finding::Pruned(prune) => {
+                        self.engine.pruned[prune] += 1;
+                        self.pruned = self.pruned.wrapping_add(mix(hash));
+                    }
                     Finding::Panics(predicate, text) => {
                         keep_least(&mut panic, (hash, predicate, text, state))
                     }

@@ -53,6 +53,10 @@ pub(crate) struct Bfs<'s> {
     pub(crate) digests: Vec<u64>,
     pub(crate) generated: u64,
     pub(crate) states: u64,
+    /// The sum of the hashes of the pruned states, by which a resumed search notices that a prune has changed.
+    pruned: u64,
+    /// Whether it has resumed a checkpoint that has pruned states, and is too old to have their hash.
+    pub(crate) has_trusted_prunes: bool,
 }
 
 /// The place that a search has reached, between two rounds.
@@ -134,6 +138,8 @@ impl<'s> Bfs<'s> {
             digests: Vec::new(),
             generated: 0,
             states: 0,
+            pruned: 0,
+            has_trusted_prunes: false,
         }
     }
 

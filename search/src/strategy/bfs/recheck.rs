@@ -8,7 +8,7 @@ use super::{BLOCK, Bfs, Position};
 use crate::model::deadlock;
 use crate::storage::failure::Fallible;
 use crate::storage::space::{ComponentId, EventId, LocalId, Miss};
-use crate::storage::visited::record_of;
+use crate::storage::visited::{mix, record_of};
 use crate::strategy::bfs::explored::Visit;
 use crate::strategy::checkpoint::is_crash_point;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
@@ -25,6 +25,7 @@ struct Tally {
     other_handlers: bool,
     other_predicates: bool,
     pruned: Vec<u64>,
+    hash_of_pruned: u64,
     /// The findings of the unfinished level: the step invariants that fail, and whether there is a deadlock.
     violated_steps: AHashSet<usize>,
     is_stuck: bool,
@@ -33,8 +34,9 @@ struct Tally {
 }
 
 impl Bfs<'_> {
-    /// Returns what has changed, if a new search would not have the findings of the checkpoint.
-    pub(super) fn recheck(&mut self, at: &Position) -> Fallible<Option<Change>> {
+    /// Returns what has changed, if a new search would not have the findings of the checkpoint. `saved` is its hash of the
+    /// pruned states.
+    pub(super) fn recheck(&mut self, at: &Position, saved: Option<u64>) -> Fallible<Option<Change>> {
         let engine = &self.engine;
         // For each shard, the first state that is not expanded yet.
         let (mut blocks, mut unexpanded) = (at.expanded as u32, Vec::new());
@@ -61,7 +63,9 @@ impl Bfs<'_> {
         let pruned =
             (0..engine.pruned.len()).map(|prune| tallies.iter().map(|it| it.pruned[prune]).sum::<u64>());
         let violated_step = tallies.iter().flat_map(|it| it.violated_steps.iter().copied()).min();
+        self.pruned = tallies.iter().map(|it| it.hash_of_pruned).fold(0, u64::wrapping_add);
         let agree = !tallies.iter().any(|it| it.other_predicates)
+            && saved.is_none_or(|saved| saved == self.pruned)
             && pruned.eq(engine.pruned.iter().copied())
             && violated_step == at.findings.violated_step.map(|step| step.invariant)
             && tallies.iter().any(|it| it.is_stuck) == at.findings.stuck.is_some();
@@ -89,6 +93,7 @@ impl Bfs<'_> {
             None => violated.iter().chain(goals).any(|found| found.2 == visit.state),
             Some(Finding::Pruned(prune)) => {
                 tally.pruned[prune] += 1;
+                tally.hash_of_pruned = tally.hash_of_pruned.wrapping_add(mix(space.hash_of(visit.ids)));
                 false
             }
             Some(Finding::Violates(_)) => !is_last || violated.is_none(),

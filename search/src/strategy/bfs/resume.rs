@@ -54,14 +54,14 @@ impl Bfs<'_> {
             reads: engine.properties.reads.clone(),
             elapsed: engine.elapsed(),
         };
-        Ok(files.save(engine, &saved)?)
+        Ok(files.save(engine, &(saved, self.pruned))?)
     }
 
     /// Returns the position of the last checkpoint; without one, the beginning.
     pub(crate) fn resume(&mut self, starts: &[State]) -> Fallible<Position> {
         let Self { engine, storage, .. } = self;
         let Some(files) = &mut storage.files else { return Ok(Position::new(starts)) };
-        let Some(Resumed { search: saved, faults }) = files.resume::<Saved>(engine)? else {
+        let Some(Resumed { search: saved, pruned, faults }) = files.resume::<Saved>(engine)? else {
             return Ok(Position::new(starts));
         };
         if (faults > 0) != saved.position.findings.panicked.is_some() {
@@ -85,7 +85,8 @@ impl Bfs<'_> {
             engine.pool.try_each(false, &mut storage.shards, wake)?;
         }
         let (other_handlers, other_predicates) = (files.other_handlers(), files.other_predicates());
-        match self.recheck(&saved.position)? {
+        self.has_trusted_prunes = pruned.is_none() && engine.pruned.iter().any(|states| *states > 0);
+        match self.recheck(&saved.position, pruned)? {
             None => Ok(saved.position),
             Some(Change::Handlers) => Err(other_handlers.into()),
             Some(Change::Predicates) => Err(other_predicates.into()),

@@ -1,5 +1,6 @@
 //! The parts that all strategies share: the tables, the threads, the limits, and the final report.
 
+pub(crate) mod actions;
 pub(crate) mod memory;
 pub(crate) mod tally;
 

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use framework::testing::PendingTimer;
 
+use super::actions::Performed;
 use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Coverage, HandlerCoverage};
@@ -21,6 +22,8 @@ pub(crate) struct Tally {
     pub(crate) timers: BTreeMap<(usize, String), u64>,
     /// Messages to addresses that no node has: `Ping to server9`.
     pub(crate) unknown_receivers: BTreeSet<String>,
+    /// The actions that walks have performed.
+    pub(crate) actions: Performed,
 }
 
 impl Tally {
@@ -69,6 +72,7 @@ impl Tally {
             *self.timers.entry(key).or_default() += count;
         }
         self.unknown_receivers.extend(other.unknown_receivers);
+        self.actions.extend(other.actions);
     }
 
     /// Returns whether a message of this kind was delivered.

@@ -17,6 +17,7 @@ use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
 use crate::storage::peers::{Lost, Peers, Share};
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
+use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
 use crate::strategy::missed;
@@ -58,10 +59,22 @@ pub struct Searched {
     pub shares: Vec<Share>,
     /// Whether [`BreadthFirst::max_handler_calls`] ended the search.
     pub out_of_work: bool,
+    pub(crate) remarks: Remarks,
+}
+
+/// What a query needs to know of a search beyond its [`Results`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
     pub(crate) undecodable: BTreeSet<String>,
-    /// Whether it may have missed a deadlock, because a link can drop a message unseen, or a step was excluded and not impossible.
+    pub(crate) actions: Vec<ActionUse>,
+    /// Whether it may have missed a deadlock, because a link can drop a message unseen, an action is optional, or a step was excluded
+    /// and not impossible.
     pub(crate) may_miss_deadlock: bool,
+    /// Whether it reached a limit without the reduction, and saw nothing that would turn that off.
+    pub(crate) would_reduce: bool,
+    /// See [`Bfs::has_trusted_prunes`].
+    pub(crate) has_trusted_prunes: bool,
 }
 
 /// The report of [`BreadthFirst::reduce`].
@@ -99,14 +112,7 @@ impl fmt::Display for Reduction {
 
 impl Searched {
     fn of(results: Results) -> Self {
-        Self {
-            results,
-            reduction: None,
-            shares: Vec::new(),
-            out_of_work: false,
-            undecodable: BTreeSet::new(),
-            may_miss_deadlock: false,
-        }
+        Self { results, reduction: None, shares: Vec::new(), out_of_work: false, remarks: Remarks::default() }
     }
 }
 
@@ -276,10 +282,17 @@ impl Exhaustive<'_> {
             Mode::Unreduced(reason) => Some(reason.clone()),
         };
         let reduction = reason.map(|reason| Reduction::Off { reason });
+        let would_reduce = plan.mode == Mode::Plain
+            && matches!(results.verdict, Verdict::BudgetSpent(_))
+            && reduce::would_apply(&bfs.engine, starts);
         let Engine { space, pruned, undecodable, .. } = bfs.engine;
+        let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
-        let may_miss_deadlock = self.settings.stuck.is_some() && (excludes || space.has_unseen_drops());
-        Ok(Some(Searched { reduction, shares, undecodable, may_miss_deadlock, ..Searched::of(results) }))
+        let may_miss_deadlock = self.settings.stuck.is_some()
+            && (excludes || space.has_unseen_drops() || actions.iter().any(|it| it.action.is_optional()));
+        let has_trusted_prunes = bfs.has_trusted_prunes;
+        let remarks = Remarks { undecodable, actions, may_miss_deadlock, would_reduce, has_trusted_prunes };
+        Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
     }
 }
 
@@ -314,7 +327,9 @@ fn reduced(
         results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
     }
     let reduction = Some(Reduction::On { tuples });
-    Ok(Some(Searched { reduction, shares, undecodable: search.engine.undecodable, ..Searched::of(results) }))
+    let actions = ActionUse::of_tables(&starts[0], &search.engine.space);
+    let remarks = Remarks { undecodable: search.engine.undecodable, actions, ..Remarks::default() };
+    Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
 }
 
 /// Keeps the failure of an attempt that is given up, if a replay confirms it.

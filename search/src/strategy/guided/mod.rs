@@ -28,6 +28,7 @@ use crate::model::pool::Running;
 use crate::model::state::State;
 use crate::results::{Budget, Results};
 use crate::settings::Settings;
+use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
 use crate::strategy::walk::walker::Walker;
@@ -49,6 +50,7 @@ pub struct Guided {
     pub reach: Reach,
     /// The state in which the first healing run reached its goal.
     pub recovered: Option<State>,
+    pub(crate) actions: Vec<ActionUse>,
 }
 
 /// The coverage of a guided search.
@@ -111,7 +113,14 @@ pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, seed) {
         Ok(prepared) => prepared,
-        Err(results) => return Guided { results: *results, reach: Reach::default(), recovered: None },
+        Err(results) => {
+            return Guided {
+                results: *results,
+                reach: Reach::default(),
+                recovered: None,
+                actions: Vec::new(),
+            };
+        }
     };
     all.end = all.end.or_else(|| interruption(settings, begun).map(End::Verdict));
     if all.end.is_none() {
@@ -123,11 +132,12 @@ pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed
         growing: survey.is_full() || survey.has_grown(all.states - all.states.div_ceil(10)),
         healed: healing::property(guidance, &plan.rules).map(|_| survey.healed),
     };
+    let actions = ActionUse::of_walks(start, &all.tally.actions);
     let mut results = finish(&plan, all, begun);
     if let Some(trial) = survey.stalled {
         lasso::explain(&mut results, settings, guidance, trial);
     }
-    Guided { results, reach, recovered: survey.recovered }
+    Guided { results, reach, recovered: survey.recovered, actions }
 }
 
 /// Runs the campaigns, and adds their results to those of the start.

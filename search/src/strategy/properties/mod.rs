@@ -126,6 +126,8 @@ pub(crate) struct Properties<'s> {
     over: AtomicBool,
     /// The names of the predicates that have read the network, if a reduction needs to know.
     pub(crate) network_readers: Option<Mutex<BTreeSet<String>>>,
+    /// Whether any has.
+    pub(crate) has_read_network: AtomicBool,
 }
 
 /// Whether a predicate holds, or its name and the message if it panicked.
@@ -180,6 +182,7 @@ impl<'s> Properties<'s> {
             idle: Mutex::new(Vec::new()),
             over: AtomicBool::new(false),
             network_readers: None,
+            has_read_network: AtomicBool::new(false),
         }
     }
 
@@ -304,7 +307,14 @@ pub(crate) fn is_vacuous(
 impl Properties<'_> {
     /// Notes a predicate that has read the network, whether or not it returned.
     fn note_reader(&self, predicate: &str, read: ReadSet) {
-        if let Some(readers) = self.network_readers.as_ref().filter(|_| read.network()) {
+        if !read.network() {
+            return;
+        }
+        // Threads that only read the flag share its cache line.
+        if !self.has_read_network.load(Ordering::Relaxed) {
+            self.has_read_network.store(true, Ordering::Relaxed);
+        }
+        if let Some(readers) = &self.network_readers {
             readers.lock().unwrap_or_else(PoisonError::into_inner).insert(predicate.to_owned());
         }
     }

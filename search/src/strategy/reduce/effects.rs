@@ -26,7 +26,7 @@ pub(super) const DEAD: Class = 0;
 pub(super) const UNKNOWN: Class = Class::MAX;
 
 /// The greatest number of different messages: messages and classes have 16 bits.
-const MESSAGES_MAX: usize = 65_000;
+pub(super) const MESSAGES_MAX: usize = 65_000;
 
 /// A node and one of its local states.
 pub(super) type Place = (usize, ComponentId);

@@ -22,8 +22,10 @@ mod round;
 mod stop;
 
 use std::convert::Infallible;
+use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 
+use framework::testing::{Predicate, guard};
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
@@ -61,6 +63,19 @@ pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static
     } else {
         starts.first()?.coupling()
     }
+}
+
+/// Returns whether the reduction would have stayed on in all that a plain search has seen, and would have had states to drop.
+pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {
+    let Engine { settings, space, properties, .. } = engine;
+    let cuts_start = |prune: &Predicate| {
+        starts.iter().any(|start| guard::catch(|| prune.check(&start.view()).is_ok()) != Ok(false))
+    };
+    obstacle(starts, settings).is_none()
+        && space.is_reducible()
+        && space.messages.len() < effects::MESSAGES_MAX
+        && !properties.has_read_network.load(Ordering::Relaxed)
+        && !settings.prunes.iter().any(cuts_start)
 }
 
 /// A reduced search.

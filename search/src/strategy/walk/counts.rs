@@ -2,6 +2,7 @@
 
 use super::table::{FAULT, Move, Sort, Table};
 use super::world::World;
+use crate::strategy::engine::actions::{Performed, performed};
 use crate::strategy::engine::tally::Tally;
 
 /// The counts of one walker.
@@ -15,6 +16,7 @@ pub(crate) struct Counts {
     timers: Vec<Vec<u64>>,
     /// The messages to unknown addresses, as `Ping to server9`.
     strays: Vec<String>,
+    actions: Performed,
 }
 
 impl Counts {
@@ -25,6 +27,7 @@ impl Counts {
             messages: vec![Vec::new(); nodes * (nodes + 1)],
             timers: vec![Vec::new(); nodes],
             strays: Vec::new(),
+            actions: Performed::new(),
         }
     }
 
@@ -61,10 +64,13 @@ impl Counts {
             let runs = at(&mut self.runs[step.node() * (self.nodes + 1) + source], table[step].kind);
             *runs = (runs.0 + 1, runs.1 + u64::from(effective));
         }
+        if step.sort == Sort::Timer {
+            self.actions.extend(performed(&table[step].event));
+        }
     }
 
     pub(crate) fn tally(&self, table: &Table) -> Tally {
-        let mut tally = Tally::default();
+        let mut tally = Tally { actions: self.actions.clone(), ..Tally::default() };
         let (receivers, name) = (self.nodes + 1, |kind: usize| &table.kinds[kind].0);
         for (place, runs) in self.runs.iter().enumerate() {
             let (node, from) = (place / receivers, place % receivers);

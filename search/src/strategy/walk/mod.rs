@@ -40,6 +40,7 @@ use crate::results::missed::{Missed, Obstacles};
 use crate::results::{Budget, Coverage, Results, Stats, Trace, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::{FaultKind, growth};
+use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{
     VACUITY_STATES, at_once, default_threads, explained, failed, ignored, reported,
 };
@@ -75,20 +76,21 @@ pub struct RandomDfs {
 ///
 /// Source: DSLabs `Search.dfs` (its `RandomDFS`), with a seed.
 pub fn random_dfs(start: &State, settings: &Settings, random: RandomDfs) -> Results {
-    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), random)
+    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), random).0
 }
 
-/// Does the work of [`random_dfs`].
-pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> Results {
+/// Does the work of [`random_dfs`]. Also returns what became of the actions.
+pub(crate) fn search(start: &State, settings: &Config, random: RandomDfs) -> (Results, Vec<ActionUse>) {
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, random.seed) {
         Ok(prepared) => prepared,
-        Err(results) => return *results,
+        Err(results) => return (*results, Vec::new()),
     };
     if all.end.is_none() {
         all = Search::new(Arc::clone(&plan), THREAD_BYTES, begun).probe(all, random.probes);
     }
-    finish(&plan, all, begun)
+    let actions = ActionUse::of_walks(start, &all.tally.actions);
+    (finish(&plan, all, begun), actions)
 }
 
 /// Makes the plan, and checks the state from which all probes start.

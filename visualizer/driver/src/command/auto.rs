@@ -82,15 +82,18 @@ fn draw<'a>(
     for option in &variation.of_search {
         apply(lab, option, &mut request).map_err(invalid)?;
     }
-    request.command = command_line(lab, &request, &variation, turn);
-    let command = request.command.clone();
-    Job::new(lab, request, process).map_err(|problem| match problem {
+    let command = command_line(lab, &request, &variation, turn, true);
+    let mut job = Job::new(lab, request, process).map_err(|problem| match problem {
         NoScenario::Refused(reason) => Unsearched::Refused(reason),
         NoScenario::Panicked { lab, text } => unwritten(&text).unwrap_or_else(|| {
             let text = format!("{text}\nin the drawn system of: {command}");
             Unsearched::Error(Stop::Lab(NoScenario::Panicked { lab, text }))
         }),
-    })
+    })?;
+    let system = &job.scenario.system;
+    let is_any_down = system.nodes().any(|(node, _)| system.is_down(node));
+    job.request.command = command_line(lab, &job.request, &variation, turn, is_any_down);
+    Ok(job)
 }
 
 /// Skips a drawn system whose nodes stop at a `todo!` before their first event: it belongs to a part that the user has not begun.
@@ -121,10 +124,23 @@ fn apply(lab: &dyn Lab, option: &DrawnOption, request: &mut Request) -> Result<(
 }
 
 /// Returns the command that repeats the search of a turn.
-fn command_line(lab: &dyn Lab, request: &Request, variation: &Variation, turn: Turn) -> String {
+fn command_line(
+    lab: &dyn Lab,
+    request: &Request,
+    variation: &Variation,
+    turn: Turn,
+    is_any_down: bool,
+) -> String {
     let drawn = variation.of_system.iter().chain(&variation.of_search);
     let drawn = drawn.map(|option| (option.name, Some(option.value.clone())));
     let given = request.given.iter().map(|(name, value)| (name.as_str(), value.clone()));
+    // A search without crashes refuses these, although other turns had a use for them.
+    let is_idle = |(name, value): &(&str, Option<String>)| match *name {
+        "crash" => value.as_ref().is_some_and(|value| value.trim_end().ends_with("on")),
+        "restarts" => !is_any_down,
+        _ => false,
+    };
+    let given = given.filter(|option| request.switches.crashes > 0 || !is_idle(option));
     let of_turn = [
         ("strategy", Some(turn.strategy.to_string())),
         ("seed", Some(request.lab.seed.to_string())),

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use child::Process;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
-use search::{
-    Budget, Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Verdict,
-};
+use search::{Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 
@@ -31,17 +29,15 @@ impl<'a> Job<'a> {
     pub(super) fn new(lab: &'a dyn Lab, request: Request, process: &Process) -> Result<Self, NoScenario> {
         let scenario = set_up::scenario(lab, &request.lab)?;
         let nodes: Vec<_> = scenario.system.nodes().map(|(address, _)| address).collect();
-        let (delivery, alone) =
-            request.switches.delivery(&nodes).map_err(|error| NoScenario::Refused(error.to_string()))?;
+        let (delivery, alone) = request.switches.delivery(&nodes);
         let mut query = query(&request, &scenario);
         query.strict |= lab.is_strict();
         query.settings.delivery = delivery;
+        query.settings.check_addresses(&nodes).map_err(NoScenario::Refused)?;
         (query.settings.cancel, query.settings.supervision) = (process.cancel.clone(), process.supervision);
         query.require(&set_up::requirements(lab, &request.lab)?);
         validate(lab, &request, &scenario, &query).map_err(NoScenario::Refused)?;
-        if query.strategy.samples() {
-            query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
-        }
+        query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
         let links = Some(scenario.system.links()).filter(|links| links.consume());
         let links = links.map(|links| format!("assumed that links are {links}"));
         let drift =
@@ -95,29 +91,21 @@ impl<'a> Job<'a> {
         let shares = together::lines(&report.details.shares).filter(|_| together.is_some());
         let before: Vec<String> = self.notes.iter().cloned().chain(shares).collect();
         report.notes.splice(..0, before);
-        report.notes.extend(self.suggestions(&report));
+        report.notes.extend(suggestions(&report.advice));
         Ok(report)
     }
+}
 
-    /// Names the options with which a search that ran out of budget gets further.
-    fn suggestions(&self, report: &Report) -> Vec<String> {
-        let Query { strategy, reduce, liveness, settings, .. } = &self.query;
-        let mut notes = Vec::new();
-        if let Verdict::BudgetSpent(budget @ (Budget::States | Budget::Time | Budget::Memory)) =
-            report.results.verdict
-            && !strategy.samples()
-        {
-            if budget == Budget::Memory && !report.is_reduced() {
-                notes.push("`--checkpoint DIR` lets the search use the disk when memory is full".to_owned());
-            }
-            if liveness.is_empty() {
-                let is_useless = *reduce || settings.stuck.is_some() || settings.max_depth.is_some();
-                let fewer = if is_useless { "" } else { "`--reduce` needs fewer states; " };
-                notes.push(format!("{fewer}`--strategy guided` looks for bugs at greater depths"));
-            }
+/// Names the options with which a search that ran out of budget gets further.
+fn suggestions(advice: &[Feature]) -> Option<String> {
+    let text = |feature: &Feature| match feature {
+        Feature::Checkpoint => {
+            "`--checkpoint DIR` lets the search use the disk when memory is full".to_owned()
         }
-        notes
-    }
+        Feature::Reduce => "`--reduce` needs fewer states".to_owned(),
+        _ => format!("`--{feature}` looks for bugs at greater depths"),
+    };
+    advice.iter().map(text).reduce(|line, more| format!("{line}; {more}"))
 }
 
 /// Translates the options. The peers are a placeholder until the other processes have started.

@@ -114,9 +114,9 @@ impl<'a> Output<'a> {
     fn summary(&self) -> Vec<String> {
         let (Job { request, scenario, query, .. }, report) = (self.job, self.report);
         let is_exhausted =
-            report.conclusion == Conclusion::Passed && report.results.verdict == Verdict::Exhausted;
+            report.conclusion == Conclusion::Passed && report.headline() == Verdict::Exhausted.to_string();
         let headline = if is_exhausted && (report.is_reduced() || !request.bounds.is_empty()) {
-            bounds::exhausted(&scenario.system, &request.bounds, request.switches.crashes, &query.settings)
+            bounds::exhausted(&scenario.system, &request.bounds, &report.omissions, &query.settings)
         } else {
             report.headline()
         };
@@ -127,6 +127,7 @@ impl<'a> Output<'a> {
         let (Job { lab, request, query, .. }, report) = (self.job, self.report);
         json::Report {
             notes: &report.notes,
+            obligations: &report.obligations,
             left_out: report.omissions.iter().map(ToString::to_string).collect(),
             reduction: report.details.reduction.as_ref(),
             guided: report.details.reach.as_ref(),

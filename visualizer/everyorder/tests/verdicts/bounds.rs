@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use everyorder::search::{Conclusion, Omission};
+use everyorder::search::{Conclusion, Disk, Omission, Query, Settings, Strategy};
 use everyorder::{Action, Address, Check, Context, HistoryVariable, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
 
@@ -46,12 +46,15 @@ fn done() -> Predicate {
     Predicate::holds("done", |view| view.node::<Peer>(CLIENT).is_some_and(|client| client.done))
 }
 
-fn with_perfect_detector(answers: bool) -> Model {
-    let accurate = Predicate::holds("accurate", |view| {
+fn accurate() -> Predicate {
+    Predicate::holds("accurate", |view| {
         !view.is_up(SERVER) || view.node::<Peer>(CLIENT).is_some_and(|client| !client.suspects)
-    });
+    })
+}
+
+fn with_perfect_detector(answers: bool) -> Model {
     let peer = Peer { answers, ..Peer::default() };
-    Model::new().node(CLIENT, peer.clone()).node(SERVER, peer).assume(accurate)
+    Model::new().node(CLIENT, peer.clone()).node(SERVER, peer).assume(accurate())
 }
 
 #[test]
@@ -68,6 +71,47 @@ fn a_client_that_hangs_under_an_assumption_does_not_pass() {
         assert!(report.to_string().lines().next().unwrap().contains(reason), "{report}");
         with_crash(true).assert_ok();
     }
+}
+
+#[test]
+fn a_history_that_keeps_changing_does_not_hide_the_hang() {
+    let parity = HistoryVariable::new(false, |is_odd, _| *is_odd = !*is_odd);
+    let is_odd = parity.predicate("odd", |is_odd, _| (*is_odd).into());
+    let model = with_perfect_detector(false).goal(done()).leads_to(is_odd.clone(), is_odd);
+    let report = Check::new(model).crashes(1).restarts(0).sparing(CLIENT).deadlock().run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+}
+
+#[test]
+fn auto_keeps_what_any_system_leaves_open() {
+    let mut query = Query::new(Settings::default().stuck_unless(done()).max_states(50_000));
+    (query.strategy, query.assumptions) = (Strategy::Auto, vec![accurate()]);
+    let system = |answers| with_perfect_detector(answers).system().clone();
+    for drawn in [[true, false], [false, true]] {
+        let report = query.run_systems(&system(true), &mut |turn, adapt| {
+            let mut query = query.clone();
+            adapt(&mut query);
+            Some(query.run(&system(*drawn.get(turn.system)?)))
+        });
+        assert_eq!(report.map(|it| (it.conclusion, it.undecided.len())).unwrap(), (Conclusion::Undecided, 1));
+    }
+}
+
+#[test]
+fn an_edited_prune_is_noticed_even_if_it_cuts_as_many_states() {
+    let folder = tempfile::tempdir().unwrap();
+    let once = |node| Action::new(0_u8).at([node]).budget(1);
+    let model = Model::new().node(CLIENT, Counter { count: 0 }).node(SERVER, Counter { count: 0 });
+    let model = model.action(once(CLIENT)).action(once(SERVER));
+    let search = |ahead: Address| {
+        let is_ahead = move |(node, it): (Address, &Counter)| it.count == u8::from(node == ahead);
+        let prune = Predicate::holds("ahead", move |view| view.nodes::<Counter>().all(is_ahead));
+        let mut query = Query::new(Settings::default().prune(prune));
+        query.disk = Some(Disk { interval: Duration::ZERO, ..Disk::new(folder.path()).or_resume() });
+        query.run(model.system()).map(|report| report.conclusion).map_err(|error| error.to_string())
+    };
+    assert_eq!([search(CLIENT), search(CLIENT)], [Ok(Conclusion::Passed), Ok(Conclusion::Passed)]);
+    assert!(search(SERVER).unwrap_err().contains("judges a visited state differently"));
 }
 
 #[test]

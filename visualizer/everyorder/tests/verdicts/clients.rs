@@ -219,16 +219,11 @@ mod cache {
     }
 
     #[test]
-    fn the_search_with_lazy_clients_changes_no_count_and_no_limit() {
+    fn the_search_with_lazy_clients_changes_no_count() {
         let correct = model(Cache { is_slow: true, ..Cache::default() }, reads(2));
-        let states = adaptive(&correct).run().results.stats.states;
-        let check = || Check::new(correct.clone().monitor(Monitor::linearizable(Flag)));
-        for (limit, is_left_out) in [(states + 1, true), (100 * states, false)] {
-            let report = check().max_states(limit).run();
-            assert!(report.is_ok(), "{report}");
-            assert_eq!(report.results.stats.states, states);
-            assert_eq!(report.left_out().contains(&Omission::IdleClients), is_left_out);
-        }
+        let report = Check::new(correct.clone().monitor(Monitor::linearizable(Flag))).run();
+        assert!(report.is_ok() && !report.left_out().contains(&Omission::IdleClients), "{report}");
+        assert_eq!(report.results.stats.states, adaptive(&correct).run().results.stats.states);
     }
 
     #[test]

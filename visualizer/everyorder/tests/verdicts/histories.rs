@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use everyorder::search::{Conclusion, Omission};
-use everyorder::{Address, Check, Context, HistoryVariable, Model, Node, Predicate};
+use everyorder::{
+    Address, Check, Context, HistoryVariable, Model, Node, Predicate, StepPredicate, predicate,
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -122,6 +124,44 @@ fn a_goal_or_a_response_of_another_node_type_is_vacuous() {
     ] {
         assert_suspicious(Check::new(model), &Omission::Vacuous(name.to_owned()));
     }
+}
+
+#[test]
+fn a_wrong_type_is_found_wherever_a_property_asks_for_it() {
+    let other = Predicate::for_each::<Other>("other", |_, _| false.into());
+    let late = Predicate::holds("late", |view| {
+        view.nodes::<Voter>().all(|(_, it)| !it.voted || view.nodes::<Other>().count() == 0)
+    });
+    let wrong = [
+        voted().implies(&other),
+        voted().and(&other.not()).not(),
+        late,
+        Predicate::holds("no vote", |view| !view.any_message::<Vote>(|_, _, _| true)),
+        predicate::contains_message_matching("a vote", |_: &Vote| true).not(),
+        predicate::results_predicate::<Vote>("no result", |all| all.is_empty().into())
+            .and(&voted().or(&voted().not())),
+    ];
+    let history = HistoryVariable::new((), |(), _| {});
+    for property in wrong.map(|it| it.named("wrong")) {
+        let (of_steps, of_history) = (property.clone(), property.clone());
+        for model in [
+            model().invariant(property.clone()),
+            model().invariant(property.clone()).assume(Predicate::always()),
+            model().step_invariant(StepPredicate::new("wrong", move |step| of_steps.check(step.after))),
+            model().monitor(history.invariant("wrong", move |(), view| of_history.check(view))),
+        ] {
+            let check = Check::new(model);
+            for check in
+                [check.clone().guided(0).max_states(100).accept_bound(), check.clone().reduce(), check]
+            {
+                assert_suspicious(check, &Omission::Vacuous("wrong".to_owned()));
+            }
+        }
+        let triggered = Check::new(model().leads_to(property, voted()));
+        assert_suspicious(triggered, &Omission::Vacuous("wrong leads to voted".to_owned()));
+    }
+    let right = Predicate::holds("sent", |view| view.any_message::<Message>(|_, _, _| true));
+    Check::new(model().invariant(voted().implies(&right))).strict().assert_ok();
 }
 
 #[test]

@@ -1,13 +1,17 @@
 //! Small protocols with a known verdict, each of which combines several features of the model.
 #![cfg(test)]
 
+mod actions;
+mod advice;
 mod auto;
 mod bounds;
 mod clients;
 mod crash_options;
+mod crashes;
 mod histories;
 mod inits;
 mod losses;
+mod obligations;
 mod open_choices;
 mod refusals;
 mod strategies;

@@ -3,7 +3,9 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use everyorder::search::Strategy;
-use everyorder::{Address, Check, Context, Model, Node, Predicate, StepPredicate};
+use everyorder::{
+    Address, Check, Context, LabOption, Model, Node, Options, Predicate, Protocol, StepPredicate, System,
+};
 use serde::{Deserialize, Serialize};
 
 const ABSENT: Address = Address::server(9);
@@ -73,9 +75,34 @@ fn an_unknown_address_is_refused() {
         check().configure(|settings| _ = settings.faults.node(ABSENT, false)),
         check().configure(|settings| _ = settings.delivery.node_timers(ABSENT, false)),
     ] {
-        assert_eq!(
-            refusal(check),
-            "the check names `server9`, but the model has no such node; its nodes are server1"
-        );
+        let unknown = "names `server9`, but this system has no such node; its nodes are server1";
+        for &strategy in Strategy::ALL {
+            assert!(refusal(check.clone().strategy(strategy, 0)).ends_with(unknown));
+        }
     }
+}
+
+#[test]
+fn an_option_without_an_effect_is_refused() {
+    for &strategy in Strategy::ALL {
+        let check = || check().strategy(strategy, 0).max_states(10_000);
+        let expected = "letting `server1` crash has no effect without `crashes`";
+        assert_eq!(refusal(check().crashing([Address::server(1)]).restarts(1)), expected);
+        assert!(refusal(check().restarts(1)).starts_with("`restarts` has no effect without `crashes`"));
+    }
+    let mut asleep = System::new();
+    asleep.add_down(Address::server(1), Box::new(Idle)).unwrap();
+    Check::new(asleep.into()).restarts(1).assert_ok();
+}
+
+#[test]
+#[should_panic = "`idle` has no option `sise`; its options are [\"size\"]"]
+fn a_misspelt_option_is_refused() {
+    let protocol = Protocol::new("idle", |_| Ok(model())).with_options(&[LabOption {
+        name: "size",
+        help: "",
+        default: "1",
+    }]);
+    let own = [("sise".to_owned(), "2".to_owned())].into();
+    Check::of(&protocol, Options { own, ..Options::default() }).assert_ok();
 }

@@ -1,0 +1,190 @@
+//! The search for violations. It checks the handlers, the invariants and the monitors; walks also check healing, and most searches deadlock.
+
+use framework::testing::Pace;
+
+use super::ledger::{Entry, Key};
+use super::obligation::{ObligationKind as Kind, Status};
+use super::omission::{self, Omission};
+use super::report::{Details, QueryError};
+use super::run::Run;
+use super::{budgets, goals, keep_going, vacuity};
+use crate::model::ignored::Ignored;
+use crate::model::state::State;
+use crate::results::{Results, Verdict};
+use crate::settings::Settings;
+use crate::strategy::engine::VACUITY_STATES;
+
+/// A search that found nothing, as later ones need it.
+pub(super) struct Safety {
+    pub(super) is_lazy: bool,
+    pub(super) verdict: Verdict,
+    /// Whether the same search with lazy clients has to follow.
+    pub(super) repeats_lazily: bool,
+    /// Whether it leaves deadlock to the liveness checks.
+    pub(super) leaves_deadlock: bool,
+    pub(super) bounds: Vec<Omission>,
+    /// The omissions that only checks of deadlock and liveness have.
+    pub(super) fairness: Vec<Omission>,
+}
+
+/// The facts that need a search's start, which only lives as long as the search.
+struct Seen {
+    details: Details,
+    bounds: Vec<Omission>,
+    /// The names of the invariants and monitors that apply to nothing.
+    vacuous: Vec<String>,
+    has_vacuous_ends: bool,
+    /// The paces of the clients that never handle an event between two commands.
+    hasty: Vec<Pace>,
+    /// Only the initial state can be built again at another pace.
+    is_initial: bool,
+    note: Option<String>,
+}
+
+impl Run<'_> {
+    /// Searches at the clients' own pace, or with lazy ones. Returns `None` if the query ends here.
+    pub(super) fn check_safety(&mut self, is_lazy: bool) -> Result<Option<Safety>, QueryError> {
+        let mut notes = Vec::new();
+        let (mut seen, mut idle_option) = (None, None);
+        let mut once = |settings: &Settings, ignored: &Ignored| {
+            self.search((settings, is_lazy), &mut notes, &mut |starts, mut config| {
+                if !is_lazy {
+                    idle_option = self.query.fit(starts)?;
+                    if let Some(results) = self.query.objection(starts, &config) {
+                        return Ok(results);
+                    }
+                }
+                config.ignored = ignored.clone();
+                let (results, details) = self.query.search(starts, &config, is_lazy.then_some("lazy"))?;
+                seen = Some(self.see(settings, starts, &results, details));
+                Ok(results)
+            })
+        };
+        let (earlier, results) = if self.query.keep_going && !is_lazy {
+            let findings = keep_going::repeat(&self.settings, self.query.ignored().clone(), once)?;
+            (findings.failures, findings.rest)
+        } else {
+            (Vec::new(), once(&self.settings, self.query.ignored())?)
+        };
+        let failures = Vec::from_iter(earlier.iter().chain([&results]).filter(|it| it.verdict.is_failure()));
+        failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
+        let checked = seen.as_ref().filter(|_| failures.is_empty());
+        let safety = checked.and_then(|seen| self.settle_safety(&results, seen, is_lazy));
+        if is_lazy {
+            let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_))
+                && self.report.results.verdict == Verdict::Exhausted;
+            let note =
+                "the limit was reached only with lazy clients, which have an event for every invocation";
+            self.report.notes.extend(is_limited.then(|| note.to_owned()));
+            self.show_if_worse(results);
+        } else {
+            let (details, note) = seen.map(|seen| (seen.details, seen.note)).unwrap_or_default();
+            let report = &mut *self.report;
+            report.notes.extend(notes.into_iter().chain(note));
+            (report.missed, report.details) = (results.missed.clone(), Details { idle_option, ..details });
+            (report.results, report.earlier) = (results, earlier);
+        }
+        Ok(safety)
+    }
+
+    fn see(&self, settings: &Settings, starts: &[State], results: &Results, details: Details) -> Seen {
+        let start = &starts[0];
+        // Only predicates that the search has survived are safe to call again.
+        let is_safe = results.stats.states > 0 && !results.verdict.is_failure();
+        let workers = start.locals.iter().filter_map(|local| local.node.as_worker());
+        Seen {
+            bounds: if is_safe { omission::of_system(self.query, starts, results, &details.remarks) } else { Vec::new() },
+            vacuous: if is_safe { vacuity::of_safety(settings, start) } else { Vec::new() },
+            has_vacuous_ends: settings.stuck.iter().flatten().any(|end| vacuity::is_foreign(end, start)),
+            hasty: workers.map(|worker| worker.pace()).filter(|pace| *pace != Pace::Lazy).collect(),
+            is_initial: starts.len() == 1 && start.depth() == 0,
+            note: goals::note_on_skipping(settings, starts, results).or_else(|| {
+                let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
+                details.remarks.has_trusted_prunes.then(|| note.to_owned())
+            }),
+            details,
+        }
+    }
+
+    /// Marks the obligation that a failure of this kind of search is about.
+    pub(super) fn fail(&mut self, verdict: &Verdict, is_lazy: bool) {
+        let is_it = |kind: Kind, name: &str| match verdict {
+            Verdict::Violated { invariant, .. } => kind == Kind::Invariant && name == invariant,
+            Verdict::Stuck { .. } => kind == Kind::Deadlock,
+            Verdict::Livelock { .. } => kind == Kind::Healing,
+            _ => false,
+        };
+        let ledger = &mut self.report.ledger;
+        let found = ledger.own().find(|(key, name, _)| key.is_lazy == is_lazy && is_it(key.kind, name));
+        let key = found.map_or(Key::new(Kind::Handlers, 0, is_lazy), |(key, ..)| key);
+        ledger.settle(key, Status::Failed);
+    }
+
+    /// Settles what a search without a failure has checked.
+    fn settle_safety(&mut self, results: &Results, seen: &Seen, is_lazy: bool) -> Option<Safety> {
+        let (query, ledger, remarks) = (self.query, &mut self.report.ledger, &seen.details.remarks);
+        let repeats_lazily = seen.hasty.contains(&Pace::AdaptiveThenLazy)
+            && seen.is_initial
+            && query.settings.goals.is_empty();
+        if !seen.hasty.is_empty() && !is_lazy {
+            ledger.open_properties(query, true);
+            let lazy = Vec::from_iter(ledger.own().map(|(key, ..)| key).filter(|key| key.is_lazy));
+            for key in lazy.into_iter().filter(|_| !repeats_lazily) {
+                ledger.settle(key, Entry::left_out(Omission::IdleClients));
+            }
+        }
+        let mut bounds = [seen.bounds.clone(), omission::of_prunes(query, &results.coverage)].concat();
+        // A worker of the user's own may not change its pace.
+        bounds.extend((is_lazy && !seen.hasty.is_empty()).then_some(Omission::IdleClients));
+        let fairness = omission::of_fairness(query, remarks);
+        for (action, has_happened) in budgets::happened(remarks) {
+            ledger.note_action(action, has_happened);
+        }
+        let scope = Status::of(results, query.strategy.samples());
+        let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
+        let is_vacuous = |name: &str| {
+            seen.vacuous.iter().chain(&results.coverage.vacuous_invariants).any(|vacuous| vacuous == name)
+        };
+        // A shorter search calls no invariant vacuous because nothing changed.
+        let applied =
+            |is_vacuous: bool| (is_vacuous || results.stats.states >= VACUITY_STATES).then_some(!is_vacuous);
+        let held = |applied| Entry { status: scope.clone(), applied, omissions: bounds.clone() };
+        let entry = |(key, name, _): (Key, &str, &Entry)| match (key.kind, &results.verdict) {
+            _ if key.is_lazy != is_lazy => None,
+            (Kind::Goal, Verdict::GoalFound { goal }) if name == goal => {
+                Some((key, Entry { applied: applied(is_vacuous(name)), ..Status::Reached.into() }))
+            }
+            (_, Verdict::GoalFound { .. }) => {
+                let rest = match query.strategy.samples() {
+                    true => Omission::Sampled,
+                    false => Omission::States(results.stats.states),
+                };
+                let omissions = bounds.iter().cloned().chain([rest]).collect();
+                Some((key, Entry { status: Status::LeftOut, applied: applied(is_vacuous(name)), omissions }))
+            }
+            (Kind::Handlers, _) => Some((key, held(None))),
+            (Kind::Invariant, _) => Some((key, held(applied(is_vacuous(name))))),
+            (Kind::Deadlock, _) if !leaves_deadlock => {
+                let omissions = [bounds.clone(), fairness.clone()].concat();
+                Some((key, Entry { omissions, ..held(Some(!seen.has_vacuous_ends)) }))
+            }
+            (Kind::Healing, _) => Some(match seen.details.reach.as_ref()?.healed {
+                Some(runs) => (key, held(Some(runs > 0))),
+                None => (key, Entry::left_out(Omission::Healing(name.to_owned()))),
+            }),
+            _ => None,
+        };
+        for (key, entry) in Vec::from_iter(ledger.own().filter_map(entry)) {
+            ledger.settle(key, entry);
+        }
+        let verdict = results.verdict.clone();
+        verdict.is_without_finding().then_some(Safety {
+            is_lazy,
+            verdict,
+            repeats_lazily,
+            leaves_deadlock,
+            bounds,
+            fairness,
+        })
+    }
+}

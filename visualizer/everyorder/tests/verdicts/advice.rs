@@ -1,0 +1,62 @@
+//! An undecided check suggests only the options that would work.
+
+use everyorder::{Address, Check, Context, HistoryVariable, Links, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+/// Answers each number below 12 with one that has no effect, so states differ only in their messages.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Chatty;
+
+impl Node for Chatty {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        (0..12).for_each(|number| ctx.send(ctx.address(), number));
+    }
+
+    fn on_message(&mut self, from: Address, number: u8, ctx: &mut Context<u8, ()>) {
+        if number < 12 {
+            ctx.send(from, number + 12);
+        }
+    }
+}
+
+fn model() -> Model {
+    Model::new().node(Address::server(1), Chatty).goal(Predicate::always())
+}
+
+/// Returns whether the reduction and guided search are suggested.
+fn advice(check: Check) -> [bool; 2] {
+    let report = check.max_states(100).run();
+    assert_eq!(report.results.verdict.word(), "budget-states");
+    ["`reduce`", "`guided`"].map(|option| report.to_string().contains(option))
+}
+
+#[test]
+fn the_reduction_is_suggested_only_where_it_stays_on() {
+    assert_eq!(advice(Check::new(model())), [true, true]);
+    Check::new(model()).max_states(100).reduce().assert_ok();
+
+    let history = HistoryVariable::new((), |(), _| {}).invariant("any", |(), _| true.into());
+    let of_network = Predicate::holds("quiet", |view| !view.any_message::<u8>(|_, _, number| *number > 99));
+    for check in [
+        Check::new(model().monitor(history)),
+        Check::new(model().invariant(of_network.clone())),
+        Check::new(model().assume(of_network)),
+        Check::new(model().links(Links::AtMostOnce)),
+        Check::new(model()).max_depth(20),
+        Check::new(model()).deadlock(),
+    ] {
+        assert_eq!(advice(check.clone()), [false, true]);
+        assert!(check.max_states(100).reduce().run().to_string().contains("reduction: off"));
+    }
+}
+
+#[test]
+fn nothing_is_suggested_that_would_drop_a_property() {
+    assert_eq!(advice(Check::new(model()).eventually_always()), [false, false]);
+    assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [false, false]);
+    assert_eq!(advice(Check::new(model()).deadlock().lose(1)), [false, false]);
+    assert_eq!(advice(Check::new(model()).guided(0)), [false, false]);
+}

@@ -1,0 +1,234 @@
+//! A pass lists what was established, at each pace of the clients. What no search has checked is never part of it.
+
+use everyorder::linearizability::{Monitor, Specification};
+use everyorder::predicate::{clients_done, results_ok};
+use everyorder::search::{
+    Conclusion, ObligationKind, Omission, Query, Results, Search, Settings, Start, Status, Strategy,
+};
+use everyorder::testing::Healing;
+use everyorder::{
+    Address, Check, Client, Context, Guidance, HistoryVariable, Links, Model, Node, Predicate, Report,
+    Verdict, Workload,
+};
+use serde::{Deserialize, Serialize};
+
+const SERVER: Address = Address::server(1);
+const CLIENT: Address = Address::client(1);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Message {
+    Echo(u8),
+    Bit(u16),
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Server;
+
+impl Node for Server {
+    type Message = Message;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<Message, ()>) {
+        ctx.send(CLIENT, Message::Bit(0));
+        ctx.send(CLIENT, Message::Bit(1));
+    }
+
+    fn on_message(&mut self, from: Address, message: Message, ctx: &mut Context<Message, ()>) {
+        ctx.send(from, message);
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+enum Bug {
+    None,
+    Hangs,
+    Lies,
+}
+
+/// Collects the bits that arrive between its two commands. Its bug shows if they spell `last`, the greatest number that it keeps.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Caller {
+    bug: Bug,
+    last: u16,
+    bits: u16,
+    command: u8,
+    response: Option<u8>,
+}
+
+impl Caller {
+    fn shows(&self, bug: Bug) -> bool {
+        self.bug == bug && self.bits == self.last
+    }
+}
+
+impl Node for Caller {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, message: Message, _: &mut Context<Message, ()>) {
+        match (message, self.response) {
+            (Message::Bit(bit), Some(1)) => self.bits = (2 * self.bits + bit) % (self.last + 1),
+            (Message::Echo(value), None) if value == self.command => {
+                self.response = Some(if self.shows(Bug::Lies) { 0 } else { value });
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Client for Caller {
+    type Command = u8;
+    type Response = u8;
+
+    fn send_command(&mut self, command: u8, ctx: &mut Context<Message, ()>) {
+        (self.command, self.response) = (command, None);
+        if !self.shows(Bug::Hangs) {
+            ctx.send(SERVER, Message::Echo(command));
+        }
+    }
+
+    fn response(&self) -> Option<u8> {
+        self.response
+    }
+}
+
+struct Echo;
+
+impl Specification for Echo {
+    type State = ();
+    type Command = u8;
+    type Response = u8;
+
+    fn initial(&self) {}
+
+    fn apply(&self, (): &mut (), command: &u8) -> u8 {
+        *command
+    }
+}
+
+fn model(bug: Bug, last: u16) -> Model {
+    let caller = Caller { bug, last, bits: 0, command: 0, response: None };
+    let model =
+        Model::new().node(SERVER, Server).client(CLIENT, caller, Workload::expecting([(1, 1), (2, 2)]));
+    model.goal(clients_done())
+}
+
+fn monitored(bug: Bug, last: u16) -> Check {
+    Check::new(model(bug, last).monitor(Monitor::linearizable(Echo)))
+}
+
+/// Returns the lines of a report from its obligations to its omissions.
+fn list(report: &Report) -> Vec<String> {
+    let text = report.to_string();
+    let is_listed =
+        |line: &&str| ["checked", "open", "reached", "left out"].iter().any(|it| line.starts_with(it));
+    text.lines().filter(is_listed).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_pass_lists_every_obligation() {
+    let expected = [
+        "checked exhaustively: no handler fails; invariant `results are linearizable`; no deadlock; \
+         no trap before `all clients are done`; no livelock before `all clients are done`",
+        "checked exhaustively, with lazy clients: the same",
+        "reached: goal `all clients are done`",
+        "left out: crashes; lost messages, for liveness",
+    ];
+    assert_eq!(list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().run()), expected);
+}
+
+#[test]
+fn every_check_of_progress_is_repeated_with_lazy_clients() {
+    let done = "all clients are done";
+    monitored(Bug::Hangs, 1).deadlock().assert_violates("no deadlock");
+    monitored(Bug::Hangs, 1).deadlock().lose(0).assert_violates("no deadlock");
+    monitored(Bug::Hangs, 1).livelock().assert_violates(done);
+    monitored(Bug::Hangs, 1).can_finish().assert_violates(done);
+    monitored(Bug::Hangs, 1).eventually_always().assert_violates(&format!("eventually always {done}"));
+}
+
+#[test]
+fn so_is_the_search_for_a_goal_that_was_missed() {
+    let has_bits = Predicate::for_each::<Caller>("bits", |_, it| (it.bits > 0).into());
+    Check::new(model(Bug::None, 1).monitor(Monitor::linearizable(Echo)).goal(has_bits)).assert_ok();
+}
+
+#[test]
+fn a_limit_that_only_the_lazy_search_reaches_is_no_pass() {
+    let check = || monitored(Bug::Lies, 30_000);
+    check().assert_violates("results are linearizable");
+    for (check, verdict) in [
+        (check().max_states(100), "budget-states"),
+        (check().max_depth(8), "budget-depth"),
+        (check().configure(|it| it.max_memory = Some(4 << 20)), "budget-memory"),
+    ] {
+        let report = check.clone().run();
+        assert_eq!((report.conclusion(), report.results.verdict.word()), (Conclusion::Undecided, verdict));
+        let report = check.accept_bound().run();
+        assert_eq!(report.is_ok(), verdict != "budget-memory", "{report}");
+        assert!(!report.is_ok() || report.left_out().contains(&Omission::IdleClients), "{report}");
+    }
+    let limited = list(&check().max_states(100).accept_bound().run());
+    assert_eq!(limited[1], "checked in the first 100 states, with lazy clients: the same");
+}
+
+#[test]
+fn a_history_variable_is_a_monitor_too() {
+    let lied = HistoryVariable::new(false, |lied, step| {
+        *lied |= step.after::<Caller>().is_some_and(|it| it.response == Some(0))
+    });
+    Check::new(model(Bug::Lies, 1).monitor(lied.invariant("honest", |lied, _| (!lied).into())))
+        .assert_violates("honest");
+}
+
+#[test]
+fn without_a_monitor_a_pass_names_idle_clients() {
+    for check in
+        [Check::new(model(Bug::Lies, 1).invariant(results_ok())), Check::new(model(Bug::Hangs, 1)).deadlock()]
+    {
+        let report = check.run();
+        assert!(report.is_ok() && report.left_out().contains(&Omission::IdleClients), "{report}");
+    }
+}
+
+#[test]
+fn healing_is_only_ever_sampled() {
+    let guidance = Guidance::default().with_healing(Healing::new("answers"));
+    let check = Check::new(model(Bug::None, 1).guidance(guidance)).links(Links::ReliableFifo);
+    let healing = |report: &Report| {
+        assert!(report.is_ok(), "{report}");
+        report.obligations().iter().find(|it| it.kind == ObligationKind::Healing).unwrap().status.clone()
+    };
+    let report = check.clone().strategy(Strategy::Auto, 0).strict().run();
+    assert_eq!((healing(&report), &report.results.verdict), (Status::Sampled, &Verdict::Exhausted));
+    assert_eq!(report.left_out(), [Omission::Sampled, Omission::Crashes(0), Omission::IdleClients]);
+    assert!(report.to_string().lines().next().unwrap().contains("only sampled"), "{report}");
+
+    let walks = check.clone().max_states(500).accept_bound();
+    let stopped = walks.clone().guided(0).configure(|it| _ = it.delivery.timers(false));
+    for report in [check, walks.random(0), stopped].map(Check::run) {
+        assert_eq!(healing(&report), Status::LeftOut);
+        assert!(report.left_out().contains(&Omission::Healing("answers".to_owned())), "{report}");
+    }
+}
+
+/// Claims to have exhausted a system, without a search.
+struct Boaster;
+
+impl Start for Boaster {
+    fn search(&self, _: &Settings, _: Search<'_>, _: &mut Vec<String>) -> Results {
+        Verdict::Exhausted.into()
+    }
+}
+
+#[test]
+fn an_obligation_that_no_search_has_checked_is_no_pass() {
+    let mut query = Query::new(Settings::default().invariant(Predicate::never()));
+    query.accept_bound = true;
+    for &strategy in Strategy::ALL {
+        query.strategy = strategy;
+        let report = query.run(&Boaster).unwrap();
+        assert_eq!(report.conclusion, Conclusion::Undecided, "{report}");
+        assert!(report.to_string().contains("open: no handler fails; invariant `false`"), "{report}");
+    }
+}
