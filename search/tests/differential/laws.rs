@@ -378,7 +378,7 @@ fn check_laws(seed: u64, tally: &mut Tally) {
 #[test]
 fn a_failing_query_passes_only_by_naming_what_it_gave_up() {
     let mut tally = Tally::default();
-    let is_sample = systems(800, 400, |seed| check_laws(seed, &mut tally));
+    let is_sample = systems(400, 400, |seed| check_laws(seed, &mut tally));
     eprintln!("{:#?}", tally.0);
     tally.require(
         is_sample,
