@@ -57,6 +57,9 @@ pub struct Applied {
     /// The number of messages that were sent before the last write. A crash between two later sends leaves the node as one after the
     /// step does, and only keeps the remaining messages from being sent. Invariants cannot tell that from a delay, but liveness can.
     pub sent_before_write: usize,
+    /// For each later call of persist that changes nothing and precedes a send, the number of messages that were sent before it. On links
+    /// that may lose messages it is no crash point, for the same reason.
+    pub sent_before_idle_writes: Vec<usize>,
     /// The values of the timers that the handler cancelled or reset, whether or not they were pending.
     pub cancelled: Vec<Payload>,
 }
@@ -314,18 +317,22 @@ impl Local {
                 Output::Persist(durable) => {
                     durable.encoded()?;
                     let changes = !self.has_saved(&durable)?;
-                    let matters = changes || self.has_reliable_links && sends_first(effects.as_slice());
-                    let is_crash_point = matters && (saved || !applied.sent.is_empty());
+                    let matters = changes || sends_first(effects.as_slice());
+                    let is_between = matters && (saved || !applied.sent.is_empty());
+                    let is_crash_point = is_between && (changes || self.has_reliable_links);
                     if stop == Some(persists) {
                         return Ok(Applied { crash_points: 0, is_interrupted: is_crash_point, ..applied });
                     }
                     persists += 1;
                     if is_crash_point {
                         applied.crash_points = persists;
+                    } else if is_between {
+                        applied.sent_before_idle_writes.push(applied.sent.len());
                     }
                     if changes {
                         (saved, self.durable) = (true, Some(durable));
                         applied.sent_before_write = applied.sent.len();
+                        applied.sent_before_idle_writes.clear();
                     }
                 }
             }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use crate::address::Address;
 use crate::model::any_node::AnyNode;
 use crate::node::Data;
+use crate::testing::asked::Asked;
 use crate::testing::predicate::Outcome;
 use crate::testing::view::View;
 use crate::value::Value;
@@ -181,6 +182,8 @@ pub struct Healing {
     goal: Arc<OfConnected<Outcome>>,
     patience: Duration,
     stability: Option<Stability>,
+    /// Its questions about types that a system lacked.
+    unanswered: Arc<Asked>,
 }
 
 /// See [`Healing::then_stable`].
@@ -203,6 +206,7 @@ impl Healing {
             goal: Arc::new(|_, _| Outcome::holds()),
             patience: Duration::from_secs(30),
             stability: None,
+            unanswered: Arc::default(),
         }
     }
 
@@ -257,7 +261,7 @@ impl Healing {
 
     /// Evaluates the regime that [`then_stable`](Self::then_stable) has set.
     pub fn regime(&self, view: &View<'_>, connected: &[Address]) -> Option<u64> {
-        (self.stability.as_ref()?.regime)(view, connected)
+        view.watching(&self.unanswered, || (self.stability.as_ref()?.regime)(view, connected))
     }
 
     /// Returns its name.
@@ -272,17 +276,23 @@ impl Healing {
 
     /// Returns whether progress is demanded of these nodes.
     pub fn applies(&self, view: &View<'_>, connected: &[Address]) -> bool {
-        (self.is_enough)(view, connected)
+        view.watching(&self.unanswered, || (self.is_enough)(view, connected))
     }
 
     /// Evaluates the excuse that [`unless`](Self::unless) has set.
     pub fn excuses(&self, view: &View<'_>, connected: &[Address]) -> bool {
-        (self.excuse)(view, connected)
+        view.watching(&self.unanswered, || (self.excuse)(view, connected))
     }
 
     /// Evaluates the goal that [`until`](Self::until) has set.
     pub fn check(&self, view: &View<'_>, connected: &[Address]) -> Outcome {
-        (self.goal)(view, connected)
+        view.watching(&self.unanswered, || (self.goal)(view, connected))
+    }
+
+    /// Returns whether it has asked a view for a type that none of these nodes has.
+    #[doc(hidden)]
+    pub fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
+        self.unanswered.is_foreign_to(nodes)
     }
 }
 

@@ -189,23 +189,29 @@ pub struct View<'a> {
     read: Cell<ReadSet>,
     /// The last question about a type that no node has.
     unanswered: Cell<Option<Question>>,
-    /// The nodes that show their fields even while they are down.
-    revealed: &'a [Address],
+    /// The nodes that were asked for something that a crash takes away, and those of which it was asked whether they are up.
+    volatile: Cell<u64>,
+    asked_up: Cell<u64>,
 }
 
 impl<'a> View<'a> {
     /// A view of a system.
     #[inline]
     pub fn new(source: &'a dyn Source) -> Self {
-        Self { source, read: Cell::new(ReadSet::default()), unanswered: Cell::new(None), revealed: &[] }
+        let (read, unanswered, volatile, asked_up) = Default::default();
+        Self { source, read, unanswered, volatile, asked_up }
     }
 
-    /// Evaluates something on a view in which these nodes show their first fields while they are down.
-    pub(crate) fn revealing<R>(&self, nodes: &[Address], evaluate: impl FnOnce(&View<'_>) -> R) -> R {
-        let view = View { revealed: nodes, ..View::new(self.source) };
+    /// Evaluates a property. Also returns those of `nodes` that it skips: they are down, and it has looked at their fields, results or
+    /// timers without asking whether they are up.
+    #[doc(hidden)]
+    pub fn skipping<R>(&self, nodes: &[Address], evaluate: impl FnOnce(&Self) -> R) -> (R, Vec<Address>) {
+        let view = Self::new(self.source);
         let result = evaluate(&view);
         self.read.set(self.read.get().union(view.read.get()));
-        result
+        let blind = view.volatile.get() & !view.asked_up.get();
+        let is_skipped = |i: usize| blind & bit(i) != 0 && !self.source.is_up(i);
+        (result, nodes.iter().copied().filter(|node| self.index(*node).is_some_and(is_skipped)).collect())
     }
 
     /// Evaluates a property, and notes in `unanswered` if it asks for a type that no node has.
@@ -241,6 +247,12 @@ impl<'a> View<'a> {
         self.read.set(read);
     }
 
+    #[inline]
+    fn reading_volatile(&self, i: usize) {
+        self.reading(i);
+        self.volatile.set(self.volatile.get() | bit(i));
+    }
+
     /// Like the network, time belongs to no node, so an answer that depends on it is not cached.
     pub(crate) fn has_overdue_lease(&self) -> bool {
         self.reading_network();
@@ -272,6 +284,7 @@ impl<'a> View<'a> {
     pub fn is_up(&self, address: Address) -> bool {
         self.index(address).is_some_and(|i| {
             self.reading(i);
+            self.asked_up.set(self.asked_up.get() | bit(i));
             self.source.is_up(i)
         })
     }
@@ -303,19 +316,14 @@ impl<'a> View<'a> {
             self.ask(Question::Node(TypeId::of::<N>()));
             return None;
         };
-        self.reading(i);
-        (is_up || self.is_revealed(i)).then_some(node)
-    }
-
-    #[cold]
-    fn is_revealed(&self, i: usize) -> bool {
-        self.revealed.contains(&self.source.address(i))
+        self.reading_volatile(i);
+        is_up.then_some(node)
     }
 
     /// The node at `address`, of any type. While it is down, that is the node as it was first made.
     pub fn any_node(&self, address: Address) -> Option<&'a dyn AnyNode> {
         let i = self.index(address)?;
-        self.reading(i);
+        self.reading_volatile(i);
         Some(self.source.node(i))
     }
 
@@ -323,7 +331,7 @@ impl<'a> View<'a> {
     pub fn worker(&self, address: Address) -> Option<Worker<'a>> {
         let i = self.index(address)?;
         let worker = self.source.node(i).as_worker()?;
-        self.reading(i);
+        self.reading_volatile(i);
         Some(Worker::new(address, worker))
     }
 
@@ -331,7 +339,7 @@ impl<'a> View<'a> {
     pub fn workers(&self) -> impl Iterator<Item = Worker<'a>> {
         (0..self.source.len()).filter_map(|i| {
             let worker = self.source.node(i).as_worker()?;
-            self.reading(i);
+            self.reading_volatile(i);
             Some(Worker::new(self.source.address(i), worker))
         })
     }
@@ -339,7 +347,7 @@ impl<'a> View<'a> {
     /// The pending timers of a node, in the order in which they were set; empty if the system has no such node.
     pub fn timers(&self, address: Address) -> &'a [PendingTimer] {
         self.index(address).map_or(&[], |i| {
-            self.reading(i);
+            self.reading_volatile(i);
             self.source.timers(i)
         })
     }
@@ -379,6 +387,12 @@ impl<'a> View<'a> {
         envelopes.sort();
         envelopes
     }
+}
+
+/// The bit of a node in a mask. Beyond 64 nodes, several share one.
+#[inline]
+fn bit(i: usize) -> u64 {
+    1 << (i % 64)
 }
 
 impl fmt::Debug for View<'_> {

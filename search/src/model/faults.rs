@@ -78,6 +78,12 @@ impl Faults {
         self.nodes.get(&address).copied().unwrap_or_else(|| node.as_worker().is_none())
     }
 
+    /// Returns whether any node of a system can crash.
+    pub(crate) fn can_crash(&self, start: &State) -> bool {
+        let mut nodes = start.addresses().iter().zip(&start.locals);
+        self.crashes > 0 && nodes.any(|(address, local)| self.may_crash(*address, local.node.as_ref()))
+    }
+
     /// Returns whether a restart is left after `used` of them.
     pub(crate) fn restarts_left(&self, used: usize) -> bool {
         used < usize::from(self.restarts)
@@ -97,7 +103,8 @@ impl Faults {
     pub(crate) fn skippable(&self, starts: &[State]) -> Vec<Address> {
         let changes = |address: Address, local: &Local| match local.up {
             true => self.crashes > 0 && self.may_crash(address, local.node.as_ref()),
-            false => self.restarts > 0,
+            // The earlier stages have decided that a node is down.
+            false => self.restarts > 0 && starts[0].depth() == 0,
         };
         let nodes = starts[0].addresses().iter().copied().enumerate();
         let nodes =

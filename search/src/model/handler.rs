@@ -25,6 +25,8 @@ pub(crate) enum Effect {
         sent: Vec<(Address, Payload)>,
         /// The number of calls of persist, from the first, before which a crash has to be considered.
         interruptions: usize,
+        /// Whether it has [idle writes](Applied::sent_before_idle_writes).
+        writes_idly: bool,
     },
     /// The handler panicked.
     Panicked(String),
@@ -76,6 +78,7 @@ struct Run {
     bytes: Vec<u8>,
     sent: Vec<(Address, Payload)>,
     interruptions: usize,
+    writes_idly: bool,
 }
 
 impl Subject {
@@ -90,11 +93,11 @@ impl Subject {
         let run = guard::catch(|| -> Result<Run, String> {
             let text = |error: EncodeError| error.to_string();
             let mut local = copy()?;
-            let Applied { sent, crash_points: interruptions, .. } =
+            let Applied { sent, crash_points: interruptions, sent_before_idle_writes, .. } =
                 local.apply(self.address, event.transition()).map_err(text)?;
             bytes.clear();
             local.encode_into(&mut bytes).map_err(text)?;
-            Ok(Run { local, bytes, sent, interruptions })
+            Ok(Run { local, bytes, sent, interruptions, writes_idly: !sent_before_idle_writes.is_empty() })
         });
         match run {
             Ok(run) => run.map(Ok),
@@ -187,19 +190,19 @@ impl Subject {
                 if first.bytes != second.bytes || first.sent != second.sent {
                     return Err(difference(&first, &second));
                 }
-                let Run { local, bytes, sent, interruptions } = first;
+                let Run { local, bytes, sent, interruptions, writes_idly } = first;
                 // A reset may leave the bytes as they are, but it moves a deadline.
                 let cancels = !local.cancelled().is_empty();
                 let effect = if changed || local.ended() != 0 {
                     let local = Some((Arc::new(local), bytes[..].into()));
-                    Effect::Change { local, sent, interruptions }
+                    Effect::Change { local, sent, interruptions, writes_idly }
                 } else {
                     lent.unchanged = Some(local);
                     // A handler that saves two values and ends with the one saved before can be interrupted in between.
                     if sent.is_empty() && interruptions == 0 && !cancels {
                         Effect::None
                     } else {
-                        Effect::Change { local: None, sent, interruptions }
+                        Effect::Change { local: None, sent, interruptions, writes_idly }
                     }
                 };
                 lent.bytes = (bytes, second.bytes);

@@ -68,7 +68,9 @@ impl Query {
             return Ok(report);
         };
         report.ledger = ledger;
-        if let Some(objection) = totals.idle_option().filter(|_| report.earlier.is_empty()) {
+        let faults = &self.settings.faults;
+        let wants_faults = !faults.is_off() || faults.chosen().next().is_some();
+        if let Some(objection) = totals.idle_option().filter(|_| wants_faults && report.earlier.is_empty()) {
             return Err(QueryError::Unfit(objection.to_owned()).into());
         }
         if let Some(start) =

@@ -6,8 +6,7 @@ use framework::testing::{Action, Delivery, guard};
 use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Results, Verdict};
-use crate::strategy::engine::actions::{self, is_cut_at};
-use crate::strategy::exhaustive::Remarks;
+use crate::strategy::engine::actions::{self, ActionUse, is_cut_at};
 
 fn value(action: &Action) -> String {
     guard::catch(|| format!("`{:?}`", action.value())).unwrap_or_else(|_| "an action".to_owned())
@@ -37,8 +36,8 @@ pub(super) fn beyond(action: &Action) -> String {
 }
 
 /// Returns each action of a search that has any budget to spend, and whether it has happened.
-pub(super) fn happened(remarks: &Remarks) -> impl Iterator<Item = (String, bool)> {
-    let possible = remarks.actions.iter().filter(|it| it.action.limit() != Some(0));
+pub(super) fn happened(actions: &[ActionUse]) -> impl Iterator<Item = (String, bool)> {
+    let possible = actions.iter().filter(|it| it.action.limit() != Some(0));
     possible.map(|it| (described(&it.action), it.has_happened))
 }
 

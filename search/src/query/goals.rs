@@ -1,13 +1,16 @@
 //! Searches for each goal of a query, and finds out whether it takes a crash to reach it.
 
-use framework::testing::{Event, Predicate, guard};
+use std::sync::Arc;
+
+use framework::testing::{Event, Local, Predicate, guard};
 
 use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::report::QueryError;
 use super::run::Run;
-use super::vacuity;
+use super::vacuity::{self, Usage};
+use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
@@ -15,7 +18,7 @@ use crate::settings::Settings;
 /// The outcome of one search for a goal.
 struct Found {
     results: Results,
-    is_vacuous: bool,
+    usage: Usage,
     /// The goal without the states in which it holds only because it skips a node that is down, if the search ended in such a state.
     stricter: Option<Predicate>,
 }
@@ -24,26 +27,38 @@ impl Found {
     fn is_reached(&self) -> bool {
         matches!(self.results.verdict, Verdict::GoalFound { .. })
     }
-
-    fn has_crash(&self) -> bool {
-        let mut events = self.results.trace.iter().flat_map(|trace| &trace.events);
-        events.any(|event| matches!(event, Event::Crash { .. }))
-    }
 }
 
-/// Returns the stricter form of a goal that a search has reached only by skipping a node that is down.
+fn has_crash(results: &Results) -> bool {
+    results.trace.iter().flat_map(|trace| &trace.events).any(|event| matches!(event, Event::Crash { .. }))
+}
+
+/// Returns the stricter form of a goal that a search has reached only by skipping nodes: it would not hold if they were as they were
+/// before they went down.
 fn stricter(goal: &Predicate, settings: &Settings, starts: &[State], results: &Results) -> Option<Predicate> {
     let nodes = Some(settings.faults.skippable(starts)).filter(|nodes| !nodes.is_empty())?;
-    let (stricter, state) = (goal.without_skipping(nodes), results.goal_state()?);
-    (guard::catch(|| stricter.check(&state.view()).is_ok()) != Ok(true)).then_some(stricter)
+    let states = replay(results.trace.as_ref()?, &settings.delivery).ok()?;
+    let last = states.last()?;
+    let (_, skipped) = guard::catch(|| last.view().skipping(&nodes, |view| goal.check(view))).ok()?;
+    let mut revived = last.clone();
+    for (i, _) in last.addresses().iter().enumerate().filter(|(_, address)| skipped.contains(address)) {
+        let before = states.iter().map(|state| &state.locals[i]).rfind(|local| local.up);
+        let mut local = Local::clone(before.unwrap_or(&last.locals[i]));
+        local.up = true;
+        revived.locals[i] = Arc::new(local);
+    }
+    let holds = skipped.is_empty() || guard::catch(|| goal.check(&revived.view()).is_ok()) == Ok(true);
+    (!holds).then(|| goal.without_skipping(nodes))
 }
 
-/// Returns a note if a search that ends at its first goal has reached it in that way.
-pub(super) fn note_on_skipping(settings: &Settings, starts: &[State], results: &Results) -> Option<String> {
+/// Returns the reservation about the way on which a search has reached one of the goals of its settings.
+pub(super) fn reservation(settings: &Settings, starts: &[State], results: &Results) -> Option<Omission> {
     let Verdict::GoalFound { goal: name } = &results.verdict else { return None };
     let goal = settings.goals.iter().find(|goal| goal.name() == name)?;
-    stricter(goal, settings, starts, results)?;
-    Some(format!("`{name}` holds here only because it skips a node that is down"))
+    match stricter(goal, settings, starts, results) {
+        Some(_) => Some(Omission::SkipsNode(name.clone())),
+        None => has_crash(results).then(|| Omission::NeedsCrash(name.clone())),
+    }
 }
 
 impl Run<'_> {
@@ -95,17 +110,17 @@ impl Run<'_> {
         }
         // A shortest way may have a crash, or skip a node, where another way does not.
         let mut omission = None;
-        if found.has_crash() || found.stricter.is_some() {
+        if has_crash(&found.results) || found.stricter.is_some() {
             let stricter = found.stricter.clone();
             let tries = [
-                found.has_crash().then(|| (self.settings.clone().crashes(0), "no-crash")),
+                has_crash(&found.results).then(|| (self.settings.clone().crashes(0), "no-crash")),
                 stricter.is_some().then(|| (self.settings.clone(), "no-skip")),
             ];
             for (settings, suffix) in tries.into_iter().flatten() {
                 let goal = stricter.as_ref().unwrap_or(goal);
                 let again = self.search_goal(goal, settings, is_lazy, &format!("{folder}-{suffix}"))?;
                 if again.is_reached() && again.stricter.is_none() {
-                    found = Found { is_vacuous: found.is_vacuous, ..again };
+                    found = Found { usage: found.usage, ..again };
                     break;
                 } else if !again.is_reached() && !self.query.is_enough(&again.results.verdict) {
                     self.give_up(again.results, is_lazy);
@@ -114,15 +129,15 @@ impl Run<'_> {
             }
             omission = match found.stricter {
                 Some(_) => Some(Omission::SkipsNode(name.clone())),
-                None => found.has_crash().then(|| Omission::NeedsCrash(name.clone())),
+                None => has_crash(&found.results).then(|| Omission::NeedsCrash(name.clone())),
             };
         }
         let is_least = !self.report.is_reduced() && !self.query.strategy.samples();
         let first =
             if is_least { format!(", first at depth {}", found.results.stats.depth) } else { String::new() };
         self.report.notes.extend(is_new.then(|| format!("goal reached: {name}{first}")));
-        let (applied, omissions) = (Some(!found.is_vacuous), Vec::from_iter(omission));
-        self.report.ledger.settle(key, Entry { status: Status::Reached, applied, omissions });
+        let (usage, omissions) = (found.usage, Vec::from_iter(omission));
+        self.report.ledger.settle(key, Entry { status: Status::Reached, usage, omissions });
         Ok(())
     }
 
@@ -141,16 +156,16 @@ impl Run<'_> {
         is_lazy: bool,
         folder: &str,
     ) -> Result<Found, QueryError> {
-        let (mut is_vacuous, mut skipping) = (false, None);
+        let (mut usage, mut skipping) = (Usage::Unknown, None);
         let settings = settings.goal(goal.clone());
         let results = self.search((&settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
             let (results, _) = self.query.search(starts, &config, Some(folder))?;
             if matches!(results.verdict, Verdict::GoalFound { .. }) {
-                is_vacuous = vacuity::applies_to_nothing(goal, &starts[0]);
+                usage = vacuity::of_predicate(goal, &starts[0]);
                 skipping = stricter(goal, &self.settings, starts, &results);
             }
             Ok(results)
         })?;
-        Ok(Found { results, is_vacuous, stricter: skipping })
+        Ok(Found { results, usage, stricter: skipping })
     }
 }

@@ -3,11 +3,13 @@
 //! Entries are only ever added. The first for an obligation opens it, and a search adds one for each obligation that it has checked. So an
 //! obligation that the code forgets stays open, and prevents a pass.
 
-use std::collections::BTreeMap;
+use std::any::TypeId;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::obligation::{Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::report::Conclusion;
+use super::vacuity::Usage;
 use super::{Liveness, Query, Strategy};
 use crate::model::order;
 
@@ -34,15 +36,14 @@ impl Key {
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub(super) status: Status,
-    /// Whether the property applied to something, if the search can tell.
-    pub(super) applied: Option<bool>,
+    pub(super) usage: Usage,
     /// The bounds of the search, apart from the scope that the status states.
     pub(super) omissions: Vec<Omission>,
 }
 
 impl From<Status> for Entry {
     fn from(status: Status) -> Self {
-        Self { status, applied: None, omissions: Vec::new() }
+        Self { status, usage: Usage::Unknown, omissions: Vec::new() }
     }
 }
 
@@ -90,6 +91,8 @@ pub(super) struct Ledger {
     accounts: BTreeMap<Key, Account>,
     /// For each action in words, whether it has happened in some search.
     actions: BTreeMap<String, bool>,
+    /// The types of each system's nodes.
+    types: BTreeMap<usize, BTreeSet<TypeId>>,
 }
 
 impl Ledger {
@@ -145,13 +148,22 @@ impl Ledger {
         *self.actions.entry(action).or_default() |= has_happened;
     }
 
+    pub(super) fn note_types(&mut self, types: BTreeSet<TypeId>) {
+        self.types.insert(OWN, types);
+    }
+
     /// Adds the entries of a search of one of several systems, apart from its goals.
     pub(super) fn adopt(&mut self, system: usize, other: &Self) {
         for (key, account) in other.accounts.iter().filter(|(key, _)| key.kind != Kind::Goal) {
-            let key = Key { system, ..*key };
+            let mut key = Key { system, ..*key };
+            // A search that ignores failed invariants gives the others lower numbers.
+            while self.accounts.get(&key).is_some_and(|known| known.name != account.name) {
+                key.number += 1;
+            }
             self.open(key, &account.name);
             account.entries.iter().for_each(|entry| self.settle(key, entry.clone()));
         }
+        self.types.extend(other.types.get(&OWN).map(|types| (system, types.clone())));
         other.actions.iter().for_each(|(action, happened)| self.note_action(action.clone(), *happened));
     }
 
@@ -185,14 +197,26 @@ impl Ledger {
         all
     }
 
-    /// Returns whether a search found that a property applies to nothing, and none that it does apply, in any system and at any pace.
+    /// Returns whether a search found that a property applies to nothing, and no search of any system or pace refutes that. Only a system
+    /// with further types of nodes can show that a question about a missing type makes sense.
     fn is_vacuous(&self, key: Key, account: &Account) -> bool {
-        let says = |account: &Account, applied| account.entries.iter().any(|it| it.applied == Some(applied));
+        let says = |account: &Account, usage| account.entries.iter().any(|it| it.usage == usage);
         let is_same = |(other, its): &(&Key, &Account)| {
             (other.kind, &its.name) == (key.kind, &account.name)
                 && (other.system != key.system || other.number == key.number)
         };
-        says(account, false) && !self.accounts.iter().filter(is_same).any(|(_, its)| says(its, true))
+        let mut refuting = self
+            .accounts
+            .iter()
+            .filter(is_same)
+            .filter(|(_, its)| says(its, Usage::Applied) && !says(its, Usage::Foreign));
+        if says(account, Usage::Foreign) {
+            let types = |key: &Key| self.types.get(&key.system);
+            !refuting
+                .any(|(other, _)| types(other).zip(types(&key)).is_some_and(|(its, own)| !its.is_subset(own)))
+        } else {
+            says(account, Usage::Idle) && refuting.next().is_none()
+        }
     }
 
     /// Returns all that the standing entries leave out, sorted.

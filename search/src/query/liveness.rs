@@ -8,7 +8,8 @@ use super::omission::{self, Omission};
 use super::report::QueryError;
 use super::run::Run;
 use super::safety::Safety;
-use super::{Liveness, vacuity};
+use super::vacuity::{self, Usage};
+use super::{Liveness, budgets};
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
 use crate::results::Verdict;
@@ -33,26 +34,29 @@ impl Run<'_> {
             losses: query.losses,
             max_handler_calls: query.calls(),
         };
-        let (mut answers, mut vacuous, mut has_vacuous_ends) = (Answers::default(), Vec::new(), false);
+        let (mut answers, mut usages, mut ends) = (Answers::default(), Vec::new(), Usage::Unknown);
+        let mut bounds = safety.bounds.clone();
         let found = self.search((&self.settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
             let results;
             (results, answers) = liveness::check(starts, &config, questions);
             if results.verdict.is_without_finding() {
-                vacuous = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
-                has_vacuous_ends =
-                    stuck.into_iter().flatten().any(|end| vacuity::is_foreign(end, &starts[0]));
+                usages = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
+                ends = vacuity::of_ends(stuck, &starts[0]);
+                bounds.extend(omission::of_budgets(&answers.actions));
+                bounds.extend(omission::of_prunes(query, &results.coverage));
+                bounds.extend(omission::of_fairness(query, &starts[0], &answers.actions, &results.coverage));
             }
             Ok(results)
         })?;
 
-        let Answers { deadlock, properties: answered, mut notes } = answers;
+        let Answers { deadlock, properties: answered, mut notes, actions, expanded } = answers;
         let deadlock = deadlock.map(|answer| {
             let answered = Answered { answer, is_untriggered: false, skips_a_node: false };
-            (Key::new(Kind::Deadlock, 0, is_lazy), None, answered, has_vacuous_ends)
+            (Key::new(Kind::Deadlock, 0, is_lazy), None, answered, ends)
         });
         let of_properties = answered.into_iter().enumerate().map(|(place, answered)| {
             let key = Key::new(kind_of(&properties[place]), numbers[place], is_lazy);
-            (key, Some(&properties[place]), answered, vacuous.get(place) == Some(&true))
+            (key, Some(&properties[place]), answered, usages.get(place).copied().unwrap_or(Usage::Unknown))
         });
         let mut all = deadlock.into_iter().chain(of_properties);
         if !found.verdict.is_without_finding() {
@@ -66,11 +70,12 @@ impl Run<'_> {
             return Ok(());
         }
 
-        let scope = Status::of(&found, false);
-        let bounds =
-            [&safety.bounds[..], &safety.fairness, &omission::of_prunes(query, &found.coverage)].concat();
+        let scope = Status::of(&found, false).of_expanded(expanded);
+        for (action, has_happened) in budgets::happened(&actions) {
+            self.report.ledger.note_action(action, has_happened);
+        }
         let mut is_limited = false;
-        for (key, property, Answered { answer, is_untriggered, skips_a_node }, is_vacuous) in all {
+        for (key, property, Answered { answer, is_untriggered, skips_a_node }, usage) in all {
             let name = property.map(Liveness::name).unwrap_or_default();
             let mut omissions = bounds.clone();
             omissions.extend(skips_a_node.then(|| Omission::SkipsNode(name.clone())));
@@ -101,8 +106,8 @@ impl Run<'_> {
             if let Answer::Finish(answer) = answer {
                 self.report.note_finish(key.number, name, answer);
             }
-            let applied = Some(!is_vacuous && !is_untriggered);
-            self.report.ledger.settle(key, Entry { status, applied, omissions });
+            let usage = usage.max(Usage::of(false, is_untriggered));
+            self.report.ledger.settle(key, Entry { status, usage, omissions });
         }
         let states = counted(found.stats.states, "state");
         let clients = if is_lazy { "with lazy clients, " } else { "" };

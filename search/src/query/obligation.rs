@@ -101,6 +101,15 @@ impl Status {
         }
     }
 
+    /// Returns the scope for a property that needs the successors of a state, if a search has this scope and has expanded so many states.
+    pub(super) fn of_expanded(&self, states: u64) -> Self {
+        match *self {
+            Self::UpToDepth { depth } if states > 0 => Self::UpToDepth { depth: depth.saturating_sub(1) },
+            Self::UpToDepth { .. } | Self::UpToStates { .. } => Self::UpToStates { states },
+            _ => self.clone(),
+        }
+    }
+
     /// Orders statuses from the worst to the best, as they are declared.
     pub(super) fn rank(&self) -> (u8, u64) {
         match self {

@@ -10,6 +10,7 @@ use trace::numbers::counted;
 use super::{Query, budgets};
 use crate::model::state::State;
 use crate::results::{Coverage, Results};
+use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::exhaustive::Remarks;
 
 /// Something about which a pass says nothing.
@@ -63,6 +64,10 @@ pub enum Omission {
     SkipsNode(String),
     /// This many drawn systems, which do not fit the options.
     Systems(u64),
+    /// The crashes between two sends of a handler that no call of `persist` separates, where a lost message cannot stand in for them.
+    CrashesBetweenSends,
+    /// The deadlocks in the states that prunes cut.
+    PrunedDeadlocks,
 }
 
 impl Omission {
@@ -74,25 +79,35 @@ impl Omission {
     /// Returns the line of a report for some omissions, unless there are none.
     pub fn line<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Option<String> {
         let mut parts = Vec::new();
-        let omissions: Vec<&Self> = omissions.into_iter().collect();
+        let mut omissions: Vec<&Self> = omissions.into_iter().collect();
+        // The lowest limit of a kind implies the others.
+        omissions.dedup_by(|later, first| match (later, first) {
+            (Self::States(later), Self::States(first)) => later >= first,
+            (Self::Depth(later), Self::Depth(first)) => later >= first,
+            _ => false,
+        });
         for group in omissions.chunk_by(|a, b| a.listed().zip(b.listed()).is_some_and(|(a, b)| a.0 == b.0)) {
-            let names: Vec<&str> = group.iter().filter_map(|omission| Some(omission.listed()?.1)).collect();
+            let names: Vec<String> = group.iter().filter_map(|omission| Some(omission.listed()?.1)).collect();
             parts.push(match group[0].listed() {
-                Some((heading, _)) if group.len() > 1 => format!("{heading} `{}`", names.join("`, `")),
+                Some((heading, _)) if group.len() > 1 => format!("{heading}{}", names.join(", ")),
                 _ => group[0].to_string(),
             });
         }
         (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
     }
 
-    /// Returns the heading under which several of its kind are listed, and its name in that list.
-    fn listed(&self) -> Option<(&'static str, &str)> {
-        match self {
-            Self::Pruned(name) => Some(("states after", name)),
-            Self::Spared(node) => Some(("crashes of", node)),
-            Self::Vacuous(name) => Some(("properties that applied to nothing:", name)),
-            _ => None,
-        }
+    /// Returns the heading under which several of its kind are listed, and its entry in that list.
+    fn listed(&self) -> Option<(&'static str, String)> {
+        Some(match self {
+            Self::Pruned(name) => ("states after ", format!("`{name}`")),
+            Self::Spared(node) => ("crashes of ", format!("`{node}`")),
+            Self::Vacuous(name) => ("properties that applied to nothing: ", format!("`{name}`")),
+            Self::NeverHappened(action) => ("actions that never happened: ", action.clone()),
+            Self::Fair(action) => {
+                ("for liveness, runs in which one of these stays enabled and never happens: ", action.clone())
+            }
+            _ => return None,
+        })
     }
 }
 
@@ -135,6 +150,10 @@ impl fmt::Display for Omission {
             Self::SkipsNode(name) => {
                 write!(f, "`{name}` at a node that is down: it holds only by skipping that node")
             }
+            Self::CrashesBetweenSends => {
+                f.write_str("crashes between two sends with no `persist` between them")
+            }
+            Self::PrunedDeadlocks => f.write_str("deadlocks in pruned states"),
             Self::Systems(count) => {
                 write!(f, "{} that could not be searched", counted(*count, "drawn system"))
             }
@@ -168,9 +187,14 @@ pub(super) fn of_system(
     }));
     omissions
         .extend(start.locals.iter().flat_map(|local| local.node.unmodeled(&[])).map(Omission::Unmodeled));
-    let cut = remarks.actions.iter().filter(|it| it.is_cut);
-    omissions.extend(cut.map(|it| Omission::Budget(budgets::beyond(&it.action))));
+    omissions.extend(of_budgets(&remarks.actions));
+    let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;
+    omissions.extend(query.settings.max_depth.filter(has_cut_a_walk).map(Omission::Depth));
     omissions
+}
+
+pub(super) fn of_budgets(actions: &[ActionUse]) -> impl Iterator<Item = Omission> {
+    actions.iter().filter(|it| it.is_cut).map(|it| Omission::Budget(budgets::beyond(&it.action)))
 }
 
 fn of_faults(query: &Query, starts: &[State]) -> Vec<Omission> {
@@ -178,8 +202,9 @@ fn of_faults(query: &Query, starts: &[State]) -> Vec<Omission> {
     let nodes = || starts[0].addresses().iter().copied().zip(&starts[0].locals);
     let may_crash =
         |(address, local): &(Address, &Arc<Local>)| faults.may_crash(*address, local.node.as_ref());
-    let crashes = if nodes().any(|node| may_crash(&node)) { faults.max_crashes() } else { 0 };
+    let crashes = if faults.can_crash(&starts[0]) { faults.max_crashes() } else { 0 };
     let mut omissions = vec![Omission::Crashes(crashes)];
+    omissions.extend((crashes > 0 && !starts[0].links().may_lose()).then_some(Omission::CrashesBetweenSends));
     let spared = nodes().filter(|node| crashes > 0 && !may_crash(node) && node.1.node.as_worker().is_none());
     omissions.extend(spared.map(|(address, _)| Omission::Spared(address.to_string())));
     let down = starts.iter().map(|start| start.locals.iter().filter(|local| !local.up).count()).max();
@@ -199,8 +224,18 @@ pub(super) fn of_prunes(query: &Query, coverage: &Coverage) -> Vec<Omission> {
 }
 
 /// Lists what checks of deadlock and liveness take for granted.
-pub(super) fn of_fairness(query: &Query, remarks: &Remarks) -> Vec<Omission> {
-    let fair = remarks.actions.iter().filter(|it| it.has_happened && !it.action.is_optional());
-    let fair = fair.map(|it| Omission::Fair(budgets::described(&it.action)));
-    fair.chain([Omission::Losses(query.losses.unwrap_or(0))]).collect()
+pub(super) fn of_fairness(
+    query: &Query,
+    start: &State,
+    actions: &[ActionUse],
+    coverage: &Coverage,
+) -> Vec<Omission> {
+    let fair = actions.iter().filter(|it| it.has_happened && !it.action.is_optional());
+    let mut omissions = Vec::from_iter(fair.map(|it| Omission::Fair(budgets::described(&it.action))));
+    omissions.push(Omission::Losses(query.losses.unwrap_or(0)));
+    let keeps_sends = query.losses.is_none() && query.settings.faults.can_crash(start);
+    omissions.extend(keeps_sends.then_some(Omission::CrashesBetweenSends));
+    let is_pruned = query.settings.stuck.is_some() && !of_prunes(query, coverage).is_empty();
+    omissions.extend(is_pruned.then_some(Omission::PrunedDeadlocks));
+    omissions
 }

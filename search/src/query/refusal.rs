@@ -141,7 +141,10 @@ impl Query {
         let faults = &self.settings.faults;
         let is_any_down = || starts.iter().flat_map(|start| &start.locals).any(|local| !local.up);
         let idle = match faults.chosen().next() {
-            _ if faults.max_crashes() > 0 => None,
+            _ if faults.can_crash(&starts[0]) => None,
+            _ if faults.max_crashes() > 0 => {
+                Some("`crashes` has no effect, since no node may crash".to_owned())
+            }
             Some(node) => Some(format!("letting `{node}` crash has no effect without `crashes`")),
             // Whether a node is down in a later state depends on the protocol.
             None => (faults.max_restarts() > 0 && starts[0].depth() == 0 && !is_any_down())

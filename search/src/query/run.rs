@@ -134,7 +134,7 @@ impl Run<'_> {
     /// Returns whether a search has failed or was canceled, so that no other follows.
     pub(super) fn is_over(&self) -> bool {
         let verdict = &self.report.results.verdict;
-        verdict.is_failure() || *verdict == Verdict::Canceled
+        verdict.is_failure() || *verdict == Verdict::Canceled || !self.report.earlier.is_empty()
     }
 
     /// Makes a later search the one that the report shows, if it says more about why the query does not simply pass.

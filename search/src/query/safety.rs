@@ -1,5 +1,8 @@
 //! The search for violations. It checks the handlers, the invariants and the monitors; walks also check healing, and most searches deadlock.
 
+use std::any::TypeId;
+use std::collections::BTreeSet;
+
 use framework::testing::Pace;
 
 use super::ledger::{Entry, Key};
@@ -7,7 +10,8 @@ use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
 use super::report::{Details, QueryError};
 use super::run::Run;
-use super::{budgets, goals, keep_going, vacuity};
+use super::vacuity::{self, Usage};
+use super::{budgets, goals, keep_going};
 use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::results::{Results, Verdict};
@@ -23,8 +27,6 @@ pub(super) struct Safety {
     /// Whether it leaves deadlock to the liveness checks.
     pub(super) leaves_deadlock: bool,
     pub(super) bounds: Vec<Omission>,
-    /// The omissions that only checks of deadlock and liveness have.
-    pub(super) fairness: Vec<Omission>,
 }
 
 /// The facts that need a search's start, which only lives as long as the search.
@@ -32,13 +34,18 @@ struct Seen {
     details: Details,
     bounds: Vec<Omission>,
     /// The names of the invariants and monitors that apply to nothing.
-    vacuous: Vec<String>,
-    has_vacuous_ends: bool,
+    vacuous: Vec<(String, Usage)>,
+    ends: Usage,
+    has_foreign_healing: bool,
+    types: BTreeSet<TypeId>,
+    /// See [`goals::reservation`].
+    reservation: Option<Omission>,
+    /// The omissions that only checks of deadlock and liveness have.
+    fairness: Vec<Omission>,
     /// The paces of the clients that never handle an event between two commands.
     hasty: Vec<Pace>,
     /// Only the initial state can be built again at another pace.
     is_initial: bool,
-    note: Option<String>,
 }
 
 impl Run<'_> {
@@ -60,7 +67,7 @@ impl Run<'_> {
                 Ok(results)
             })
         };
-        let (earlier, results) = if self.query.keep_going && !is_lazy {
+        let (earlier, results) = if self.query.keep_going {
             let findings = keep_going::repeat(&self.settings, self.query.ignored().clone(), once)?;
             (findings.failures, findings.rest)
         } else {
@@ -76,9 +83,12 @@ impl Run<'_> {
             let note =
                 "the limit was reached only with lazy clients, which have an event for every invocation";
             self.report.notes.extend(is_limited.then(|| note.to_owned()));
+            self.report.earlier = earlier;
             self.show_if_worse(results);
         } else {
-            let (details, note) = seen.map(|seen| (seen.details, seen.note)).unwrap_or_default();
+            let details = seen.map(|seen| seen.details).unwrap_or_default();
+            let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
+            let note = details.remarks.has_trusted_prunes.then(|| note.to_owned());
             let report = &mut *self.report;
             report.notes.extend(notes.into_iter().chain(note));
             (report.missed, report.details) = (results.missed.clone(), Details { idle_option, ..details });
@@ -91,17 +101,22 @@ impl Run<'_> {
         let start = &starts[0];
         // Only predicates that the search has survived are safe to call again.
         let is_safe = results.stats.states > 0 && !results.verdict.is_failure();
+        let nodes = vacuity::nodes_of(start);
         let workers = start.locals.iter().filter_map(|local| local.node.as_worker());
         Seen {
-            bounds: if is_safe { omission::of_system(self.query, starts, results, &details.remarks) } else { Vec::new() },
+            bounds: if is_safe {
+                omission::of_system(self.query, starts, results, &details.remarks)
+            } else {
+                Vec::new()
+            },
             vacuous: if is_safe { vacuity::of_safety(settings, start) } else { Vec::new() },
-            has_vacuous_ends: settings.stuck.iter().flatten().any(|end| vacuity::is_foreign(end, start)),
+            ends: vacuity::of_ends(settings.stuck.as_deref(), start),
+            has_foreign_healing: self.query.guidance.healing().is_some_and(|it| it.is_foreign_to(&nodes)),
+            types: nodes.iter().map(|node| node.as_any().type_id()).collect(),
+            reservation: goals::reservation(settings, starts, results),
+            fairness: omission::of_fairness(self.query, start, &details.remarks.actions, &results.coverage),
             hasty: workers.map(|worker| worker.pace()).filter(|pace| *pace != Pace::Lazy).collect(),
             is_initial: starts.len() == 1 && start.depth() == 0,
-            note: goals::note_on_skipping(settings, starts, results).or_else(|| {
-                let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
-                details.remarks.has_trusted_prunes.then(|| note.to_owned())
-            }),
             details,
         }
     }
@@ -136,23 +151,25 @@ impl Run<'_> {
         let mut bounds = [seen.bounds.clone(), omission::of_prunes(query, &results.coverage)].concat();
         // A worker of the user's own may not change its pace.
         bounds.extend((is_lazy && !seen.hasty.is_empty()).then_some(Omission::IdleClients));
-        let fairness = omission::of_fairness(query, remarks);
-        for (action, has_happened) in budgets::happened(remarks) {
+        ledger.note_types(seen.types.clone());
+        for (action, has_happened) in budgets::happened(&remarks.actions) {
             ledger.note_action(action, has_happened);
         }
         let scope = Status::of(results, query.strategy.samples());
         let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
-        let is_vacuous = |name: &str| {
-            seen.vacuous.iter().chain(&results.coverage.vacuous_invariants).any(|vacuous| vacuous == name)
+        let usage = |name: &str| {
+            let known = seen.vacuous.iter().filter(|(it, _)| it == name).map(|(_, usage)| *usage).max();
+            let is_idle = results.coverage.vacuous_invariants.iter().any(|it| it == name);
+            // A shorter search calls no invariant vacuous because nothing changed.
+            let can_tell = is_idle || results.stats.states >= VACUITY_STATES;
+            known.unwrap_or(if can_tell { Usage::of(false, is_idle) } else { Usage::Unknown })
         };
-        // A shorter search calls no invariant vacuous because nothing changed.
-        let applied =
-            |is_vacuous: bool| (is_vacuous || results.stats.states >= VACUITY_STATES).then_some(!is_vacuous);
-        let held = |applied| Entry { status: scope.clone(), applied, omissions: bounds.clone() };
+        let held = |usage| Entry { status: scope.clone(), usage, omissions: bounds.clone() };
         let entry = |(key, name, _): (Key, &str, &Entry)| match (key.kind, &results.verdict) {
             _ if key.is_lazy != is_lazy => None,
             (Kind::Goal, Verdict::GoalFound { goal }) if name == goal => {
-                Some((key, Entry { applied: applied(is_vacuous(name)), ..Status::Reached.into() }))
+                let omissions = Vec::from_iter(seen.reservation.clone());
+                Some((key, Entry { status: Status::Reached, usage: usage(name), omissions }))
             }
             (_, Verdict::GoalFound { .. }) => {
                 let rest = match query.strategy.samples() {
@@ -160,16 +177,18 @@ impl Run<'_> {
                     false => Omission::States(results.stats.states),
                 };
                 let omissions = bounds.iter().cloned().chain([rest]).collect();
-                Some((key, Entry { status: Status::LeftOut, applied: applied(is_vacuous(name)), omissions }))
+                Some((key, Entry { status: Status::LeftOut, usage: usage(name), omissions }))
             }
-            (Kind::Handlers, _) => Some((key, held(None))),
-            (Kind::Invariant, _) => Some((key, held(applied(is_vacuous(name))))),
+            (Kind::Handlers, _) => Some((key, held(Usage::Unknown))),
+            (Kind::Invariant, _) => Some((key, held(usage(name)))),
             (Kind::Deadlock, _) if !leaves_deadlock => {
-                let omissions = [bounds.clone(), fairness.clone()].concat();
-                Some((key, Entry { omissions, ..held(Some(!seen.has_vacuous_ends)) }))
+                let complete = results.coverage.complete_depth.unwrap_or(0) as usize;
+                let status = scope.of_expanded(results.stats.levels.iter().take(complete).sum());
+                let omissions = [bounds.clone(), seen.fairness.clone()].concat();
+                Some((key, Entry { status, usage: seen.ends, omissions }))
             }
             (Kind::Healing, _) => Some(match seen.details.reach.as_ref()?.healed {
-                Some(runs) => (key, held(Some(runs > 0))),
+                Some(runs) => (key, held(Usage::of(seen.has_foreign_healing, runs == 0))),
                 None => (key, Entry::left_out(Omission::Healing(name.to_owned()))),
             }),
             _ => None,
@@ -184,7 +203,6 @@ impl Run<'_> {
             repeats_lazily,
             leaves_deadlock,
             bounds,
-            fairness,
         })
     }
 }

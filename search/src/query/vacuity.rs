@@ -5,57 +5,85 @@
 //! only those of one node are judged. A part that is evaluated only in some states shows in the questions that its predicate has noted.
 
 use framework::linearizability::Monitor;
-use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, StepPredicate, View, guard};
+use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, View, guard};
 
 use super::Liveness;
 use crate::model::state::State;
 use crate::model::state::all_up::AllUp;
 use crate::settings::Settings;
 
+/// What a search knows about whether a property applies to anything, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Usage {
+    Unknown,
+    Applied,
+    /// It has applied to nothing, but may do so in another search.
+    Idle,
+    /// It has asked for a type that the system lacks. A search that does not reach that question cannot refute this.
+    Foreign,
+}
+
+impl Usage {
+    pub(super) fn of(is_foreign: bool, is_idle: bool) -> Self {
+        match (is_foreign, is_idle) {
+            (true, _) => Self::Foreign,
+            (_, true) => Self::Idle,
+            _ => Self::Applied,
+        }
+    }
+}
+
 /// Returns the names of such invariants, monitors and goals.
-pub(super) fn of_safety(settings: &Settings, start: &State) -> Vec<String> {
-    let of_states = settings.invariants.iter().filter(|invariant| applies_to_nothing(invariant, start));
-    let of_steps = settings.step_invariants.iter().filter(|invariant| {
+pub(super) fn of_safety(settings: &Settings, start: &State) -> Vec<(String, Usage)> {
+    let nodes = nodes_of(start);
+    let of_states = settings.invariants.iter().map(|it| (it.name(), of_predicate(it, start)));
+    let of_steps = settings.step_invariants.iter().map(|invariant| {
         let at = |node| {
             let event = &Event::Restart { node };
             reads_nothing(start, &|view| drop(invariant.check(&Step { before: view, event, after: view })))
         };
-        invariant.is_foreign_to(&nodes_of(start))
-            || invariant.is_of_node() && start.addresses().iter().copied().all(at)
+        let is_idle = invariant.is_of_node() && start.addresses().iter().copied().all(at);
+        (invariant.name(), Usage::of(invariant.is_foreign_to(&nodes), is_idle))
     });
-    let monitors = settings.monitors.iter().filter(|monitor| sees_nothing(monitor, start));
-    let of_states = of_states.chain(settings.goals.iter().filter(|goal| is_foreign(goal, start)));
-    let names = of_states.map(Predicate::name).chain(of_steps.map(StepPredicate::name));
-    names.chain(monitors.map(Monitor::name)).map(str::to_owned).collect()
+    let monitors = settings.monitors.iter().map(|monitor| (monitor.name(), of_monitor(monitor, start)));
+    let goals = settings.goals.iter().map(|goal| (goal.name(), Usage::of(is_foreign(goal, start), false)));
+    let all = of_states.chain(of_steps).chain(monitors).chain(goals);
+    all.filter(|(_, usage)| *usage > Usage::Applied).map(|(name, usage)| (name.to_owned(), usage)).collect()
 }
 
-/// Returns whether a liveness property is such a one.
-pub(super) fn of_liveness(property: &Liveness, start: &State) -> bool {
-    applies_to_nothing(property.goal(), start)
-        || matches!(property, Liveness::LeadsTo(trigger, _) if is_foreign(trigger, start))
-        || property.histories().any(|it| sees_nothing(it, start))
+pub(super) fn of_liveness(property: &Liveness, start: &State) -> Usage {
+    let has_foreign_trigger = matches!(property, Liveness::LeadsTo(trigger, _) if is_foreign(trigger, start));
+    let own = of_predicate(property.goal(), start).max(Usage::of(has_foreign_trigger, false));
+    property.histories().map(|it| of_monitor(it, start)).fold(own, Usage::max)
+}
+
+/// Judges the predicates that say where a system may end.
+pub(super) fn of_ends(ends: Option<&[Predicate]>, start: &State) -> Usage {
+    Usage::of(ends.into_iter().flatten().any(|end| is_foreign(end, start)), false)
 }
 
 /// Returns whether a predicate, or a conjunct that a search has evaluated by itself, has asked for a type that the system lacks.
-pub(super) fn is_foreign(predicate: &Predicate, start: &State) -> bool {
+fn is_foreign(predicate: &Predicate, start: &State) -> bool {
     let nodes = nodes_of(start);
     predicate.is_foreign_to(&nodes) || predicate.conjuncts().iter().any(|part| part.is_foreign_to(&nodes))
 }
 
-fn nodes_of(start: &State) -> Vec<&dyn AnyNode> {
+pub(super) fn nodes_of(start: &State) -> Vec<&dyn AnyNode> {
     start.locals.iter().map(|local| local.node.as_ref()).collect()
 }
 
-fn sees_nothing(monitor: &Monitor, start: &State) -> bool {
+fn of_monitor(monitor: &Monitor, start: &State) -> Usage {
     let nodes = nodes_of(start);
     match monitor.history() {
-        Some(history) => history.is_foreign_to(&nodes),
-        None => !nodes.iter().filter_map(|node| node.as_worker()).any(|worker| monitor.observes(worker)),
+        Some(history) => Usage::of(history.is_foreign_to(&nodes), false),
+        None => {
+            Usage::of(false, !nodes.iter().filter_map(|node| node.as_worker()).any(|it| monitor.observes(it)))
+        }
     }
 }
 
-/// Returns whether a predicate is such a property, or a conjunction with such a part of every node.
-pub(super) fn applies_to_nothing(predicate: &Predicate, start: &State) -> bool {
+/// Judges a predicate. A conjunction is idle if one of its parts about every node is.
+pub(super) fn of_predicate(predicate: &Predicate, start: &State) -> Usage {
     let all_up = AllUp(start);
     let view = View::new(&all_up);
     let nodes = start.addresses();
@@ -69,9 +97,9 @@ pub(super) fn applies_to_nothing(predicate: &Predicate, start: &State) -> bool {
             pairs.all(|(a, b)| guard::catch(|| check(&view, a, b).is_none()) == Ok(true))
         }
     };
-    predicate.conjuncts().iter().any(has_no_parts)
-        || reads_nothing(start, &|view| drop(predicate.check(view)))
-        || is_foreign(predicate, start)
+    let is_idle = predicate.conjuncts().iter().any(has_no_parts)
+        || reads_nothing(start, &|view| drop(predicate.check(view)));
+    Usage::of(is_foreign(predicate, start), is_idle)
 }
 
 fn reads_nothing(start: &State, check: &dyn Fn(&View<'_>)) -> bool {

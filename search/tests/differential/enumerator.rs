@@ -396,11 +396,15 @@ impl<'a> Enumerator<'a> {
                     let durable = Some(self.setup.program.decoded(value));
                     let mut later = effects[place + 1..].iter();
                     let next = later.find(|it| matches!(it, Effect::Send(..) | Effect::Persist(_)));
-                    let cuts_send =
-                        self.setup.links == Links::ReliableFifo && matches!(next, Some(Effect::Send(..)));
-                    let matters = durable != world.local(node).durable || cuts_send;
-                    if matters && (has_saved || !step.sent.is_empty()) {
-                        self.crash(cut(&step, Cut::Persist(persists)), &world, input);
+                    let cuts_send = matches!(next, Some(Effect::Send(..)));
+                    if has_saved || !step.sent.is_empty() {
+                        if durable != world.local(node).durable
+                            || cuts_send && self.setup.links == Links::ReliableFifo
+                        {
+                            self.crash(cut(&step, Cut::Persist(persists)), &world, input);
+                        } else if cuts_send && self.semantics == (Semantics::Liveness { losses: None }) {
+                            self.crash(cut(&step, Cut::Send), &world, input);
+                        }
                     }
                     has_saved |= durable != saved;
                     persists += 1;

@@ -167,7 +167,7 @@ impl Setup {
         for _ in 0..dice.below(3) {
             self.timer_switches.insert(server(dice), dice.once_in(2));
         }
-        self.immune = dice.once_in(2).then(|| dice.below(servers));
+        self.immune = dice.once_in(2).then(|| dice.below(servers)).filter(|_| servers > 1);
         self.asleep = (self.restarts > 0 && dice.once_in(2)).then(|| dice.below(servers));
     }
 

@@ -58,6 +58,8 @@ struct Question {
     /// The states in which its predicate holds, as a set of [codes](code).
     holds: u128,
     pace: Pace,
+    /// Whether it leaves out the crashes of its system.
+    is_calm: bool,
     more_crashes: u16,
     more: Option<More>,
     strategy: Strategy,
@@ -99,6 +101,7 @@ impl Question {
             property,
             holds,
             pace,
+            is_calm: property == Property::CanFinish,
             more_crashes: 0,
             more: None,
             strategy: if is_healing { Strategy::Guided } else { Strategy::Bfs },
@@ -145,7 +148,11 @@ impl Question {
         }
         let settings = &mut query.settings;
         settings.prunes.extend(case.prune.map(|prune| prune.predicate(program, "prune")));
-        settings.faults.crashes(u16::from(case.setup.crashes) + self.more_crashes);
+        let crashes = self.more_crashes + if self.is_calm { 0 } else { case.setup.crashes.into() };
+        settings.faults.crashes(crashes);
+        if self.is_calm && case.setup.asleep.is_none() {
+            settings.faults.restarts(crashes);
+        }
         (settings.max_states, settings.max_depth) = (self.max_states, self.max_depth);
         (settings.max_memory, settings.minimize) = (self.max_memory, false);
         settings.explain_missed = false;
@@ -195,7 +202,14 @@ impl Question {
         let memory = first.stats.bytes * u64::from(2 + dice.below(14)) / 4;
         let kind = dice
             .pick(&["crashes", "property", "property", "strategy", "strategy", "states", "depth", "memory"]);
+        // These have the most ways to go wrong.
+        let kind = match self.property {
+            Property::CanFinish if dice.once_in(2) => "crashes",
+            Property::Deadlock if dice.once_in(4) => "history",
+            _ => kind,
+        };
         match kind {
+            "history" => other.more = Some(More::HistoryLiveness),
             "crashes" => other.more_crashes = 1,
             "property" => {
                 use More::*;
@@ -242,11 +256,13 @@ impl Question {
         let excuses = |obligation: &&Obligation| match obligation.status {
             Status::UpToStates { states, .. } => {
                 self.accept_bound
-                    && self.max_states == Some(states).min(self.max_states)
+                    && (self.max_states.is_some() || self.max_depth.is_some() && states == 0)
                     && pass.omissions.contains(&Omission::States(states))
             }
-            Status::UpToDepth { .. } => {
-                self.accept_bound && self.max_depth.is_some() && has(|it| matches!(it, Omission::Depth(_)))
+            Status::UpToDepth { depth, .. } => {
+                self.accept_bound
+                    && self.max_depth.is_some_and(|max| depth <= max)
+                    && pass.omissions.contains(&Omission::Depth(depth))
             }
             Status::Sampled => {
                 self.strategy.samples()
@@ -348,6 +364,12 @@ fn check_laws(seed: u64, tally: &mut Tally) {
         };
         let question = Question::new(property, holds, Pace::Lazy);
         let answer = question.ask(&case).unwrap();
+        if property == Property::Healing && answer.conclusion == Conclusion::Passed {
+            // Walks may have missed a failure, so no strategy may claim more than they do.
+            let auto = Question { strategy: Strategy::Auto, max_states: Some(3_000), ..question.clone() };
+            let varied = auto.ask(&case).filter(|varied| varied.conclusion == Conclusion::Passed);
+            varied.iter().for_each(|pass| auto.check_excuse(pass, false));
+        }
         if answer.conclusion == Conclusion::Passed || answer.results.verdict.word() == "refused" {
             continue;
         }

@@ -14,7 +14,6 @@ use super::enumerator::{Event, Input, Step};
 use super::generator::Feature;
 use super::graph::Graph;
 use super::liveness::{Judge, Property};
-use super::nodes::address;
 use super::program::FIRST_CLIENT;
 use super::safety::Question;
 use super::{Tally, name};
@@ -76,9 +75,7 @@ fn compare_states(comparison: Comparison<'_>) {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
     let (noted, excluded, program) = (Arc::clone(&seen), case.excluded, case.setup.program);
     let goal = Predicate::holds("noted", move |view| {
-        // The engine also asks whether a goal holds if nodes that are down show their first fields.
-        let is_real = program.nodes().all(|node| view.is_up(address(node)) == view.fields(node).is_some());
-        if is_real && !excluded.is_some_and(|claim| claim.holds(program, view)) {
+        if !excluded.is_some_and(|claim| claim.holds(program, view)) {
             noted.lock().unwrap().insert(view.sight());
         }
         true
@@ -286,7 +283,8 @@ impl Comparison<'_> {
         };
         assert!(cycles.iter().any(fits_word), "the verdict has the wrong word");
         // A replay keeps the lost messages, also those that a FIFO link drops before an equal one.
-        let has_loss = report.results.verdict.to_string().contains(" is lost ");
+        let verdict = report.results.verdict.to_string();
+        let has_loss = verdict.contains(" is lost ") || verdict.contains(" comes before ");
         assert!(
             losses.is_some() || has_loss || states[begin].is_same_state(last),
             "the round does not close"

@@ -20,7 +20,9 @@ impl LeftOut {
         let is_relevant = |omission: &&Omission| match omission {
             Omission::SwitchedOff
             | Omission::Crashes(_)
+            | Omission::CrashesBetweenSends
             | Omission::Restarts(_)
+            | Omission::PrunedDeadlocks
             | Omission::Spared(_)
             | Omission::IdleClients => false,
             // A stage that looks for a goal claims nothing about the other states.

@@ -63,7 +63,11 @@ pub(crate) fn exchange(settings: &mut Settings, old: &Scenario, new: &Scenario) 
 
 fn replace<T: Clone>(present: &mut Vec<T>, old: &[T], new: &[T], name: fn(&T) -> &str) {
     let has = |properties: &[T], property: &T| properties.iter().any(|it| name(it) == name(property));
-    let kept = new.iter().filter(|it| has(present, it) || !has(old, it));
-    let added = present.iter().filter(|it| !has(old, it));
-    *present = kept.chain(added).cloned().collect();
+    let mut all = Vec::from_iter(new.iter().filter(|it| has(present, it) || !has(old, it)).cloned());
+    // An added property may share its name with one of the scenario, which comes first.
+    for property in old {
+        present.iter().position(|it| name(it) == name(property)).map(|place| present.remove(place));
+    }
+    all.append(present);
+    *present = all;
 }

@@ -12,8 +12,8 @@ use std::sync::Arc;
 
 use crate::address::Address;
 use crate::context::Durable;
+use crate::model::AnyNode;
 use crate::model::event::Event;
-use crate::model::{AnyNode, guard};
 use crate::node::Data;
 use crate::testing::asked::Asked;
 use crate::testing::view::View;
@@ -347,15 +347,14 @@ impl Predicate {
         self.0.unanswered.is_foreign_to(nodes)
     }
 
-    /// Holds where this predicate does, unless that is only because it skips some of these nodes, which are down. They then count with
-    /// their first fields; [`View::is_up`] still says that they are down.
+    /// Holds where this predicate does without [skipping](View::skipping) any of these nodes.
     #[doc(hidden)]
     #[must_use]
     pub fn without_skipping(&self, nodes: Vec<Address>) -> Self {
         let inner = self.clone();
         Self::holds(self.name(), move |view| {
-            let holds = |view: &View<'_>| inner.check(view).is_ok();
-            holds(view) && view.revealing(&nodes, |view| guard::catch(|| holds(view)) == Ok(true))
+            let (outcome, skipped) = view.skipping(&nodes, |view| inner.check(view));
+            outcome.is_ok() && skipped.is_empty()
         })
         .reading(self.histories().to_vec())
     }

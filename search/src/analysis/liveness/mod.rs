@@ -26,6 +26,7 @@ use crate::model::deadlock;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
 use crate::settings::Settings;
+use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 
 /// A liveness property, which is decided on the graph of all states. For deadlocks, see [`Settings::stuck`].
@@ -111,6 +112,9 @@ pub(crate) struct Answers {
     pub(crate) properties: Vec<Answered>,
     /// The losses on the way into a trap.
     pub(crate) notes: Vec<String>,
+    pub(crate) actions: Vec<ActionUse>,
+    /// The number of states, in breadth-first order, that the limits did not keep from being expanded.
+    pub(crate) expanded: u64,
 }
 
 /// Answers some questions. The results have the first counterexample, or else say how far the exploration got. Invariants, monitors
@@ -129,10 +133,11 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     let ends_at_goals = questions.stuck.is_none() && questions.properties.iter().all(is_eventually);
     let restarting =
         if config.faults.restarts_left(0) { config.faults.skippable(starts) } else { Vec::new() };
-    let all_goals =
-        questions.properties.iter().map(|it| it.goal().clone()).reduce(|all, goal| all.and(&goal));
-    let all_goals = all_goals
-        .map(|all| if restarting.is_empty() { all } else { all.without_skipping(restarting.clone()) });
+    let for_good = |property: &Liveness| match restarting.is_empty() {
+        true => property.goal().clone(),
+        false => property.goal().without_skipping(restarting.clone()),
+    };
+    let all_goals = questions.properties.iter().map(for_good).reduce(|all, goal| all.and(&goal));
     let mut prunes = config.prunes.clone();
     let done = all_goals.filter(|_| ends_at_goals).map(|goals| {
         prunes.insert(config.assumptions.len(), goals);
@@ -162,7 +167,9 @@ pub(crate) fn check(starts: &[State], config: &Config, questions: Questions<'_>)
     let mut checker =
         Checker { graph, starts, restarting, counterexample: None, answers: Answers::default() };
     let ending = checker.run(questions);
-    let Checker { mut graph, answers, counterexample, .. } = checker;
+    let Checker { mut graph, mut answers, counterexample, .. } = checker;
+    answers.actions = ActionUse::of_tables(&starts[0], graph.space());
+    answers.expanded = graph.states().take_while(|state| !graph.is(*state, Status::Open)).count() as u64;
     let (states, bytes) = (graph.states().end.into(), graph.bytes());
     let engine = &mut graph.stepper.engine;
     (engine.stats.states, engine.stats.bytes) = (states, bytes);
@@ -263,16 +270,30 @@ impl Checker<'_> {
         Ok(Answered { answer, is_untriggered, skips_a_node })
     }
 
-    /// Returns the states in which a goal `holds`, without those in which that rests on skipping a node while a restart is left. Returns
-    /// `None` if there are no such states, or if the property ignores passing states anyway.
+    /// Returns the states in which a goal `holds`, without those in which it skips a node and a restart can end it. Returns `None` if
+    /// there are no such states, or if the property ignores passing states anyway.
     fn lasting(&mut self, property: &Liveness, holds: &[bool]) -> Result<Option<Vec<bool>>, Ending> {
         if self.restarting.is_empty() || matches!(property, Liveness::EventuallyAlways(_)) {
             return Ok(None);
         }
         let mut lasting = self.graph.truth(&property.goal().without_skipping(self.restarting.clone()))?;
-        for state in self.graph.states() {
-            lasting[state as usize] |=
-                holds[state as usize] && !self.graph.space().has_restart_left(self.graph.ids(state));
+        let graph = &self.graph;
+        let mut skipping =
+            Vec::from_iter(graph.states().filter(|it| holds[*it as usize] && !lasting[*it as usize]));
+        // Each pass accepts the states with one more restart before them.
+        loop {
+            let lasts = |state: &mut u32| {
+                let is_restart = |edge: &&Edge| graph.space().faults_of(graph.place(edge).1) != 0;
+                let is_kept = |edge: &Edge| lasting[edge.to as usize] || graph.is(edge.to, Status::Excluded);
+                !graph.space().has_restart_left(graph.ids(*state))
+                    || graph.is(*state, Status::Expanded)
+                        && graph.fair(*state).iter().filter(is_restart).all(is_kept)
+            };
+            let accepted = Vec::from_iter(skipping.extract_if(.., lasts));
+            if accepted.is_empty() {
+                break;
+            }
+            accepted.into_iter().for_each(|state| lasting[state as usize] = true);
         }
         Ok((lasting != holds).then_some(lasting))
     }

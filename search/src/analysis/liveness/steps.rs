@@ -88,6 +88,7 @@ pub(super) struct Effects {
     pub(super) sent: Vec<Envelope>,
     /// See [`framework::model::Applied::sent_before_write`].
     sent_before_write: usize,
+    sent_before_idle_writes: Vec<usize>,
     /// The pending timers that it cancelled or reset.
     pub(super) cancelled: Vec<PendingTimer>,
 }
@@ -104,6 +105,7 @@ impl Effects {
             cancelled: cancelled.cloned().collect(),
             sent: applied.sent.into_iter().map(|(to, message)| Envelope { from, to, message }).collect(),
             sent_before_write: applied.sent_before_write,
+            sent_before_idle_writes: applied.sent_before_idle_writes,
         }
     }
 }
@@ -151,9 +153,10 @@ impl<'s> Stepper<'s> {
                     continue;
                 }
                 roots.push(root);
-                let may_crash =
-                    start.is_starting() && start.local(node).up && self.may_interrupt(root.to, node);
-                if may_crash || crash.is_some() && self.budget.is_some() {
+                let may_crash = start.is_starting()
+                    && start.local(node).up
+                    && self.engine.space.has_crash_left(root.to, node);
+                if may_crash || crash.is_some() {
                     let init = crash.map_or(Transition::Handle(Input::Init), Event::transition);
                     let effects = Effects::of(&start.local(node).unstarted(), address, init);
                     self.interrupt(None, root.to, node, &effects, &mut roots)?;
@@ -174,7 +177,7 @@ impl<'s> Stepper<'s> {
             self.take((words, &mut next), (place, successor), is_fair.then_some(place), steps)?;
         }
         let links = self.engine.space.links;
-        if links == Links::Fifo || links.consume() && self.budget.is_some() {
+        if links == Links::Fifo || links.consume() && self.interrupts() {
             for place @ (node, _) in self.engine.space.quiet_events(words) {
                 events.push((place, words[node]));
                 // A node that sends itself the message that it has received changes nothing, unless it crashes before that.
@@ -329,22 +332,26 @@ impl<'s> Stepper<'s> {
         Ok(())
     }
 
-    fn may_interrupt(&self, ids: &[ComponentId], node: usize) -> bool {
-        self.budget.is_some() && self.engine.space.has_crash_left(ids, node)
+    fn interrupts(&self) -> bool {
+        self.budget.is_some() || self.engine.space.has_idle_writes
     }
 
-    /// Adds the crashes between the sends that end a handler. Each is the whole handler, then a crash, and then its last messages
-    /// are taken back. The engine itself tries the crashes before a write. `cause` is the state before and the event,
-    /// unless the handler is `init`.
+    fn may_interrupt(&self, ids: &[ComponentId], node: usize) -> bool {
+        self.interrupts() && self.engine.space.has_crash_left(ids, node)
+    }
+
+    /// Adds the crashes between the sends that end a handler; without a budget of losses, only those before an idle write. Each is the
+    /// whole handler, then a crash, and then its last messages are taken back. The engine itself tries the crashes before other writes.
+    /// `cause` is the state before and the event, unless the handler is `init`.
     fn interrupt(
         &mut self,
         cause: Option<(&[ComponentId], EventId)>,
         after: &[ComponentId],
         node: usize,
-        Effects { sent, sent_before_write, .. }: &Effects,
+        Effects { sent, sent_before_write, sent_before_idle_writes, .. }: &Effects,
         steps: &mut Steps,
     ) -> Result<(), Halt> {
-        if sent.len() == *sent_before_write {
+        if sent.len() == *sent_before_write || self.budget.is_none() && sent_before_idle_writes.is_empty() {
             return Ok(());
         }
         let depth = self.moves.len();
@@ -372,7 +379,9 @@ impl<'s> Stepper<'s> {
                 self.engine.space.copy_monitors(&seen, &mut at);
             }
             self.moves.push(Move::Unsend(Rc::new(message.clone())));
-            steps.push(Step { to: &at, moves: &self.moves, fair: None });
+            if self.budget.is_some() || sent_before_idle_writes.contains(&number) {
+                steps.push(Step { to: &at, moves: &self.moves, fair: None });
+            }
         }
         self.moves.truncate(depth);
         Ok(())

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::model::{Input, Transition, guard};
-use framework::testing::{Delivery, Event, Interrupted};
+use framework::testing::{Delivery, Event, Interrupted, Local};
 
 use super::State;
 use crate::config::Config;
@@ -59,6 +59,22 @@ impl State {
             }
         }
         crashes
+    }
+
+    /// Returns whether a crash may still fall before an [idle write](framework::model::Applied::sent_before_idle_writes) of an `init`. One
+    /// may precede any crash point.
+    pub(crate) fn has_idle_write_in_init(&self, settings: &Config) -> bool {
+        let has_one = |(&node, local): (&Address, &Arc<Local>)| {
+            let apply = |transition| guard::catch(|| local.unstarted().apply(node, transition)).ok()?.ok();
+            local.up
+                && local.durable.is_some()
+                && settings.faults.may_crash(node, local.node.as_ref())
+                && apply(Transition::Handle(Input::Init))
+                    .is_some_and(|init| init.crash_points > 0 || !init.sent_before_idle_writes.is_empty())
+        };
+        self.is_starting()
+            && settings.faults.max_crashes() > 0
+            && self.addresses.iter().zip(&self.locals).any(has_one)
     }
 
     /// Returns whether nothing has happened but `init`s and crashes in them.

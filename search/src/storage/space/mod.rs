@@ -227,6 +227,8 @@ pub(crate) struct Space {
     pub(crate) faults: Option<FaultRules>,
     /// The layers of events: one, and one more for each call of persist before which a crash made a difference.
     pub(crate) layers: usize,
+    /// Whether a handler of a node that may crash has had [idle writes](framework::model::Applied::sent_before_idle_writes).
+    pub(crate) has_idle_writes: bool,
     monitors: Vec<MonitorTable>,
     /// The servers that are alike, if the search makes use of that.
     pub(crate) symmetry: Option<Box<Symmetry>>,
@@ -315,6 +317,7 @@ impl Space {
             passed_over: BTreeSet::new(),
             faults: rules,
             layers: 1,
+            has_idle_writes: false,
             monitors: settings.monitors.iter().map(MonitorTable::new).collect(),
             symmetry: None,
             observed: if settings.monitors.is_empty() {

@@ -264,9 +264,10 @@ impl Space {
                         self.problems.insert((i, local, *event), (FaultKind::Refused, problem));
                         Some(Transition::Fault)
                     }
-                    Effect::Change { local: changed, sent, interruptions, .. } => {
+                    Effect::Change { local: changed, sent, interruptions, writes_idly } => {
                         if self.may_crash(i) {
                             self.layers = self.layers.max(1 + interruptions);
+                            self.has_idle_writes |= writes_idly;
                         }
                         let local =
                             changed.map_or(local, |(local, bytes)| self.intern_local(i, &local, &bytes));

@@ -68,8 +68,8 @@ pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.
     pub(crate) undecodable: BTreeSet<String>,
     pub(crate) actions: Vec<ActionUse>,
-    /// Whether it may have missed a deadlock, because a link can drop a message unseen, an action is optional, or a step was excluded
-    /// and not impossible.
+    /// Whether it may have missed a deadlock, because a link can drop a message unseen, a crash before an idle write can prevent a
+    /// send, an action is optional, or a step was excluded and not impossible.
     pub(crate) may_miss_deadlock: bool,
     /// Whether it reached a limit without the reduction, and saw nothing that would turn that off.
     pub(crate) would_reduce: bool,
@@ -289,7 +289,11 @@ impl Exhaustive<'_> {
         let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
         let may_miss_deadlock = self.settings.stuck.is_some()
-            && (excludes || space.has_unseen_drops() || actions.iter().any(|it| it.action.is_optional()));
+            && (excludes
+                || space.has_unseen_drops()
+                || space.has_idle_writes
+                || starts[0].has_idle_write_in_init(self.settings)
+                || actions.iter().any(|it| it.action.is_optional()));
         let has_trusted_prunes = bfs.has_trusted_prunes;
         let remarks = Remarks { undecodable, actions, may_miss_deadlock, would_reduce, has_trusted_prunes };
         Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))

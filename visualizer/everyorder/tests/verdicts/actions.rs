@@ -91,10 +91,8 @@ fn a_finding_names_the_budget_that_is_spent() {
     let never = model(one().at([FIRST]).budget(1)).eventually_always(at(2));
     assert!(Check::new(never).run().results.verdict.to_string().ends_with(spent));
     let guarded = check(one().when(|it: &Sum| it.0 == 0)).deadlock().run();
-    assert!(
-        guarded.results.verdict.word() == "stuck" && !guarded.to_string().contains("budget"),
-        "{guarded}"
-    );
+    let verdict = &guarded.results.verdict;
+    assert!(verdict.word() == "stuck" && !verdict.to_string().contains("budget"), "{guarded}");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use everyorder::search::{Budget, Conclusion, Omission, Strategy};
+use everyorder::search::{Budget, Conclusion, Omission, Status, Strategy};
 use everyorder::testing::Scenario;
 use everyorder::trace::TraceFile;
 use everyorder::{
@@ -118,6 +118,21 @@ fn keep_going_continues_with_later_searches() {
     assert_eq!((report.failures.len(), &report.results.verdict), (2, &Verdict::Exhausted), "{report}");
 }
 
+#[test]
+fn a_failure_is_not_booked_on_the_next_invariant() {
+    let model = dial(10_000).invariant(number("easy", |it| it != 1)).invariant(number("true", |_| true));
+    let report = auto(model.invariant(number("hard", |it| it != 9_998)), 100_000).keep_going().run();
+    let failed = report.obligations().iter().filter(|it| it.status == Status::Failed);
+    assert_eq!(Vec::from_iter(failed.map(|it| it.name.as_str())), ["easy", "hard"]);
+}
+
+#[test]
+fn a_short_turn_does_not_excuse_a_wrong_type() {
+    let wrong =
+        number("rare", |it| it == 9_998).implies(&Predicate::for_each::<u8>("never", |_, _| false.into()));
+    assert_eq!(auto(dial(10_000).invariant(wrong), 200_000).strict().run().conclusion(), Conclusion::Vacuous);
+}
+
 /// Draws dials of several sizes. Its own has the size 1, and a vacuous invariant.
 struct Dials(&'static [&'static str]);
 
@@ -181,6 +196,8 @@ fn given_options_stay_fixed() {
 #[test]
 fn changed_properties_apply_to_drawn_systems() {
     dials(&["10"]).configure(|it| it.invariants.push(number("added", |it| it < 5))).assert_violates("added");
+    let namesake = number("below 20", |it| it < 5);
+    dials(&["10"]).configure(|it| it.invariants.push(namesake)).assert_violates("below 20");
     dials(&["30"]).configure(|it| it.invariants.retain(|it| it.name() != "below 20")).assert_ok();
 }
 

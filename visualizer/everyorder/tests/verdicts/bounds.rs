@@ -167,6 +167,27 @@ fn a_prune_bounds_a_counter_soundly() {
 }
 
 #[test]
+fn a_check_of_progress_claims_only_the_states_that_it_has_expanded() {
+    let twice = Model::new().node(CLIENT, Counter { count: 0 }).action(Action::new(0_u8).budget(2));
+    let check = Check::new(twice.goal(at(1))).accept_bound().deadlock();
+    check.clone().max_depth(3).assert_violates("no deadlock");
+    for check in [check.clone(), check.clone().lose(0)] {
+        let report = check.max_depth(2).run();
+        let text = report.to_string();
+        assert!(report.is_ok() && text.contains("checked up to depth 1: no deadlock"), "{report}");
+        assert!(text.contains("left out: states beyond depth 1; crashes;"), "{report}");
+    }
+    assert!(check.prune(at(2)).run().left_out().contains(&Omission::PrunedDeadlocks));
+}
+
+#[test]
+fn walks_name_a_depth_limit() {
+    for check in crate::strategies::sampling(|| Check::new(counter()).max_depth(3)) {
+        assert!(check.run().left_out().contains(&Omission::Depth(3)));
+    }
+}
+
+#[test]
 fn an_assumption_that_is_a_bound_says_so() {
     let report = Check::new(counter().leads_to(at(3), at(1)).assume(at(5).not())).run();
     assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");

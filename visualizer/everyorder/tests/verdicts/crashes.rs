@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use everyorder::search::{Conclusion, Omission};
+use everyorder::search::{Conclusion, Omission, Query, Settings};
 use everyorder::{Action, Address, Check, Context, Durable, HistoryVariable, Links, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
 
@@ -99,6 +99,48 @@ fn a_goal_that_takes_a_crash_is_named() {
     assert!(report.is_ok() && report.left_out() == [Omission::Crashes(1)], "{report}");
 }
 
+/// Begins with nothing to do, and then has work that never ends.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Busy(bool);
+
+impl Node for Busy {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, _: &mut Context<(), ()>) {
+        self.0 = true;
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn recover(&mut self, _: Option<Durable>, _: &mut Context<(), ()>) {
+        self.0 = true;
+    }
+}
+
+#[test]
+fn skipping_is_named_even_if_a_new_node_satisfies_the_goal() {
+    let drained = Predicate::for_each::<Busy>("drained", |_, it| (!it.0).into());
+    let skips = Omission::SkipsNode("drained".to_owned());
+    let model = Model::new().node(FIRST, Busy(false));
+    assert_names(Check::new(model.clone().goal(drained.clone())).crashes(1), &skips);
+    let until = Query::new(Settings::default().goal(drained.clone()).crashes(1));
+    assert!(until.run(model.system()).unwrap().omissions.contains(&skips));
+
+    let down = Predicate::holds("down", |view| !view.is_up(FIRST));
+    let leads_to = Check::new(model.leads_to(down, drained)).crashes(1);
+    assert_names(leads_to, &Omission::SkipsNode("down leads to drained".to_owned()));
+}
+
+#[test]
+fn a_goal_about_some_node_skips_none() {
+    let goal = Predicate::holds("done", |view| view.nodes::<Job>().any(|(_, job)| job.is_done));
+    let pair =
+        job(&[false], false).node(SECOND, Job { outcomes: vec![true], recovered: true, is_done: false });
+    let model = pair.goal(goal.clone()).leads_to(goal.not(), goal);
+    Check::new(model).crashes(2).livelock().can_finish().strict().assert_ok();
+}
+
 #[test]
 fn a_crash_repairs_no_trap() {
     for crashes in [0, 1, 2] {
@@ -109,9 +151,8 @@ fn a_crash_repairs_no_trap() {
 
 #[test]
 fn a_pass_names_the_nodes_that_did_not_crash() {
-    let pair = || Check::new(job(&[true], true).node(SECOND, Hasty)).crashes(1);
-    assert_names(pair().sparing(SECOND), &Omission::Spared("server2".to_owned()));
-    assert_names(pair().crashing([]), &Omission::Crashes(0));
+    let pair = Check::new(job(&[true], true).node(SECOND, Hasty)).crashes(1);
+    assert_names(pair.sparing(SECOND), &Omission::Spared("server2".to_owned()));
 }
 
 /// The first node has saved 0. At an action it sends 1, saves `value`, and sends 2; after a restart it sends 3.
@@ -163,7 +204,28 @@ fn on_reliable_links_a_crash_precedes_every_persist() {
     for value in [0, 1] {
         strategies::all(|| check(Some(value))).for_each(|check| check.assert_violates("whole"));
     }
-    check(None).assert_ok();
+    assert_names(check(None), &Omission::CrashesBetweenSends);
+}
+
+#[test]
+fn so_it_does_on_other_links_for_deadlock_and_liveness() {
+    let has = |node, number| {
+        let has = move |it: &Relay| it.received.contains(&number);
+        Predicate::holds(format!("has {number}"), move |view| view.node::<Relay>(node).is_some_and(has))
+    };
+    let (first, last) = (has(SECOND, 1), has(THIRD, 2));
+    for links in [Links::Duplicating, Links::AtMostOnce, Links::Fifo] {
+        let check = |model: Model| Check::new(model.links(links)).crashes(1).crashing([FIRST]);
+        let leads_to = |value| check(relays(value, THIRD).leads_to(first.clone(), last.clone()));
+        let deadlock = |value| check(relays(value, THIRD).goal(last.clone())).deadlock();
+        for value in [0, 1] {
+            leads_to(Some(value)).assert_violates("has 1 leads to has 2");
+            deadlock(Some(value)).assert_violates("no deadlock");
+        }
+        assert_names(leads_to(None), &Omission::CrashesBetweenSends);
+        assert_names(deadlock(None), &Omission::CrashesBetweenSends);
+        assert!(!leads_to(None).lose(0).run().is_ok());
+    }
 }
 
 #[test]

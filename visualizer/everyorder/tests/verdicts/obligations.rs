@@ -191,6 +191,32 @@ fn without_a_monitor_a_pass_names_idle_clients() {
     }
 }
 
+fn bits(name: &str, holds: fn(u16) -> bool) -> Predicate {
+    Predicate::holds(name, move |view| view.nodes::<Caller>().any(|(_, it)| holds(it.bits)))
+}
+
+#[test]
+fn the_lazy_search_keeps_going_too() {
+    let model =
+        model(Bug::None, 3).invariant(bits("not 1", |it| it != 1)).invariant(bits("not 2", |it| it != 2));
+    let report = Check::new(model.monitor(Monitor::linearizable(Echo))).keep_going().run();
+    assert_eq!((report.conclusion(), report.failures.len()), (Conclusion::Failed, 2));
+}
+
+#[test]
+fn a_search_that_never_asks_for_a_wrong_type_does_not_excuse_it() {
+    let wrong = bits("late", |it| it > 0).implies(&Predicate::for_each::<u8>("never", |_, _| false.into()));
+    let caller = Caller { bug: Bug::None, last: 1, bits: 0, command: 0, response: None };
+    let long = Model::new().node(SERVER, Server).client(CLIENT, caller, Workload::commands(1..=12_u8));
+    let report = Check::new(long.invariant(wrong).monitor(Monitor::linearizable(Echo))).strict().run();
+    assert_eq!(report.conclusion(), Conclusion::Vacuous, "{report}");
+
+    let healing = Healing::new("heals").until(|view, _| view.nodes::<u8>().all(|_| false).into());
+    let check = Check::new(model(Bug::None, 1).guidance(Guidance::default().with_healing(healing)));
+    let report = check.links(Links::ReliableFifo).guided(0).max_states(500).accept_bound().run();
+    assert!(report.left_out().contains(&Omission::Vacuous("heals".to_owned())), "{report}");
+}
+
 #[test]
 fn healing_is_only_ever_sampled() {
     let guidance = Guidance::default().with_healing(Healing::new("answers"));

@@ -88,6 +88,10 @@ fn an_option_without_an_effect_is_refused() {
         let check = || check().strategy(strategy, 0).max_states(10_000);
         let expected = "letting `server1` crash has no effect without `crashes`";
         assert_eq!(refusal(check().crashing([Address::server(1)]).restarts(1)), expected);
+        assert_eq!(
+            refusal(check().crashes(1).crashing([])),
+            "`crashes` has no effect, since no node may crash"
+        );
         assert!(refusal(check().restarts(1)).starts_with("`restarts` has no effect without `crashes`"));
     }
     let mut asleep = System::new();

@@ -186,7 +186,7 @@ impl Walker<'_> {
             Effect::Panicked(text) => self.judge(Err(guard::Panic { text })).map(|_| false),
             Effect::Unsound(problem) => Err(self.fault(FaultKind::Unsound, problem)),
             // A foreign node would have to replay its history for another run. A fast walk needs to know whether it persisted.
-            Effect::Change { local: Some((after, _)), sent, interruptions } if self.care > Care::Fast => {
+            Effect::Change { local: Some((after, _)), sent, interruptions, .. } if self.care > Care::Fast => {
                 let called =
                     Called { sent, persisted: false, crashed: step.sort == Sort::Crash, interruptions };
                 self.audited = Some((Arc::unwrap_or_clone(after), called));
