@@ -167,8 +167,12 @@ impl Setup {
         for _ in 0..dice.below(3) {
             self.timer_switches.insert(server(dice), dice.once_in(2));
         }
-        self.immune = dice.once_in(2).then(|| dice.below(servers)).filter(|_| servers > 1);
+        self.immune = dice.once_in(2).then(|| dice.below(servers));
         self.asleep = (self.restarts > 0 && dice.once_in(2)).then(|| dice.below(servers));
+        // A query refuses faults that cannot happen.
+        if servers == 1 && self.immune.take().is_some() {
+            (self.crashes, self.restarts) = (0, self.asleep.map_or(0, |_| self.restarts));
+        }
     }
 
     pub(super) fn has_timers_on(&self, node: u8) -> bool {
