@@ -1,6 +1,7 @@
-//! The types that a property has asked for. A question about a wrong type has an empty answer, so only this record shows the mistake.
+//! What a property has asked for. A question about a wrong type has an empty answer, so only this record shows the mistake.
 
 use std::any::TypeId;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 
 use crate::model::AnyNode;
@@ -33,17 +34,32 @@ impl Question {
 
 /// The questions of a property so far, in all systems in which it was used.
 #[derive(Debug, Default)]
-pub(crate) struct Asked(RwLock<Vec<Question>>);
+pub(crate) struct Asked {
+    questions: RwLock<Vec<Question>>,
+    messages: AtomicBool,
+}
 
 impl Asked {
     pub(crate) fn note(&self, question: Question) {
-        if !self.0.read().unwrap_or_else(PoisonError::into_inner).contains(&question) {
-            self.0.write().unwrap_or_else(PoisonError::into_inner).push(question);
+        if !self.questions.read().unwrap_or_else(PoisonError::into_inner).contains(&question) {
+            self.questions.write().unwrap_or_else(PoisonError::into_inner).push(question);
         }
     }
 
+    /// Notes that it has looked at messages that need not have arrived.
+    pub(crate) fn note_messages(&self) {
+        // A store would take the cache line from the other threads.
+        if !self.has_seen_messages() {
+            self.messages.store(true, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn has_seen_messages(&self) -> bool {
+        self.messages.load(Ordering::Relaxed)
+    }
+
     pub(crate) fn questions(&self) -> Vec<Question> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.questions.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Whether one of them is about a type that none of these nodes has.

@@ -139,6 +139,7 @@ impl<'a> Observed<'a> {
     /// The messages that the handler sent, with their receivers. This runs the handler again.
     pub fn sent<M: Data>(&self) -> Vec<(Address, M)> {
         self.asked.note(Question::Message(TypeId::of::<M>()));
+        self.asked.note_messages();
         let sent = self.before.clone().apply(self.node(), self.event.transition()).unwrap_or_default().sent;
         sent.into_iter()
             .take(self.sends)
@@ -193,6 +194,14 @@ pub trait AnyHistory: Send + Sync {
     /// the invariant for any type that they lack.
     fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         let _ = nodes;
+        false
+    }
+    /// Whether the invariant has read the messages of a view.
+    fn has_seen_messages(&self) -> bool {
+        false
+    }
+    /// Whether the fold has read the messages that a step sent.
+    fn has_seen_sends(&self) -> bool {
         false
     }
 }
@@ -256,6 +265,14 @@ impl<H: Data> AnyHistory for Checked<H> {
         !of_events.iter().all(has_answer)
             || !of_nodes.is_empty() && !of_nodes.iter().any(has_answer)
             || self.unanswered.is_foreign_to(nodes)
+    }
+
+    fn has_seen_messages(&self) -> bool {
+        self.unanswered.has_seen_messages()
+    }
+
+    fn has_seen_sends(&self) -> bool {
+        self.variable.asked.has_seen_messages()
     }
 }
 

@@ -192,14 +192,16 @@ pub struct View<'a> {
     /// The nodes that were asked for something that a crash takes away, and those of which it was asked whether they are up.
     volatile: Cell<u64>,
     asked_up: Cell<u64>,
+    /// How often the messages were read.
+    message_reads: Cell<u32>,
 }
 
 impl<'a> View<'a> {
     /// A view of a system.
     #[inline]
     pub fn new(source: &'a dyn Source) -> Self {
-        let (read, unanswered, volatile, asked_up) = Default::default();
-        Self { source, read, unanswered, volatile, asked_up }
+        let (read, unanswered, volatile, asked_up, message_reads) = Default::default();
+        Self { source, read, unanswered, volatile, asked_up, message_reads }
     }
 
     /// Evaluates a property. Also returns those of `nodes` that it skips: they are down, and it has looked at their fields, results or
@@ -214,11 +216,14 @@ impl<'a> View<'a> {
         (result, nodes.iter().copied().filter(|node| self.index(*node).is_some_and(is_skipped)).collect())
     }
 
-    /// Evaluates a property, and notes in `unanswered` if it asks for a type that no node has.
+    /// Evaluates a property, and notes in `unanswered` if it reads messages or asks for a type that no node has.
     #[inline]
     pub(crate) fn watching<R>(&self, unanswered: &Asked, evaluate: impl FnOnce() -> R) -> R {
-        let earlier = self.unanswered.take();
+        let (earlier, message_reads) = (self.unanswered.take(), self.message_reads.get());
         let result = evaluate();
+        if self.message_reads.get() != message_reads {
+            unanswered.note_messages();
+        }
         match self.unanswered.get() {
             Some(question) => unanswered.note(question),
             None => self.unanswered.set(earlier),
@@ -263,6 +268,11 @@ impl<'a> View<'a> {
     pub(crate) fn history_variable(&self, id: usize) -> Option<Vec<u8>> {
         self.reading_network();
         self.source.history_variable(id)
+    }
+
+    fn reading_messages(&self) {
+        self.reading_network();
+        self.message_reads.set(self.message_reads.get().wrapping_add(1));
     }
 
     fn reading_network(&self) {
@@ -361,7 +371,7 @@ impl<'a> View<'a> {
 
     /// Whether the network holds a message for which `matches` is true.
     pub fn any_envelope(&self, mut matches: impl FnMut(&Envelope) -> bool) -> bool {
-        self.reading_network();
+        self.reading_messages();
         let mut found = false;
         self.source.messages(&mut |envelope| {
             found = matches(envelope);
@@ -378,7 +388,7 @@ impl<'a> View<'a> {
 
     /// All messages in the network, sorted.
     pub fn envelopes(&self) -> Vec<Envelope> {
-        self.reading_network();
+        self.reading_messages();
         let mut envelopes = Vec::new();
         self.source.messages(&mut |envelope| {
             envelopes.push(envelope.clone());

@@ -112,7 +112,8 @@ impl Query {
                 query.settings.max_time =
                     self.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
                 query.accept_bound = self.accept_bound;
-                query.reachable.clear();
+                // A search that ends at a goal looks for no others, and only lists them.
+                query.reachable.retain(|_| !self.settings.goals.is_empty());
                 failures.iter().for_each(|failure| query.ignore(&failure.verdict));
             };
             let searched = match own.filter(|_| turn.system == OWN) {

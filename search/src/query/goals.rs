@@ -33,22 +33,28 @@ fn has_crash(results: &Results) -> bool {
     results.trace.iter().flat_map(|trace| &trace.events).any(|event| matches!(event, Event::Crash { .. }))
 }
 
-/// Returns the stricter form of a goal that a search has reached only by skipping nodes: it would not hold if they were as they were
-/// before they went down.
+/// Returns the stricter form of a goal that a search has reached only by skipping nodes: it would not hold if they had not gone down.
 fn stricter(goal: &Predicate, settings: &Settings, starts: &[State], results: &Results) -> Option<Predicate> {
     let nodes = Some(settings.faults.skippable(starts)).filter(|nodes| !nodes.is_empty())?;
-    let states = replay(results.trace.as_ref()?, &settings.delivery).ok()?;
-    let last = states.last()?;
-    let (_, skipped) = guard::catch(|| last.view().skipping(&nodes, |view| goal.check(view))).ok()?;
-    let mut revived = last.clone();
-    for (i, _) in last.addresses().iter().enumerate().filter(|(_, address)| skipped.contains(address)) {
-        let before = states.iter().map(|state| &state.locals[i]).rfind(|local| local.up);
-        let mut local = Local::clone(before.unwrap_or(&last.locals[i]));
-        local.up = true;
-        revived.locals[i] = Arc::new(local);
-    }
-    let holds = skipped.is_empty() || guard::catch(|| goal.check(&revived.view()).is_ok()) == Ok(true);
-    (!holds).then(|| goal.without_skipping(nodes))
+    let trace = results.trace.as_ref()?;
+    let holds_anyway = || {
+        let states = replay(trace, &settings.delivery).ok()?;
+        let last = states.last()?;
+        let (_, skipped) = last.view().skipping(&nodes, |view| goal.check(view));
+        // A crash in a handler has some of its effects, so the goal must hold before and after that handler.
+        let (mut before, mut after) = (last.clone(), last.clone());
+        for (i, node) in last.addresses().iter().enumerate().filter(|(_, node)| skipped.contains(node)) {
+            let crash = states.iter().rposition(|state| state.view().is_up(*node))?;
+            let mut local = Local::clone(&states[crash].locals[i]);
+            before.locals[i] = Arc::new(local.clone());
+            if let Event::Crash { during: Some(during), .. } = trace.events.get(crash)? {
+                local.apply(*node, during.event.transition()).ok()?;
+            }
+            after.locals[i] = Arc::new(local);
+        }
+        Some([before, after].iter().all(|state| goal.check(&state.view()).is_ok()))
+    };
+    (guard::catch(holds_anyway) != Ok(Some(true))).then(|| goal.without_skipping(nodes))
 }
 
 /// Returns the reservation about the way on which a search has reached one of the goals of its settings.

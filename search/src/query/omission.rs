@@ -10,6 +10,7 @@ use trace::numbers::counted;
 use super::{Query, budgets};
 use crate::model::state::State;
 use crate::results::{Coverage, Results};
+use crate::settings::Settings;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::exhaustive::Remarks;
 
@@ -64,10 +65,12 @@ pub enum Omission {
     SkipsNode(String),
     /// This many drawn systems, which do not fit the options.
     Systems(u64),
-    /// The crashes between two sends of a handler that no call of `persist` separates, where a lost message cannot stand in for them.
+    /// The crashes between two sends of a handler that saves nothing new between them, where a lost message cannot stand in for them.
     CrashesBetweenSends,
     /// The deadlocks in the states that prunes cut.
     PrunedDeadlocks,
+    /// The states in which the network has lost a message, for the invariant with this name, which reads the network.
+    LostMessages(String),
 }
 
 impl Omission {
@@ -102,6 +105,9 @@ impl Omission {
             Self::Pruned(name) => ("states after ", format!("`{name}`")),
             Self::Spared(node) => ("crashes of ", format!("`{node}`")),
             Self::Vacuous(name) => ("properties that applied to nothing: ", format!("`{name}`")),
+            Self::LostMessages(name) => {
+                ("lost messages, which stay in the network for ", format!("`{name}`"))
+            }
             Self::NeverHappened(action) => ("actions that never happened: ", action.clone()),
             Self::Fair(action) => {
                 ("for liveness, runs in which one of these stays enabled and never happens: ", action.clone())
@@ -151,8 +157,9 @@ impl fmt::Display for Omission {
                 write!(f, "`{name}` at a node that is down: it holds only by skipping that node")
             }
             Self::CrashesBetweenSends => {
-                f.write_str("crashes between two sends with no `persist` between them")
+                f.write_str("crashes between two sends with nothing new persisted between them")
             }
+            Self::LostMessages(name) => write!(f, "lost messages, which stay in the network for `{name}`"),
             Self::PrunedDeadlocks => f.write_str("deadlocks in pruned states"),
             Self::Systems(count) => {
                 write!(f, "{} that could not be searched", counted(*count, "drawn system"))
@@ -187,9 +194,26 @@ pub(super) fn of_system(
     }));
     omissions
         .extend(start.locals.iter().flat_map(|local| local.node.unmodeled(&[])).map(Omission::Unmodeled));
+    omissions.extend(of_messages(&query.settings, start));
     omissions.extend(of_budgets(&remarks.actions));
     let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;
     omissions.extend(query.settings.max_depth.filter(has_cut_a_walk).map(Omission::Depth));
+    omissions
+}
+
+/// A search for violations treats a message that is lost, or that a crash prevents, as one that never arrives. This lists where that
+/// makes a difference.
+fn of_messages(settings: &Settings, start: &State) -> Vec<Omission> {
+    let of_states = settings.invariants.iter().filter(|it| it.has_seen_messages()).map(|it| it.name());
+    let of_steps = settings.step_invariants.iter().filter(|it| it.has_seen_messages()).map(|it| it.name());
+    let histories = || settings.monitors.iter().filter_map(|it| Some((it.name(), it.history()?)));
+    let of_histories = histories().filter(|(_, it)| it.has_seen_messages()).map(|(name, _)| name);
+    let readers = of_states.chain(of_steps).chain(of_histories).filter(|_| start.links().may_lose());
+    let mut omissions = Vec::from_iter(readers.map(|name| Omission::LostMessages(name.to_owned())));
+    let sees_sends =
+        !start.links().may_lose() || !omissions.is_empty() || histories().any(|(_, it)| it.has_seen_sends());
+    omissions
+        .extend((sees_sends && settings.faults.can_crash(start)).then_some(Omission::CrashesBetweenSends));
     omissions
 }
 
@@ -204,7 +228,6 @@ fn of_faults(query: &Query, starts: &[State]) -> Vec<Omission> {
         |(address, local): &(Address, &Arc<Local>)| faults.may_crash(*address, local.node.as_ref());
     let crashes = if faults.can_crash(&starts[0]) { faults.max_crashes() } else { 0 };
     let mut omissions = vec![Omission::Crashes(crashes)];
-    omissions.extend((crashes > 0 && !starts[0].links().may_lose()).then_some(Omission::CrashesBetweenSends));
     let spared = nodes().filter(|node| crashes > 0 && !may_crash(node) && node.1.node.as_worker().is_none());
     omissions.extend(spared.map(|(address, _)| Omission::Spared(address.to_string())));
     let down = starts.iter().map(|start| start.locals.iter().filter(|local| !local.up).count()).max();

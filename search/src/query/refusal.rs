@@ -2,13 +2,18 @@
 
 use std::fmt;
 
-use framework::testing::guard;
+use framework::model::Input;
+use framework::testing::{Event, guard};
 
 use super::report::QueryError;
 use super::{Liveness, Query, Strategy};
+use crate::analysis::liveness::NO_INIT;
 use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
+
+/// The number of choices in `init` after which a system counts as started: it may choose forever.
+const CHOICES_MAX: usize = 64;
 
 /// An option of a [`Query`] that can conflict with another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -186,6 +191,9 @@ impl Query {
                 }
             }
         }
+        if starts.iter().all(|start| is_excluded_after_init(start, config, CHOICES_MAX)) {
+            return refuse(NO_INIT.to_owned());
+        }
         None
     }
 
@@ -207,4 +215,18 @@ impl Query {
             Feature::Processes => self.peers.is_some(),
         }
     }
+}
+
+/// Returns whether an assumption fails in a state, however the open choices of its `init`s are made.
+fn is_excluded_after_init(state: &State, config: &Config, choices: usize) -> bool {
+    let Some(node) = state.initializing().next() else { return config.excluding(&state.view()).is_some() };
+    let is_option =
+        |event: &Event| event.node() == node && matches!(event.transition().input(), Some(Input::Choice(_)));
+    let options = Vec::from_iter(state.events(&config.delivery).into_iter().filter(is_option));
+    let is_excluded = |option| {
+        state
+            .step(option, &config.delivery)
+            .is_ok_and(|next| is_excluded_after_init(&next, config, choices - 1))
+    };
+    choices > 0 && !options.is_empty() && options.iter().all(is_excluded)
 }

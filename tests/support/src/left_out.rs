@@ -23,6 +23,7 @@ impl LeftOut {
             | Omission::CrashesBetweenSends
             | Omission::Restarts(_)
             | Omission::PrunedDeadlocks
+            | Omission::LostMessages(_)
             | Omission::Spared(_)
             | Omission::IdleClients => false,
             // A stage that looks for a goal claims nothing about the other states.

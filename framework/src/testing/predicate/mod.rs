@@ -347,6 +347,13 @@ impl Predicate {
         self.0.unanswered.is_foreign_to(nodes)
     }
 
+    /// Whether it, or a conjunct that was evaluated by itself, has read the messages of a view.
+    #[doc(hidden)]
+    pub fn has_seen_messages(&self) -> bool {
+        self.0.unanswered.has_seen_messages()
+            || self.0.both.as_ref().is_some_and(|(a, b)| a.has_seen_messages() || b.has_seen_messages())
+    }
+
     /// Holds where this predicate does without [skipping](View::skipping) any of these nodes.
     #[doc(hidden)]
     #[must_use]
@@ -512,6 +519,12 @@ impl StepPredicate {
     #[doc(hidden)]
     pub fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         self.named.unanswered.is_foreign_to(nodes)
+    }
+
+    /// Whether it has read the messages of a view.
+    #[doc(hidden)]
+    pub fn has_seen_messages(&self) -> bool {
+        self.named.unanswered.has_seen_messages()
     }
 
     /// As [`check`](Self::check), with the predicate's name as the reason if a failure gives none.

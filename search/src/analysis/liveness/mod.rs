@@ -29,6 +29,10 @@ use crate::settings::Settings;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 
+/// The reason why a system is refused if it cannot start.
+pub(crate) const NO_INIT: &str =
+    "every choice in `init` violates an assumption, so they exclude every execution";
+
 /// A liveness property, which is decided on the graph of all states. For deadlocks, see [`Settings::stuck`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -215,8 +219,7 @@ impl Checker<'_> {
         }
         let mut roots = 0..self.graph.roots.len() as u32;
         if !roots.is_empty() && roots.all(|root| self.graph.is(root, Status::Excluded)) {
-            let reason = "every choice in `init` violates an assumption, so they exclude every execution";
-            return Err(Ending::Verdict(Verdict::Refused { reason: reason.to_owned() }, None));
+            return Err(Ending::Verdict(Verdict::Refused { reason: NO_INIT.to_owned() }, None));
         }
         if let Some(ends) = questions.stuck {
             self.answers.deadlock = Some(self.deadlock(ends)?);

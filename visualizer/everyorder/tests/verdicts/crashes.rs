@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use everyorder::search::{Conclusion, Omission, Query, Settings};
-use everyorder::{Action, Address, Check, Context, Durable, HistoryVariable, Links, Model, Node, Predicate};
+use everyorder::{
+    Action, Address, Check, Context, Durable, HistoryVariable, Links, Model, Node, Predicate, System, View,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::strategies;
@@ -127,9 +129,39 @@ fn skipping_is_named_even_if_a_new_node_satisfies_the_goal() {
     let until = Query::new(Settings::default().goal(drained.clone()).crashes(1));
     assert!(until.run(model.system()).unwrap().omissions.contains(&skips));
 
+    let mut asleep = System::new();
+    asleep.add_down(FIRST, model.system().nodes().next().unwrap().1.boxed()).unwrap();
+    assert_names(Check::new(Model::from(asleep).goal(drained.clone())).restarts(1), &skips);
+
     let down = Predicate::holds("down", |view| !view.is_up(FIRST));
     let leads_to = Check::new(model.leads_to(down, drained)).crashes(1);
     assert_names(leads_to, &Omission::SkipsNode("down leads to drained".to_owned()));
+}
+
+/// At an action it takes on work that never ends, and says so before it persists.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Eager(bool);
+
+impl Node for Eager {
+    type Message = u8;
+    type Timer = Address;
+
+    fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, Address>) {}
+
+    fn on_timer(&mut self, to: Address, ctx: &mut Context<u8, Address>) {
+        self.0 = true;
+        ctx.send(to, 1);
+        ctx.persist(());
+    }
+}
+
+#[test]
+fn skipping_is_named_after_a_crash_in_a_handler() {
+    let told = Predicate::for_each::<Relay>("told", |_, it| (it.received == [1]).into());
+    let goal = told.and(&Predicate::for_each::<Eager>("idle", |_, it| (!it.0).into())).named("drained");
+    let model = Model::new().node(FIRST, Eager(false)).node(SECOND, Relay::default());
+    let check = Check::new(model.action(Action::new(SECOND).at([FIRST])).goal(goal));
+    assert_names(check.crashes(1).restarts(0).crashing([FIRST]), &Omission::SkipsNode("drained".to_owned()));
 }
 
 #[test]
@@ -226,6 +258,22 @@ fn so_it_does_on_other_links_for_deadlock_and_liveness() {
         assert_names(deadlock(None), &Omission::CrashesBetweenSends);
         assert!(!leads_to(None).lose(0).run().is_ok());
     }
+}
+
+#[test]
+fn an_invariant_that_sees_messages_on_their_way_is_named() {
+    let sent = HistoryVariable::new(0, |count, step| *count += step.sent::<u8>().len());
+    let both = sent.invariant("both or none", |count, _| (*count != 1).into());
+    let crashing = |model| Check::new(model).crashes(1).restarts(0).crashing([FIRST]);
+    assert_names(crashing(relays(Some(0), THIRD).monitor(both)), &Omission::CrashesBetweenSends);
+
+    let has = |number| move |view: &View<'_>| view.any_message::<u8>(|_, _, it| *it == number);
+    let together = Predicate::holds("1", has(1)).implies(&Predicate::holds("2", has(2))).named("together");
+    let model = || relays(None, THIRD).invariant(together.clone());
+    let lost = Omission::LostMessages("together".to_owned());
+    strategies::all(|| Check::new(model())).for_each(|check| assert_names(check, &lost));
+    assert_names(crashing(model()), &Omission::CrashesBetweenSends);
+    assert!(!crashing(relays(None, THIRD)).run().left_out().contains(&Omission::CrashesBetweenSends));
 }
 
 #[test]

@@ -110,3 +110,31 @@ fn a_misspelt_option_is_refused() {
     let own = [("sise".to_owned(), "2".to_owned())].into();
     Check::of(&protocol, Options { own, ..Options::default() }).assert_ok();
 }
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Chooser(u8);
+
+impl Node for Chooser {
+    type Message = ();
+    type Timer = ();
+    const CHOOSES: bool = true;
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        self.0 = ctx.choose([1, 2]);
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+}
+
+#[test]
+fn an_assumption_that_excludes_every_choice_in_init_is_refused() {
+    let check = |number: u8| {
+        let assumed = Predicate::for_each::<Chooser>("assumed", move |_, it| (it.0 == number).into());
+        let model = Model::new().node(Address::server(1), Chooser(0)).node(Address::server(2), Chooser(0));
+        Check::new(model.assume(assumed))
+    };
+    for check in crate::strategies::all(|| check(9)) {
+        assert!(check.run().to_string().contains("every choice in `init` violates an assumption"));
+    }
+    crate::strategies::all(|| check(2)).for_each(crate::strategies::assert_passes);
+}
