@@ -58,7 +58,7 @@ pub struct Applied {
     /// step does, and only keeps the remaining messages from being sent. Invariants cannot tell that from a delay, but liveness can.
     pub sent_before_write: usize,
     /// For each later call of persist that changes nothing and precedes a send, the number of messages that were sent before it. On links
-    /// that may lose messages it is no crash point, for the same reason.
+    /// that may lose messages it is not a crash point, for the same reason.
     pub sent_before_idle_writes: Vec<usize>,
     /// The values of the timers that the handler cancelled or reset, whether or not they were pending.
     pub cancelled: Vec<Payload>,

@@ -1,4 +1,4 @@
-//! What a property has asked for. A question about a wrong type has an empty answer, so only this record shows the mistake.
+//! The questions that a property has asked. A question about a wrong type has an empty answer, so only this record shows the mistake.
 
 use std::any::TypeId;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -185,7 +185,7 @@ pub trait Lab: Send + Sync {
         None
     }
 
-    /// Whether searches fail if serde skips a field or an invariant applies to nothing, as with `--strict`.
+    /// Whether searches fail if serde skips a field or a property applies to nothing, as with `--strict`.
     fn is_strict(&self) -> bool {
         false
     }

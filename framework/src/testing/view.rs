@@ -192,7 +192,7 @@ pub struct View<'a> {
     /// The nodes that were asked for something that a crash takes away, and those of which it was asked whether they are up.
     volatile: Cell<u64>,
     asked_up: Cell<u64>,
-    /// How often the messages were read.
+    /// The number of reads of the messages.
     message_reads: Cell<u32>,
 }
 

@@ -32,7 +32,7 @@ impl Key {
     }
 }
 
-/// What one search says about one obligation.
+/// The result of one search for one obligation.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     pub(super) status: Status,

@@ -15,7 +15,7 @@ pub struct Obligation {
     /// Whether it is about the executions in which clients also handle events between their commands; see
     /// [`Pace`](framework::testing::Pace).
     pub lazy_clients: bool,
-    /// What the searches have established. Of several systems, that with the weakest result counts.
+    /// The result of the searches. Of several systems, the one with the weakest result counts.
     #[serde(flatten)]
     pub status: Status,
     /// Whether the property applied to nothing.

@@ -61,7 +61,7 @@ pub enum Omission {
     Healing(String),
     /// A goal that was reached only after a crash.
     NeedsCrash(String),
-    /// A goal or a liveness property that holds only because it skips a node while that is down.
+    /// A goal or a liveness property that was established only in states in which it skips a node that is down.
     SkipsNode(String),
     /// This many drawn systems, which do not fit the options.
     Systems(u64),
@@ -154,7 +154,7 @@ impl fmt::Display for Omission {
             }
             Self::NeedsCrash(goal) => write!(f, "reaching `{goal}` without a crash, which no search did"),
             Self::SkipsNode(name) => {
-                write!(f, "`{name}` at a node that is down: it holds only by skipping that node")
+                write!(f, "`{name}` at a node that is down, which it skips")
             }
             Self::CrashesBetweenSends => {
                 f.write_str("crashes between two sends with nothing new persisted between them")

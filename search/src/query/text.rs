@@ -110,12 +110,15 @@ impl Report {
 
 /// Returns the beginning of an obligation's line, unless an omission stands for it or it goes without saying.
 fn heading(obligation: &Obligation) -> Option<String> {
+    // A run that begins within a limit may violate such a property only beyond it.
+    let is_of_runs = matches!(obligation.kind, Kind::CanFinish | Kind::Livelock | Kind::Liveness);
+    let checked = if is_of_runs { "not refuted" } else { "checked" };
     Some(match obligation.status {
         Status::Open | Status::Undecided { .. } => "open".to_owned(),
         _ if obligation.vacuous || obligation.kind == Kind::Systems => return None,
         Status::Exhausted => "checked exhaustively".to_owned(),
-        Status::UpToDepth { depth } => format!("checked up to depth {depth}"),
-        Status::UpToStates { states } => format!("checked in the first {}", counted(states, "state")),
+        Status::UpToDepth { depth } => format!("{checked} up to depth {depth}"),
+        Status::UpToStates { states } => format!("{checked} in the first {}", counted(states, "state")),
         Status::Sampled => "checked by sampling".to_owned(),
         Status::Reached => "reached".to_owned(),
         Status::Failed | Status::Missed | Status::Trapped | Status::LeftOut => return None,

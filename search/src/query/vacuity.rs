@@ -12,7 +12,7 @@ use crate::model::state::State;
 use crate::model::state::all_up::AllUp;
 use crate::settings::Settings;
 
-/// What a search knows about whether a property applies to anything, from the best to the worst.
+/// A search's evidence on whether a property applies to anything, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Usage {
     Unknown,
@@ -46,7 +46,7 @@ pub(super) fn of_safety(settings: &Settings, start: &State) -> Vec<(String, Usag
         (invariant.name(), Usage::of(invariant.is_foreign_to(&nodes), is_idle))
     });
     let monitors = settings.monitors.iter().map(|monitor| (monitor.name(), of_monitor(monitor, start)));
-    let goals = settings.goals.iter().map(|goal| (goal.name(), Usage::of(is_foreign(goal, start), false)));
+    let goals = settings.goals.iter().map(|goal| (goal.name(), of_predicate(goal, start)));
     let all = of_states.chain(of_steps).chain(monitors).chain(goals);
     all.filter(|(_, usage)| *usage > Usage::Applied).map(|(name, usage)| (name.to_owned(), usage)).collect()
 }

@@ -302,11 +302,10 @@ mod tests {
                 .1
                 .contains("\nreduction: off: a depth limit counts every event\n")
         );
-        assert!(
-            run("search --max-states 2")
-                .1
-                .contains("note: `--reduce` needs fewer states; `--strategy guided`")
-        );
+        let (_, out, _) = run("search --clients 2 --max-states 20");
+        assert!(out.contains("note: `--reduce` needs fewer states; `--strategy guided`"), "{out}");
+        // No two of these states differ only in their messages.
+        assert!(!run("search --max-states 2").1.contains("`--reduce`"));
         for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {
             let (code, _, err) = run(&format!("{line} --reduce"));
             assert!(code == ExitCode::Usage.number() && err.contains("`--reduce`"), "{err}");
@@ -414,7 +413,7 @@ mod tests {
     #[test]
     fn whether_a_goal_can_always_be_reached() {
         let about = |out: &str| {
-            out.lines().filter(|l| l.contains("all writers are done`")).collect::<Vec<_>>().join("\n")
+            out.lines().filter(|l| l.contains("all writers are done` can")).collect::<Vec<_>>().join("\n")
         };
         let (code, out, err) = run("search --can-finish");
         assert_eq!((code, err.as_str()), (0, ""));

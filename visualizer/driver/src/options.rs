@@ -19,7 +19,8 @@ use crate::{amount, bounds};
 /// Flags of `search` that give way to a lab's option with the same name: an id that no such option can have, and the help.
 const KEEP_GOING: (&str, &str) =
     ("--keep-going", "Continue after a failure, and save one trace for each distinct failure");
-const STRICT: (&str, &str) = ("--strict", "Fail if serde skips a field or an invariant applies to nothing");
+const STRICT: (&str, &str) =
+    ("--strict", "Fail if serde skips a field, or a property is vacuous or skips a node");
 const ACCEPT_BOUND: (&str, &str) = (
     "--accept-bound",
     "Pass at a limit on depth, states, walks or time, if every goal was reached within it",

@@ -104,7 +104,7 @@ pub(crate) struct Answered {
     pub(crate) answer: Answer,
     /// Whether it is a leads-to whose trigger never holds.
     pub(crate) is_untriggered: bool,
-    /// Whether the answer needs a state in which the goal holds only because it skips a node that has yet to restart.
+    /// Whether the answer needs a state in which the goal skips a node that has yet to restart.
     pub(crate) skips_a_node: bool,
 }
 
@@ -273,30 +273,20 @@ impl Checker<'_> {
         Ok(Answered { answer, is_untriggered, skips_a_node })
     }
 
-    /// Returns the states in which a goal `holds`, without those in which it skips a node and a restart can end it. Returns `None` if
-    /// there are no such states, or if the property ignores passing states anyway.
+    /// Returns the states in which a goal `holds`, without those in which it skips a node while a restart is still to come. Returns `None`
+    /// if no such state exists, or if the property ignores passing states anyway.
     fn lasting(&mut self, property: &Liveness, holds: &[bool]) -> Result<Option<Vec<bool>>, Ending> {
         if self.restarting.is_empty() || matches!(property, Liveness::EventuallyAlways(_)) {
             return Ok(None);
         }
         let mut lasting = self.graph.truth(&property.goal().without_skipping(self.restarting.clone()))?;
         let graph = &self.graph;
-        let mut skipping =
-            Vec::from_iter(graph.states().filter(|it| holds[*it as usize] && !lasting[*it as usize]));
-        // Each pass accepts the states with one more restart before them.
-        loop {
-            let lasts = |state: &mut u32| {
-                let is_restart = |edge: &&Edge| graph.space().faults_of(graph.place(edge).1) != 0;
-                let is_kept = |edge: &Edge| lasting[edge.to as usize] || graph.is(edge.to, Status::Excluded);
-                !graph.space().has_restart_left(graph.ids(*state))
-                    || graph.is(*state, Status::Expanded)
-                        && graph.fair(*state).iter().filter(is_restart).all(is_kept)
-            };
-            let accepted = Vec::from_iter(skipping.extract_if(.., lasts));
-            if accepted.is_empty() {
-                break;
-            }
-            accepted.into_iter().for_each(|state| lasting[state as usize] = true);
+        for state in graph.states().filter(|state| holds[*state as usize]) {
+            let is_restart = |edge: &&Edge| graph.space().faults_of(graph.place(edge).1) != 0;
+            let mut restarts = graph.fair(state).iter().filter(is_restart);
+            lasting[state as usize] |= !graph.space().has_restart_left(graph.ids(state))
+                || graph.is(state, Status::Expanded)
+                    && restarts.all(|edge| graph.is(edge.to, Status::Excluded));
         }
         Ok((lasting != holds).then_some(lasting))
     }
@@ -314,7 +304,7 @@ impl Checker<'_> {
         for state in self.graph.states() {
             let graph = &self.graph;
             let is_excluded = |edge: &Edge| graph.is(edge.to, Status::Excluded);
-            // A step that changes only a history variable or the zone is no progress.
+            // A step that changes only a history variable or the zone does not count as progress.
             let stays = |edge: &Edge| graph.space().have_same_system(graph.ids(state), graph.ids(edge.to));
             let is_idle = graph.is(state, Status::Expanded) && graph.space().is_idle(graph.ids(state));
             let is_held_up = graph.certain(state).all(|edge| is_excluded(edge) || stays(edge))

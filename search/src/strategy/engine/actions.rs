@@ -1,4 +1,4 @@
-//! What became of the actions of a system in a search.
+//! The use of a system's actions in a search.
 
 use std::collections::BTreeSet;
 

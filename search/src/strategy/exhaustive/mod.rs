@@ -62,7 +62,7 @@ pub struct Searched {
     pub(crate) remarks: Remarks,
 }
 
-/// What a query needs to know of a search beyond its [`Results`].
+/// The facts about a search that a query needs beyond its [`Results`].
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remarks {
     /// The entries of [`Coverage::ignored_fields`](crate::Coverage) that are about types which cannot be decoded.

@@ -177,6 +177,8 @@ fn a_check_of_progress_claims_only_the_states_that_it_has_expanded() {
         assert!(report.is_ok() && text.contains("checked up to depth 1: no deadlock"), "{report}");
         assert!(text.contains("left out: states beyond depth 1; crashes;"), "{report}");
     }
+    let endless = Check::new(counter().goal(at(0))).can_finish().max_depth(4).accept_bound().run();
+    assert!(endless.to_string().contains("not refuted up to depth 3: no trap before `at 0`"), "{endless}");
     assert!(check.prune(at(2)).run().left_out().contains(&Omission::PrunedDeadlocks));
 }
 

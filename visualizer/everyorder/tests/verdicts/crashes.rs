@@ -164,6 +164,41 @@ fn skipping_is_named_after_a_crash_in_a_handler() {
     assert_names(check.crashes(1).restarts(0).crashing([FIRST]), &Omission::SkipsNode("drained".to_owned()));
 }
 
+/// Has a value from `init` or from a timer, and forgets it in a crash.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Replica {
+    is_late: bool,
+    has_value: bool,
+}
+
+impl Node for Replica {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        self.has_value = !self.is_late;
+        ctx.set_timer((), Duration::from_secs(1));
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+
+    fn on_timer(&mut self, (): (), _: &mut Context<(), ()>) {
+        self.has_value = true;
+    }
+
+    fn recover(&mut self, _: Option<Durable>, _: &mut Context<(), ()>) {}
+}
+
+#[test]
+fn skipping_is_named_even_if_an_immediate_restart_would_keep_the_goal() {
+    let agree =
+        Predicate::for_each_pair::<Replica>("agree", |(_, a), (_, b)| (a.has_value == b.has_value).into());
+    let replica = |is_late| Replica { is_late, has_value: false };
+    let model = Model::new().node(FIRST, replica(false)).node(SECOND, replica(true)).goal(agree);
+    let check = Check::new(model).crashes(1).crashing([FIRST]).livelock();
+    assert_names(check, &Omission::SkipsNode("agree".to_owned()));
+}
+
 #[test]
 fn a_goal_about_some_node_skips_none() {
     let goal = Predicate::holds("done", |view| view.nodes::<Job>().any(|(_, job)| job.is_done));

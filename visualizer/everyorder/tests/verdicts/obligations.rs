@@ -258,3 +258,41 @@ fn an_obligation_that_no_search_has_checked_is_no_pass() {
         assert!(report.to_string().contains("open: no handler fails; invariant `false`"), "{report}");
     }
 }
+
+#[test]
+fn a_search_that_ends_at_a_goal_notices_that_it_is_vacuous() {
+    let mut query = Query::new(Settings::default().goal(clients_done()));
+    query.strict = true;
+    let report = query.run(Model::new().node(SERVER, Server).system()).unwrap();
+    assert_eq!(report.conclusion, Conclusion::Vacuous, "{report}");
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Cache {
+    #[serde(skip)]
+    _hits: u8,
+}
+
+/// Has a cache at one count only.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Phases(u8, Option<(u8, Cache)>);
+
+impl Node for Phases {
+    type Message = ();
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<(), ()>) {
+        ctx.send(SERVER, ());
+    }
+
+    fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+        self.0 = (self.0 + 1) % 100;
+        self.1 = (self.0 == 43).then(Default::default);
+    }
+}
+
+#[test]
+fn a_skipped_field_is_found_in_a_rare_variant() {
+    let report = Check::new(Model::new().node(SERVER, Phases::default())).strict().run();
+    assert_eq!(report.conclusion(), Conclusion::Vacuous, "{report}");
+}
