@@ -27,6 +27,7 @@ pub struct Faults {
     crashes: u16,
     restarts: u16,
     nodes: BTreeMap<Address, bool>,
+    spares_other_servers: bool,
     /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
     /// takes only settings. Only entry points read it.
     pub(crate) ignored: Ignored,
@@ -37,6 +38,9 @@ impl fmt::Debug for Faults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = f.debug_struct("Faults");
         text.field("crashes", &self.crashes).field("restarts", &self.restarts).field("nodes", &self.nodes);
+        if self.spares_other_servers {
+            text.field("spares_other_servers", &true);
+        }
         if self.ignored != Ignored::default() {
             text.field("ignored", &self.ignored);
         }
@@ -63,6 +67,14 @@ impl Faults {
         self
     }
 
+    /// Lets these nodes crash, and no other whose address is an [`Address::server`], however many the system has.
+    pub fn only_servers(&mut self, servers: &[Address]) -> &mut Self {
+        self.nodes.retain(|node, _| !is_server(*node));
+        self.nodes.extend(servers.iter().map(|server| (*server, true)));
+        self.spares_other_servers = true;
+        self
+    }
+
     /// Returns the number of crashes that are allowed.
     pub fn max_crashes(&self) -> u16 {
         self.crashes
@@ -75,7 +87,9 @@ impl Faults {
 
     /// Returns whether the node at `address` may crash while crashes are left.
     pub fn may_crash(&self, address: Address, node: &dyn AnyNode) -> bool {
-        self.nodes.get(&address).copied().unwrap_or_else(|| node.as_worker().is_none())
+        self.nodes.get(&address).copied().unwrap_or_else(|| {
+            node.as_worker().is_none() && !(self.spares_other_servers && is_server(address))
+        })
     }
 
     /// Returns whether any node of a system can crash.
@@ -138,6 +152,10 @@ impl Faults {
     pub(crate) fn budget(&self) -> Used {
         Used::default().and(self.crashes, self.restarts)
     }
+}
+
+fn is_server(address: Address) -> bool {
+    address.number().is_some_and(|number| address == Address::server(number))
 }
 
 /// The crashes and restarts used so far, in one word of a state.

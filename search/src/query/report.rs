@@ -179,7 +179,7 @@ impl Report {
         let search = Results { missed: None, ..self.results.clone() };
         let with_search = |(goal, answer)| (goal, CanFinish { answer, search: search.clone() });
         self.can_finish = std::mem::take(&mut self.finishes).into_values().map(with_search).collect();
-        self.notes.extend(confirmations(&self.obligations));
+        self.notes.extend(confirmations(&self.obligations, &self.omissions));
         self
     }
 
@@ -195,10 +195,11 @@ impl Report {
 }
 
 /// Returns a note for each property of fair runs that holds at every pace at which it was to be checked.
-fn confirmations(obligations: &[Obligation]) -> impl Iterator<Item = String> {
+fn confirmations(obligations: &[Obligation], omissions: &[Omission]) -> impl Iterator<Item = String> {
     let is_confirmed = |first: &&Obligation| {
         let mut all = obligations.iter().filter(|it| (it.kind, &it.name) == (first.kind, &first.name));
         (first.lazy_clients, first.vacuous, &first.status) == (false, false, &Status::Exhausted)
+            && !omissions.contains(&Omission::SkipsNode(first.name.clone()))
             && all.all(|it| matches!(it.status, Status::Exhausted | Status::LeftOut))
     };
     obligations.iter().filter(is_confirmed).filter_map(|Obligation { kind, name, .. }| match kind {

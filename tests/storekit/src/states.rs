@@ -88,10 +88,7 @@ pub fn crash_and_restart(state: &State, server: Address) -> Result<State, Failed
 /// [`testkit::Stage::settings`].
 pub fn crashes(servers: &[Address], count: u16) -> impl FnOnce(&mut Settings) + use<'_> {
     move |settings| {
-        settings.faults.crashes(count).restarts(count);
-        for server in (1..=9).map(Address::server) {
-            settings.faults.node(server, servers.contains(&server));
-        }
+        settings.faults.crashes(count).restarts(count).only_servers(servers);
     }
 }
 

@@ -196,7 +196,8 @@ fn skipping_is_named_even_if_an_immediate_restart_would_keep_the_goal() {
     let replica = |is_late| Replica { is_late, has_value: false };
     let model = Model::new().node(FIRST, replica(false)).node(SECOND, replica(true)).goal(agree);
     let check = Check::new(model).crashes(1).crashing([FIRST]).livelock();
-    assert_names(check, &Omission::SkipsNode("agree".to_owned()));
+    assert_names(check.clone(), &Omission::SkipsNode("agree".to_owned()));
+    assert!(!check.run().to_string().contains("every fair run"));
 }
 
 #[test]
@@ -218,6 +219,10 @@ fn a_crash_repairs_no_trap() {
 
 #[test]
 fn a_pass_names_the_nodes_that_did_not_crash() {
+    let only_first = |settings: &mut Settings| _ = settings.faults.only_servers(&[FIRST]);
+    let servers = Check::new(job(&[true], true).node(SECOND, Hasty).node(Address::named("master"), Hasty));
+    let left_out = servers.crashes(1).configure(only_first).run().left_out().to_vec();
+    assert_eq!(left_out, [Omission::Crashes(1), Omission::Spared("server2".to_owned())]);
     let pair = Check::new(job(&[true], true).node(SECOND, Hasty)).crashes(1);
     assert_names(pair.sparing(SECOND), &Omission::Spared("server2".to_owned()));
 }
