@@ -146,6 +146,16 @@ mod tests {
     }
 
     #[test]
+    fn a_misspelt_address_is_refused() {
+        let mut settings = Settings::default();
+        settings.delivery.partition([[framework::Address::named("sever1")]]);
+        let Err(QueryError::Unfit(reason)) = search(&start(1, 0), &settings, Need::Goal) else {
+            panic!("the stage was searched");
+        };
+        assert!(reason.contains("names `sever1`, but this system has no such node"), "{reason}");
+    }
+
+    #[test]
     fn a_narrow_deep_space_is_bounded_by_work() {
         let searched =
             search(&start(i32::MAX, 0), &Settings::default().max_states(150_000), Need::Budget).unwrap();
