@@ -757,16 +757,15 @@ impl Space {
     /// Returns [what is not serialized](Unserialized) in the states so far. Skipped fields are looked for in a sample of the locals. A
     /// field may exist only in some variant, which usually shows in the length.
     pub(crate) fn unserialized(&self, start: &State) -> Unserialized {
-        const SAMPLED_LOCALS: usize = 16;
+        const LENGTHS_MAX: usize = 16;
         let mut found = Unserialized::of(start);
         for (from, node) in self.nodes.iter().enumerate() {
             let mut lengths = Vec::new();
             for (id, LocalEntry { local, bytes, .. }) in node.locals.iter().enumerate() {
                 local.durable.iter().for_each(|durable| found.add_undecodable(durable));
-                let is_new = lengths.len() < SAMPLED_LOCALS && !lengths.contains(&bytes.len());
+                let is_new = lengths.len() < LENGTHS_MAX && !lengths.contains(&bytes.len());
                 lengths.extend(is_new.then_some(bytes.len()));
-                let is_sampled =
-                    is_new || id < SAMPLED_LOCALS || id.is_power_of_two() || id + 1 == node.locals.len();
+                let is_sampled = is_new || id.is_power_of_two() || id + 1 == node.locals.len();
                 if is_sampled && bytes.len() < GROWTH_BYTES {
                     found.add_local(local);
                 }

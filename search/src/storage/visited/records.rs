@@ -104,8 +104,8 @@ impl Records {
     #[inline]
     pub(super) fn is(&self, record: u32, words: usize, key: &[ComponentId]) -> bool {
         let start = (record % PIECE) as usize * (words + 1) + self.key;
-        let piece = &self.pieces[(record / PIECE) as usize][start..];
-        piece.iter().zip(key).all(|(a, b)| a == b)
+        let piece = &self.pieces[(record / PIECE) as usize][start..][..key.len()];
+        (0..key.len()).all(|i| piece[i] == key[i])
     }
 
     pub(super) fn predecessor(&self, record: u32) -> StateIndex {

@@ -68,7 +68,9 @@ impl<V: Copy> Table<V> {
         let mut slot = key.iter().fold(0, step) as usize;
         loop {
             let place = (slot & (self.slots - 1)) * stride;
-            if self.words[place] == 0 || self.words[place + 1..].iter().zip(key).all(|(a, b)| a == b) {
+            let stored = &self.words[place + 1..][..key.len()];
+            // The constructor of `zip` may end up in another codegen unit, and then costs more than the comparison.
+            if self.words[place] == 0 || (0..key.len()).all(|i| stored[i] == key[i]) {
                 return place;
             }
             slot = slot.wrapping_add(1);
