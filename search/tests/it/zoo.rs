@@ -764,7 +764,7 @@ where
         ctx.send(ctx.address(), Liar { value: 1 });
         ctx.send(ctx.address(), Liar { value: 2 });
         ctx.set_timer(Liar { value: 3 }, Duration::from_millis(4)..=Duration::from_millis(5));
-        ctx.set_timer(Liar { value: 4 }, Duration::from_millis(4));
+        ctx.set_timer(Liar { value: 4 }, Duration::from_millis(4)..=Duration::from_millis(5));
     }
 
     fn on_message(&mut self, _: Address, message: Liar<u8>, _: &mut Context<Liar<u8>, Liar<u16>>) {
