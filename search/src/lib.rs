@@ -101,10 +101,10 @@ pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
 pub use query::allocation::{Allocation, Turn};
 pub use query::auto::{SearchDrawn, SearchTurn, Unsearched};
-pub use query::obligation::{Obligation, ObligationKind, Status};
+pub use query::obligation::{Conclusion, Obligation, ObligationKind, Status};
 pub use query::omission::Omission;
-pub use query::refusal::{Feature, Refusal};
-pub use query::report::{Conclusion, Details, QueryError, Report};
+pub use query::refusal::{Feature, QueryError, Refusal};
+pub use query::report::{Details, Report};
 pub use query::start::{Search, Start};
 pub use query::variation::{DrawnOption, Variation};
 pub use query::{DEFAULT_STATES, Query, Strategy};

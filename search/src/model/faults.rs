@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use framework::Address;
-use framework::testing::{AnyNode, Local};
+use framework::testing::AnyNode;
 
 use crate::model::ignored::Ignored;
-use crate::model::state::State;
 
 /// The numbers of crashes and restarts that a search may use, counted from its start, and the nodes that may crash. By
 /// default, nothing crashes.
@@ -92,12 +91,6 @@ impl Faults {
         })
     }
 
-    /// Returns whether any node of a system can crash.
-    pub(crate) fn can_crash(&self, start: &State) -> bool {
-        let mut nodes = start.addresses().iter().zip(&start.locals);
-        self.crashes > 0 && nodes.any(|(address, local)| self.may_crash(*address, local.node.as_ref()))
-    }
-
     /// Returns whether a restart is left after `used` of them.
     pub(crate) fn restarts_left(&self, used: usize) -> bool {
         used < usize::from(self.restarts)
@@ -111,19 +104,6 @@ impl Faults {
     /// Returns the nodes that are explicitly allowed to crash.
     pub(crate) fn chosen(&self) -> impl Iterator<Item = Address> {
         self.nodes.iter().filter(|(_, may_crash)| **may_crash).map(|(address, _)| *address)
-    }
-
-    /// Returns the nodes that a search from these states sees both up and down. A predicate skips them while they are down.
-    pub(crate) fn skippable(&self, starts: &[State]) -> Vec<Address> {
-        let changes = |address: Address, local: &Local| match local.up {
-            true => self.crashes > 0 && self.may_crash(address, local.node.as_ref()),
-            // The earlier stages have decided that a node is down.
-            false => self.restarts > 0 && starts[0].depth() == 0,
-        };
-        let nodes = starts[0].addresses().iter().copied().enumerate();
-        let nodes =
-            nodes.filter(|(i, address)| starts.iter().any(|start| changes(*address, start.local(*i))));
-        nodes.map(|(_, address)| address).collect()
     }
 
     /// Returns every address that a setting names, so that a caller can check that the system has them.

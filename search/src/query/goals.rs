@@ -7,7 +7,7 @@ use framework::testing::{Event, Local, Predicate, guard};
 use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::report::QueryError;
+use super::refusal::QueryError;
 use super::run::Run;
 use super::vacuity::{self, Usage};
 use crate::counterexample::replay::replay;

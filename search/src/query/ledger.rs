@@ -6,9 +6,8 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::obligation::{Obligation, ObligationKind as Kind, Status};
+use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::report::Conclusion;
 use super::vacuity::Usage;
 use super::{Liveness, Query, Strategy};
 use crate::model::order;

@@ -5,7 +5,7 @@ use trace::numbers::counted;
 use super::ledger::{Entry, Key, kind_of};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
-use super::report::QueryError;
+use super::refusal::QueryError;
 use super::run::Run;
 use super::safety::Safety;
 use super::vacuity::{self, Usage};

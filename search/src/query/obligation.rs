@@ -4,6 +4,24 @@ use serde::Serialize;
 
 use crate::results::{Budget, Results, Verdict};
 
+/// The outcome of a whole query. Where several apply, it is the first in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Conclusion {
+    /// A search found one of the [failures](super::Report::failures).
+    Failed,
+    /// No visited state satisfies a goal.
+    GoalNotFound,
+    /// A goal is unreachable from some state.
+    Trapped,
+    /// An obligation is open, or holds only up to a limit that the query does not accept.
+    Undecided,
+    /// The query is strict, and an omission is [suspicious](super::Omission::is_suspicious).
+    Vacuous,
+    /// Every property holds, apart from the [omissions](super::Report::omissions).
+    Passed,
+}
+
 /// Something that a query must establish.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]

@@ -5,12 +5,13 @@ use std::fmt;
 use framework::model::Input;
 use framework::testing::{Event, guard};
 
-use super::report::QueryError;
 use super::{Liveness, Query, Strategy};
 use crate::analysis::liveness::NO_INIT;
 use crate::config::Config;
 use crate::model::state::State;
 use crate::results::{Results, Trace, Verdict};
+use crate::storage::disk::DiskError;
+use crate::storage::peers::Lost;
 
 /// The number of choices in `init` after which a system counts as started: it may choose forever.
 const CHOICES_MAX: usize = 64;
@@ -81,6 +82,24 @@ pub struct Refusal {
     feature: Feature,
     needs: &'static str,
     conflict: Option<Feature>,
+}
+
+/// The reason why a query has no report.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum QueryError {
+    /// Its options do not combine.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// Its files cannot be used, or belong to another search.
+    #[error(transparent)]
+    Disk(#[from] DiskError),
+    /// Another process exited, or computed something else.
+    #[error(transparent)]
+    Lost(#[from] Lost),
+    /// An option names a node that the system lacks, or has no effect on it.
+    #[error("{0}")]
+    Unfit(String),
 }
 
 impl Refusal {

@@ -8,55 +8,18 @@ use trace::numbers::counted;
 
 use super::allocation::Turn;
 use super::ledger::Ledger;
-use super::obligation::{Obligation, ObligationKind as Kind, Status};
+use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::refusal::{Feature, Refusal};
+use super::refusal::Feature;
 use super::{DEFAULT_STATES, Query, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
 use crate::model::state::State;
 use crate::results::missed::Missed;
 use crate::results::{Budget, Results, Trace, Verdict};
-use crate::storage::disk::DiskError;
-use crate::storage::peers::{Lost, Share};
+use crate::storage::peers::Share;
 use crate::strategy::exhaustive::{Reduction, Remarks};
 use crate::strategy::guided::Reach;
-
-/// The reason why a query has no report.
-#[derive(Debug, thiserror::Error)]
-#[non_exhaustive]
-pub enum QueryError {
-    /// Its options do not combine.
-    #[error(transparent)]
-    Refused(#[from] Refusal),
-    /// Its files cannot be used, or belong to another search.
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    /// Another process exited, or computed something else.
-    #[error(transparent)]
-    Lost(#[from] Lost),
-    /// An option names a node that the system lacks, or has no effect on it.
-    #[error("{0}")]
-    Unfit(String),
-}
-
-/// The outcome of a whole query. Where several apply, it is the first in this order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Conclusion {
-    /// A search found one of the [failures](Report::failures).
-    Failed,
-    /// No visited state satisfies a goal.
-    GoalNotFound,
-    /// A goal is unreachable from some state.
-    Trapped,
-    /// An obligation is open, or holds only up to a limit that the query does not accept.
-    Undecided,
-    /// The query is strict, and an omission is [suspicious](Omission::is_suspicious).
-    Vacuous,
-    /// Every property holds, apart from the [omissions](Report::omissions).
-    Passed,
-}
 
 /// The answer to a [`Query`]. It displays as a few lines, without the events of a counterexample.
 #[derive(Clone, Debug)]

@@ -4,7 +4,8 @@
 use framework::testing::{Pace, guard};
 
 use super::auto::Unsearched;
-use super::report::{Details, QueryError, Report};
+use super::refusal::QueryError;
+use super::report::{Details, Report};
 use super::start::Start;
 use super::{DEFAULT_STATES, Query, Strategy, budgets};
 use crate::config::Config;

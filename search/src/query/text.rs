@@ -5,9 +5,9 @@ use std::fmt;
 use trace::numbers::{counted, grouped, rough, seconds};
 use trace::text::one_line;
 
-use super::obligation::{Obligation, ObligationKind as Kind, Status};
+use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
-use super::report::{Conclusion, Report};
+use super::report::Report;
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::results::{Stats, Verdict};
 

@@ -4,6 +4,7 @@
 //! (`space`).
 
 pub(crate) mod all_up;
+mod crashes;
 pub(crate) mod events;
 pub(crate) mod init_crashes;
 mod network;
