@@ -67,6 +67,14 @@ impl Case {
         !self.has(Feature::Clocks) && !self.has(Feature::Clients)
     }
 
+    /// Returns whether the assumption fails after every `init` that no crash interrupts.
+    pub(super) fn cannot_start(&self) -> bool {
+        self.excluded.is_some() && self.has(Feature::InitChoices) && {
+            let graph = Graph::of(&self.setup, Semantics::Liveness { losses: None }, usize::MAX).unwrap();
+            graph.worlds[..graph.starts].iter().all(|world| world.crashes > 0 || self.excludes(world))
+        }
+    }
+
     pub(super) fn excludes(&self, world: &World) -> bool {
         self.excluded.is_some_and(|claim| claim.holds(self.setup.program, world))
     }

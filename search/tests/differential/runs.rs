@@ -21,7 +21,7 @@ use super::{Tally, name};
 /// Compares all properties on a graph of whole handlers.
 pub(super) fn compare(case: &Case, graph: &Graph, losses: Option<u8>, dice: &mut Dice, tally: &mut Tally) {
     let judge = Judge::new(case, graph);
-    if judge.all() == 0 {
+    if case.cannot_start() {
         let comparison = Comparison { case, judge: &judge, property: Property::Eventually, goal: 0, losses };
         let verdict = comparison.query().run(&case.starts[0]).unwrap().results.verdict;
         return assert!(matches!(verdict, Verdict::Refused { .. }), "every start is excluded: {verdict}");

@@ -110,6 +110,10 @@ struct Comparison<'a> {
 
 /// Compares a plain search for each question, and every other search for one of them. The first question must be open.
 pub(super) fn compare(case: &Case, questions: &[Question], dice: &mut Dice, tally: &mut Tally) {
+    if case.cannot_start() {
+        let verdict = case.query().run(&&case.starts[..]).unwrap().results.verdict;
+        return assert!(matches!(verdict, Verdict::Refused { .. }), "every start is excluded: {verdict}");
+    }
     let comparisons: Vec<Comparison<'_>> = questions.iter().map(|it| Comparison::new(case, it)).collect();
     let mut searches = vec![
         Search::Reduced { symmetry: dice.once_in(2) },
