@@ -210,7 +210,8 @@ impl Question {
         };
         match kind {
             "history" => other.more = Some(More::HistoryLiveness),
-            "crashes" => other.more_crashes = 1,
+            // A crash can multiply the states by thousands.
+            "crashes" => (other.more_crashes, other.max_states) = (1, other.max_states.or(Some(20_000))),
             "property" => {
                 use More::*;
                 other.more = Some(dice.pick(&[
