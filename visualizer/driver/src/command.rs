@@ -302,7 +302,7 @@ mod tests {
                 .1
                 .contains("\nreduction: off: a depth limit counts every event\n")
         );
-        let (_, out, _) = run("search --clients 2 --max-states 20");
+        let (_, out, _) = run("search --clients 2 --crashes 1 --max-states 15");
         assert!(out.contains("note: `--reduce` needs fewer states; `--strategy guided`"), "{out}");
         // No two of these states differ only in their messages.
         assert!(!run("search --max-states 2").1.contains("`--reduce`"));
