@@ -148,7 +148,7 @@ mod tests {
     #[test]
     fn a_misspelt_address_is_refused() {
         let mut settings = Settings::default();
-        settings.delivery.partition([&[framework::Address::named("sever1")][..]]);
+        settings.delivery.partition([&[framework::Address::numbered("sever", 1)][..]]);
         let Err(QueryError::Unfit(reason)) = search(&start(1, 0), &settings, Need::Goal) else {
             panic!("the stage was searched");
         };
