@@ -8,7 +8,7 @@ use crate::results::{Budget, Results, Verdict};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Conclusion {
-    /// A search found one of the [failures](super::Report::failures).
+    /// A search found one of the [failures](crate::Report::failures).
     Failed,
     /// No visited state satisfies a goal.
     GoalNotFound,
@@ -16,9 +16,9 @@ pub enum Conclusion {
     Trapped,
     /// An obligation is open, or holds only up to a limit that the query does not accept.
     Undecided,
-    /// The query is strict, and an omission is [suspicious](super::Omission::is_suspicious).
+    /// The query is strict, and an omission is [suspicious](crate::Omission::is_suspicious).
     Vacuous,
-    /// Every property holds, apart from the [omissions](super::Report::omissions).
+    /// Every property holds, apart from the [omissions](crate::Report::omissions).
     Passed,
 }
 
