@@ -235,7 +235,7 @@ fn search_all<D: Design + Default>(
     let start = setup.start(search)?;
     search.invariant(results_ok());
     // A server that only counts its timeouts would spend the budget on one endless path.
-    let done = search.stage(goal).max_depth(200).goal(clients_done()).from(&start)?;
+    let done = search.stage(goal).goal(clients_done()).breadth_first_to(200).from(&start)?;
     search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
     Ok(done)
 }
@@ -276,7 +276,8 @@ fn t09<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> 
             _ => Outcome::holds(),
         }
     });
-    let reached = search.stage("both clients get three responses").max_depth(60).goal(three).from(&start)?;
+    let reached =
+        search.stage("both clients get three responses").goal(three).breadth_first_to(60).from(&start)?;
     search.stage("random paths of 120 events").random(20).max_depth(120).from(&start)?;
     search.stage("random paths from three responses").random(20).max_depth(120).from(&reached)?;
     Ok(reached)

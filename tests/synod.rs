@@ -205,13 +205,16 @@ fn reach<S: Starts + ?Sized>(
     from: &S,
 ) -> Result<Reached, Failed> {
     let depth = from.states().iter().map(State::depth).max().unwrap_or(0) + EVENTS;
-    search.stage(name).delivery(only(nodes, &nodes[..1])).max_depth(depth).goal(goal).from(from)
+    search.stage(name).delivery(only(nodes, &nodes[..1])).goal(goal).breadth_first_to(depth).from(from)
 }
 
 fn all_near_the_start<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
     let start = start::<D>(search, 2, 3)?;
-    let done =
-        search.stage("a proposer decides").max_depth(EVENTS).goal(someone_decided::<D>()).from(&start)?;
+    let done = search
+        .stage("a proposer decides")
+        .goal(someone_decided::<D>())
+        .breadth_first_to(EVENTS)
+        .from(&start)?;
     search.stage("every state near the start").bounded(600_000).from(&start)?;
     search.stage("every state near the decision").bounded(200_000).from(&done)?;
     Ok(done)

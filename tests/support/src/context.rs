@@ -108,9 +108,9 @@ impl Context {
         locked(&self.reporter.left_out).add(report, settings);
     }
 
-    /// Notes that a stage could not decide whether a goal is always possible, since the design needs timers that are off.
-    pub(crate) fn note_undecided(&self, goal: &str) {
-        locked(&self.reporter.left_out).undecided.insert(goal.to_owned());
+    /// Notes that a stage could not decide whether a goal is `what`, such as "always possible".
+    pub(crate) fn note_undecided(&self, goal: &str, what: &str) {
+        locked(&self.reporter.left_out).undecided.insert(format!("whether `{goal}` is {what}"));
     }
 
     /// Saves the trace of the test; returns its name in records.

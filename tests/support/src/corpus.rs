@@ -9,7 +9,7 @@ use std::path::Path;
 
 use format::Judgement;
 use framework::testing::{Event, Step, guard};
-use search::{Coverage, Follower, Results, State, Stats, StepError, Trace, Verdict};
+use search::{Coverage, Follower, Results, Settings, State, Stats, StepError, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::context::StageContext;
@@ -95,7 +95,7 @@ pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
     crate::replay::at_stage(stage);
     let kept = Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| kept.stage == stage.name)?;
     stage.starts.iter().find_map(|start| {
-        let (verdict, events) = replay(stage, start, &kept.events)?;
+        let (verdict, events) = replay(stage.settings, start, &kept.events)?;
         let found_len = events.len();
         let trace = Trace { start: start.clone(), events, found_len };
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
@@ -140,15 +140,21 @@ fn hex(bytes: &[u8]) -> String {
     })
 }
 
+/// Returns the first failure on a path, with the events up to there.
+pub(crate) fn failure_on(settings: &Settings, trace: &Trace) -> Option<(Verdict, Trace)> {
+    let (verdict, events) = replay(settings, &trace.start, &Vec::from_iter(trace.events.iter().map(key)))?;
+    Some((verdict, Trace { start: trace.start.clone(), found_len: events.len(), events }))
+}
+
 /// Performs the events one after the other, without those that are no longer possible, until something fails.
-fn replay(stage: &StageContext<'_>, start: &State, keys: &[String]) -> Option<(Verdict, Vec<Event>)> {
-    let (delivery, faults) = (&stage.settings.delivery, &stage.settings.faults);
+fn replay(settings: &Settings, start: &State, keys: &[String]) -> Option<(Verdict, Vec<Event>)> {
+    let (delivery, faults) = (&settings.delivery, &settings.faults);
     let mut state = start.clone();
     let mut happened = Vec::new();
     // One that cannot judge these clients is left to the search.
-    let monitors = stage.settings.monitors.iter();
+    let monitors = settings.monitors.iter();
     let mut followers: Vec<_> = monitors.filter_map(|monitor| Follower::at(monitor, start).ok()).collect();
-    if let Some(verdict) = violated(stage, &state).or_else(|| unexplained(&followers)) {
+    if let Some(verdict) = violated(settings, &state).or_else(|| unexplained(&followers)) {
         return Some((verdict, happened));
     }
     for wanted in keys {
@@ -168,11 +174,11 @@ fn replay(stage: &StageContext<'_>, start: &State, keys: &[String]) -> Option<(V
         for follower in &mut followers {
             follower.see_states(&state, &event, &next).ok()?;
         }
-        let verdict = step_violated(stage, &state, &event, &next).or_else(|| violated(stage, &next));
+        let verdict = step_violated(settings, &state, &event, &next).or_else(|| violated(settings, &next));
         if let Some(verdict) = verdict.or_else(|| unexplained(&followers)) {
             return Some((verdict, happened));
         }
-        if !goes_on(stage, &next) {
+        if !goes_on(settings, &next) {
             return None;
         }
         state = next;
@@ -181,15 +187,15 @@ fn replay(stage: &StageContext<'_>, start: &State, keys: &[String]) -> Option<(V
 }
 
 /// Whether the search would continue from a state: it is not pruned, not a goal, and not too deep.
-fn goes_on(stage: &StageContext<'_>, state: &State) -> bool {
-    let mut ends = stage.settings.prunes.iter().chain(&stage.settings.goals);
+fn goes_on(settings: &Settings, state: &State) -> bool {
+    let mut ends = settings.prunes.iter().chain(&settings.goals);
     let over = ends.any(|p| guard::catch(|| p.check(&state.view()).is_ok()) != Ok(false));
-    !over && stage.settings.max_depth.is_none_or(|max| state.depth() < max)
+    !over && settings.max_depth.is_none_or(|max| state.depth() < max)
 }
 
 /// The first invariant that fails in a state. Panics of predicates are left to the search.
-pub(crate) fn violated(stage: &StageContext<'_>, state: &State) -> Option<Verdict> {
-    stage.settings.invariants.iter().find_map(|invariant| {
+pub(crate) fn violated(settings: &Settings, state: &State) -> Option<Verdict> {
+    settings.invariants.iter().find_map(|invariant| {
         let outcome = guard::catch(|| invariant.explained(&state.view())).ok()?;
         (!outcome.is_ok()).then(|| Verdict::Violated { invariant: invariant.name().to_owned(), outcome })
     })
@@ -202,7 +208,7 @@ pub(crate) fn unexplained(followers: &[Follower<'_>]) -> Option<Verdict> {
 }
 
 pub(crate) fn step_violated(
-    stage: &StageContext<'_>,
+    settings: &Settings,
     before: &State,
     event: &Event,
     after: &State,
@@ -210,7 +216,7 @@ pub(crate) fn step_violated(
     if before.is_same_state(after) {
         return None;
     }
-    stage.settings.step_invariants.iter().find_map(|invariant| {
+    settings.step_invariants.iter().find_map(|invariant| {
         let (before, after) = (before.view(), after.view());
         let step = Step { before: &before, event, after: &after };
         let outcome = guard::catch(|| invariant.explained(&step)).ok()?;

@@ -11,6 +11,7 @@ use trace::text::{self, Layout, fit};
 
 use crate::context::{Context, StageContext};
 use crate::failed::Failure;
+use crate::pursuit::WALK_STEPS;
 use crate::stage::Covering;
 use crate::text::depth_covered;
 
@@ -29,10 +30,11 @@ pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<
     }
 }
 
-/// Judges a stage with an optional goal, which passes when it is known whether the goal is reachable.
+/// Judges a stage with an optional goal, which passes unless it finds a failure or is interrupted.
 pub(crate) fn optional_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
     match &results.verdict {
-        Verdict::GoalFound { .. } | Verdict::Exhausted | Verdict::BudgetSpent(Budget::Depth) => None,
+        Verdict::GoalFound { .. } | Verdict::Exhausted => None,
+        Verdict::BudgetSpent(Budget::Depth | Budget::States | Budget::Memory) => None,
         Verdict::BudgetSpent(_) | Verdict::Canceled => Some(inconclusive(stage, results)),
         _ => Some(failing(stage, results, None)),
     }
@@ -127,16 +129,27 @@ pub(crate) fn failing(stage: &StageContext<'_>, results: &Results, replayed: Opt
 fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
     let goals: Vec<&str> = stage.settings.goals.iter().map(|goal| goal.name()).collect();
     let goals = goals.join("` or `");
-    let message = match &results.verdict {
-        Verdict::Exhausted => format!("goal not found: no reachable state satisfies `{goals}`"),
-        _ => format!(
-            "goal not found: `{goals}` holds in none of the first {}",
-            counted(results.stats.states, "state")
-        ),
+    let is_at_max_depth = results.verdict == Verdict::BudgetSpent(Budget::Depth)
+        && stage.settings.max_depth.is_some_and(|max| max <= results.stats.depth);
+    let is_spent = results.verdict != Verdict::Exhausted && !is_at_max_depth;
+    let message = if is_spent {
+        format!("goal not found before the budget ended: `{goals}`")
+    } else if is_at_max_depth {
+        format!("goal not found: no state up to depth {} satisfies `{goals}`", results.stats.depth)
+    } else {
+        format!("goal not found: no reachable state satisfies `{goals}`")
     };
     let mut failure = Failure::fail("goal-not-found", message).detected_by(goals.clone());
     failure.cluster = Some(format!("{}/goal-not-found/{goals}", stage.name));
     failure.lines = extent(results);
+    if is_spent {
+        failure.say(format!(
+            "A fair run and walks of up to {} did not reach the goal either. It may be impossible, or there may be too many states \
+             on the way to it; `cargo lab doctor {}` shows what multiplies them.",
+            counted(WALK_STEPS, "step"),
+            stage.context.lab
+        ));
+    }
     let Some(missed) = &results.missed else {
         failure.lines.extend(crate::text::coverage(&results.coverage, stage.context.notes));
         return failure;

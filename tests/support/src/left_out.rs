@@ -10,7 +10,7 @@ pub(crate) struct LeftOut {
     omissions: BTreeSet<Omission>,
     /// The properties that applied to something in some stage.
     applied: BTreeSet<String>,
-    /// The goals that some state reaches only with lent timers.
+    /// The questions about goals that a stage has left open.
     pub(crate) undecided: BTreeSet<String>,
 }
 
@@ -39,8 +39,7 @@ impl LeftOut {
         let applied =
             |omission: &Omission| matches!(omission, Omission::Vacuous(name) if self.applied.contains(name));
         let omitted = Omission::line(self.omissions.iter().filter(|omission| !applied(omission)));
-        let undecided =
-            self.undecided.iter().map(|goal| format!("not decided: whether `{goal}` is always possible"));
+        let undecided = self.undecided.iter().map(|question| format!("not decided: {question}"));
         omitted.into_iter().chain(undecided).reduce(|line, more| format!("{line}; {more}"))
     }
 }

@@ -65,6 +65,7 @@ mod lines;
 mod live;
 mod part;
 mod places;
+mod pursuit;
 mod replay;
 mod request;
 mod results;

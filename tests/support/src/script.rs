@@ -134,8 +134,8 @@ impl Script {
                 let monitors = self.settings.monitors.iter();
                 let followers: Vec<_> =
                     monitors.filter_map(|monitor| Follower::at(monitor, &self.state).ok()).collect();
-                corpus::step_violated(&self.stage(), &before, &event, &self.state)
-                    .or_else(|| corpus::violated(&self.stage(), &self.state))
+                corpus::step_violated(&self.settings, &before, &event, &self.state)
+                    .or_else(|| corpus::violated(&self.settings, &self.state))
                     .or_else(|| corpus::unexplained(&followers))
             }
             Err(StepError::Panicked(fault)) => Some(Verdict::HandlerPanicked(fault)),

@@ -89,7 +89,7 @@ impl SearchTest {
 
     /// Notes beside the test's result that it cannot decide whether a goal is always possible for this solution.
     pub fn leave_undecided(&mut self, goal: &str) -> &mut Self {
-        self.context.note_undecided(goal);
+        self.context.note_undecided(goal, "always possible");
         self
     }
 

@@ -3,7 +3,7 @@
 use format::{Judgement, StageRecord};
 use framework::testing::{Predicate, StepPredicate};
 use search::{
-    CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
+    Budget, CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
     Strategy,
 };
 
@@ -11,8 +11,8 @@ use crate::context::StageContext;
 use crate::corpus::{self, Found};
 use crate::effort::{self, Need};
 use crate::failed::Failed;
-use crate::judge;
 use crate::search_test::{Disturbs, Explored, Reached, SearchTest, Starts};
+use crate::{judge, pursuit};
 
 /// A stage without an aim.
 #[derive(Debug)]
@@ -20,7 +20,10 @@ pub struct Aimless(());
 
 /// A stage that looks for a goal.
 #[derive(Debug)]
-pub struct ToGoal(());
+pub struct ToGoal {
+    /// See [`Stage::breadth_first_to`].
+    shallow: Option<u32>,
+}
 
 /// A stage that looks for a goal which not every correct solution can reach.
 #[derive(Debug)]
@@ -68,15 +71,15 @@ impl<'a> Stage<'a, Aimless> {
         Stage { test: self.test, name: self.name, settings: self.settings, aim }
     }
 
-    /// Makes the stage look for a state that satisfies the goal.
+    /// Makes the stage look for a state that satisfies the goal. If its budget ends the breadth-first search, it goes on with a fair
+    /// run and with walks.
     pub fn goal(mut self, goal: Predicate) -> Stage<'a, ToGoal> {
         self.settings.goals.push(goal);
-        self.aim(ToGoal(()))
+        self.aim(ToGoal { shallow: None })
     }
 
     /// Makes the stage look for a state that satisfies the goal, where correct designs differ in whether there is one.
-    /// The stage passes if it finds one, and also if every state was visited, to [`max_depth`](Stage::max_depth) if
-    /// that is set.
+    /// It searches as [`goal`](Stage::goal) does, and also passes without one. If the budget ended, the test's result says so.
     pub fn perhaps(mut self, goal: Predicate) -> Stage<'a, Perhaps> {
         self.settings.goals.push(goal);
         self.settings.explain_missed = false;
@@ -226,6 +229,7 @@ fn found_with_lent_timers(
     settings: &Settings,
     starts: &[State],
     disturbs: Option<Disturbs>,
+    shallow: Option<u32>,
 ) -> Result<Option<Report>, QueryError> {
     let Some(disturbs) = disturbs else { return Ok(None) };
     let start = &starts[0];
@@ -238,8 +242,8 @@ fn found_with_lent_timers(
         lent.goals = lent.goals.iter().map(|goal| goal.and(&disturbed.not()).named(goal.name())).collect();
         lent.prunes.push(disturbed);
     }
-    let report =
-        (lent.prunes.len() > settings.prunes.len()).then(|| effort::search(starts, &lent, Need::Goal));
+    let report = (lent.prunes.len() > settings.prunes.len())
+        .then(|| pursuit::seek(starts, &lent, Need::Goal, shallow));
     Ok(report
         .transpose()?
         .filter(|report| matches!(report.results.verdict, search::Verdict::GoalFound { .. })))
@@ -249,6 +253,13 @@ impl Stage<'_, ToGoal> {
     /// Adds another goal: the stage ends where one of them holds.
     pub fn or_goal(mut self, goal: Predicate) -> Self {
         self.settings.goals.push(goal);
+        self
+    }
+
+    /// Ends the breadth-first search at a depth, counted from the initial state of the system. Unlike [`max_depth`](Stage::max_depth),
+    /// this is a budget: the fair run and the walks may find the goal beyond it.
+    pub fn breadth_first_to(mut self, depth: u32) -> Self {
+        self.aim.shallow = Some(depth);
         self
     }
 
@@ -268,14 +279,14 @@ impl Stage<'_, ToGoal> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
-        let (starts, disturbs) = (start.states(), self.test.disturbs);
+        let (starts, disturbs, shallow) = (start.states(), self.test.disturbs, self.aim.shallow);
         let search = |settings: &Settings| {
-            let report = effort::search(starts, settings, Need::Goal)?;
+            let report = pursuit::seek(starts, settings, Need::Goal, shallow)?;
             if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
             {
                 return Ok(report);
             }
-            Ok(found_with_lent_timers(settings, starts, disturbs)?.unwrap_or(report))
+            Ok(found_with_lent_timers(settings, starts, disturbs, shallow)?.unwrap_or(report))
         };
         let results = self.run(starts, search, &judge::goal_stage)?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
@@ -295,11 +306,11 @@ impl Stage<'_, Perhaps> {
         self
     }
 
-    /// Searches; returns `None` if no reachable state satisfies the goal.
+    /// Searches; returns `None` if it finds no state that satisfies the goal.
     ///
     /// # Errors
     ///
-    /// When anything is violated on the way, or the budget ends before it is known whether the goal is reachable.
+    /// When anything is violated on the way.
     ///
     /// # Panics
     ///
@@ -307,12 +318,17 @@ impl Stage<'_, Perhaps> {
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Option<Reached>, Failed> {
         let results = self.run(
             start.states(),
-            |settings| effort::search(start.states(), settings, Need::Decision),
+            |settings| pursuit::seek(start.states(), settings, Need::Decision, None),
             &judge::optional_stage,
         )?;
         Ok(match results.verdict {
             search::Verdict::GoalFound { goal } => {
                 Some(Reached { goal, states: results.goal_states, stats: results.stats })
+            }
+            search::Verdict::BudgetSpent(Budget::States | Budget::Memory) => {
+                let goals = self.settings.goals.iter().map(Predicate::name);
+                goals.for_each(|goal| self.test.context.note_undecided(goal, "possible"));
+                None
             }
             _ => None,
         })
@@ -356,12 +372,12 @@ impl Stage<'_, StillPossible> {
         let is_deferred = |found: &CanFinish| {
             let FinishAnswer::Trap(trap) = &found.answer else { return Ok(false) };
             let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };
-            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs)
+            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs, None)
                 .map(|report| report.is_some())
         };
         let failure = match report.can_finish.first() {
             Some((_, found)) if self.aim.enough.is_some() && is_deferred(found)? => {
-                context.note_undecided(self.aim.goal.name());
+                context.note_undecided(self.aim.goal.name(), "always possible");
                 None
             }
             Some((_, found)) => {

@@ -309,11 +309,11 @@ fn a_filter_and_a_list_work_as_usual() {
         (output.status.code(), text(&output))
     };
     let (code, list) = run(&["--list", "--format", "terse"]);
-    assert_eq!((code, list.lines().count()), (Some(0), 34));
+    assert_eq!((code, list.lines().count()), (Some(0), 36));
     assert_eq!(list.lines().next(), Some("t01_unit_passes: test"));
     let (code, output) = run(&["t12"]);
     assert_eq!(code, Some(0), "{output}");
-    assert!(output.contains("33 filtered out; 10/10 points"), "{output}");
+    assert!(output.contains("35 filtered out; 10/10 points"), "{output}");
     let (code, output) = run(&["passes", "--skip", "search", "--test-threads", "2"]);
     assert_eq!(code, Some(0));
     assert!(output.contains("2 passed; 0 failed"), "{output}");
@@ -322,7 +322,7 @@ fn a_filter_and_a_list_work_as_usual() {
     assert!(output.contains("1 passed; 0 failed"), "{output}");
     let (code, output) = run(&["no_such_test"]);
     assert_eq!(code, Some(0));
-    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 34 filtered out"), "{output}");
+    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 36 filtered out"), "{output}");
 }
 
 #[test]

@@ -1,0 +1,284 @@
+//! The search for the goal of a stage. A spent budget is no evidence against a design, so a fair run and walks go on where the
+//! breadth-first search has to stop.
+//!
+//! Later stages expect that little else has happened on the way to a goal. So the path is minimized before its last state is handed on.
+
+use std::collections::VecDeque;
+
+use framework::testing::{Envelope, Event, Local, Predicate, guard};
+use search::{Budget, Query, QueryError, Report, Results, Settings, State, Strategy, Trace, Verdict};
+
+use crate::effort::{self, Need};
+use crate::{corpus, judge_run};
+
+/// The steps of all walks together.
+pub(crate) const WALK_STEPS: u64 = 100_000;
+
+/// The number of a stage's start states from which it goes on.
+const STARTS_MAX: usize = 4;
+
+/// The number of events of a fair run.
+const RUN_EVENTS: usize = 5_000;
+
+/// The number of messages after which a fair run fires the next timer. Some protocols never fall silent.
+const BURST: usize = 200;
+
+/// Searches breadth first, to `shallow` at most, and goes on if a budget ends that search. A finding replaces the results of the report.
+pub(crate) fn seek(
+    starts: &[State],
+    settings: &Settings,
+    need: Need,
+    shallow: Option<u32>,
+) -> Result<Report, QueryError> {
+    let max_depth = settings.max_depth.into_iter().chain(shallow).min();
+    let mut report = effort::search(starts, &Settings { max_depth, ..settings.clone() }, need)?;
+    let is_cut = match report.results.verdict {
+        Verdict::BudgetSpent(Budget::States | Budget::Memory) => true,
+        Verdict::BudgetSpent(Budget::Depth) => max_depth != settings.max_depth,
+        _ => false,
+    };
+    if is_cut && let Some(mut found) = go_on(&starts[..starts.len().min(STARTS_MAX)], settings)? {
+        found.stats.states += report.results.stats.states;
+        found.stats.elapsed += report.results.stats.elapsed;
+        (report.results, report.details.out_of_work) = (found, false);
+    }
+    Ok(report)
+}
+
+/// Returns the first goal or failure that a fair run or walks find.
+fn go_on(starts: &[State], settings: &Settings) -> Result<Option<Results>, QueryError> {
+    let by_run =
+        starts.iter().find_map(|start| arrival(FairRun::new(start, settings).find_goal()?, settings));
+    if by_run.is_some() {
+        return Ok(by_run);
+    }
+    let max_states = Some(WALK_STEPS / starts.len() as u64);
+    // The depth limit applies to the minimized path.
+    let mut query = Query::new(Settings { max_states, max_depth: None, minimize: false, ..settings.clone() });
+    query.strategy = Strategy::Guided;
+    for start in starts {
+        let walked = query.run(start)?.results;
+        let found = match (&walked.verdict, walked.trace.clone()) {
+            (Verdict::BudgetSpent(_), _) => None,
+            (Verdict::GoalFound { .. }, Some(trace)) => arrival(trace, settings),
+            (_, Some(trace)) => Some(failure(walked.verdict, trace, settings))
+                .filter(|found| found.trace.iter().all(|trace| is_within_depth(trace, settings))),
+            (_, None) => Some(walked),
+        };
+        if found.is_some() {
+            return Ok(found);
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the results for a path that ends in a goal: the goal state of a minimal path, or a failure on it. Returns `None` if the limits of
+/// the stage exclude the path.
+fn arrival(trace: Trace, settings: &Settings) -> Option<Results> {
+    let last = search::replay(&trace, &settings.delivery).ok()?.pop()?;
+    let goal = settings.goals.iter().find(|goal| holds(goal, &last))?;
+    let verdict = Verdict::GoalFound { goal: goal.name().to_owned() };
+    // The minimizer ignores prunes. Most of them stay true once they hold, so it is enough to exclude them at the end.
+    let avoided = settings.prunes.iter().filter(|prune| !holds(prune, &last));
+    let unpruned = avoided.fold(goal.clone(), |goal, prune| goal.and(&prune.not())).named(goal.name());
+    let minimizing = Settings { goals: vec![unpruned], minimize: true, ..settings.clone() };
+    let (_, short) = search::shorten(verdict.clone(), trace.clone(), &minimizing);
+    [short, trace].into_iter().filter(|trace| is_within_depth(trace, settings)).find_map(|trace| {
+        let mut states = search::replay(&trace, &settings.delivery).ok()?;
+        let last = states.pop()?;
+        if states.iter().skip(1).any(|state| is_pruned(state, settings)) {
+            return None;
+        }
+        if let Some((verdict, failing)) = corpus::failure_on(settings, &trace) {
+            return Some(failure(verdict, failing, settings));
+        }
+        let mut results = judge_run::results(verdict.clone(), trace);
+        (results.stats.depth, results.goal_states) = (last.depth(), vec![last]);
+        Some(results)
+    })
+}
+
+fn failure(verdict: Verdict, trace: Trace, settings: &Settings) -> Results {
+    let (verdict, trace) = search::shorten(verdict, trace, settings);
+    let mut results = judge_run::results(verdict, trace);
+    // Only the trace of a breadth-first search may be called a shortest one.
+    results.stats.probes = 1;
+    results
+}
+
+fn is_within_depth(trace: &Trace, settings: &Settings) -> bool {
+    settings.max_depth.is_none_or(|max| trace.start.depth() as usize + trace.events.len() <= max as usize)
+}
+
+fn holds(predicate: &Predicate, state: &State) -> bool {
+    guard::catch(|| predicate.check(&state.view()).is_ok()) == Ok(true)
+}
+
+fn is_pruned(state: &State, settings: &Settings) -> bool {
+    settings.prunes.iter().any(|prune| holds(prune, state))
+}
+
+/// A run in which messages arrive in the order of their sending, and the timers take turns whenever no message is left. It passes over the
+/// events that the stage disables or prunes.
+struct FairRun<'a> {
+    settings: &'a Settings,
+    trace: Trace,
+    state: State,
+    in_flight: VecDeque<Envelope>,
+    tried: usize,
+}
+
+impl<'a> FairRun<'a> {
+    fn new(start: &State, settings: &'a Settings) -> Self {
+        let trace = Trace { start: start.clone(), events: Vec::new(), found_len: 0 };
+        Self { settings, trace, state: start.clone(), in_flight: start.network().into(), tried: 0 }
+    }
+
+    /// Returns the path to the first goal state.
+    fn find_goal(mut self) -> Option<Trace> {
+        let mut timers = VecDeque::new();
+        while self.tried < RUN_EVENTS {
+            let end = self.tried + BURST;
+            while self.tried < end
+                && let Some(message) = self.in_flight.pop_front()
+            {
+                if self.take(Event::Deliver(message)) {
+                    return Some(self.trace);
+                }
+            }
+            if timers.is_empty() {
+                let events = self.state.events(&self.settings.delivery).into_iter();
+                timers.extend(events.filter(|event| matches!(event, Event::Fire { .. })));
+            }
+            match timers.pop_front() {
+                Some(timer) if self.take(timer.clone()) => return Some(self.trace),
+                None if self.in_flight.is_empty() => break,
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// Takes an event if the stage allows it. Returns whether a goal holds then.
+    fn take(&mut self, event: Event) -> bool {
+        self.tried += 1;
+        let Ok(next) = self.state.step(&event, &self.settings.delivery) else { return false };
+        let is_goal = self.settings.goals.iter().any(|goal| holds(goal, &next));
+        if !is_goal && is_pruned(&next, self.settings) {
+            return false;
+        }
+        // The network does not show a message that is sent again.
+        for message in sent_in(&self.state, &event) {
+            if !self.in_flight.contains(&message) {
+                self.in_flight.push_back(message);
+            }
+        }
+        self.state = next;
+        self.trace.events.push(event);
+        self.trace.found_len += 1;
+        is_goal
+    }
+}
+
+fn sent_in(state: &State, event: &Event) -> Vec<Envelope> {
+    let from = event.node();
+    let node = state.addresses().iter().position(|address| *address == from);
+    let applied = node.and_then(|node| Local::clone(state.local(node)).apply(from, event.transition()).ok());
+    applied.into_iter().flat_map(|it| it.sent).map(|(to, message)| Envelope { from, to, message }).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use framework::testing::System;
+    use framework::{Address, Context, Node};
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+
+    const SERVER: Address = Address::server(1);
+
+    /// Climbs by messages to itself, one level for each. Its timers count on four dials, so that few states reach far.
+    #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+    struct Climber {
+        level: u32,
+        dials: [u32; 4],
+        /// Whether a timer fired before the first message arrived, which no fair run allows.
+        was_late: bool,
+    }
+
+    impl Node for Climber {
+        type Message = u32;
+        type Timer = u8;
+
+        fn init(&mut self, ctx: &mut Context<u32, u8>) {
+            ctx.send(SERVER, 0);
+            (0..4).for_each(|dial| self.on_timer(dial, ctx));
+            *self = Self::default();
+        }
+
+        fn on_message(&mut self, _: Address, level: u32, ctx: &mut Context<u32, u8>) {
+            if level == self.level && level < 20 {
+                self.level += 1;
+                ctx.send(SERVER, self.level);
+            }
+        }
+
+        fn on_timer(&mut self, dial: u8, ctx: &mut Context<u32, u8>) {
+            self.was_late |= self.level == 0;
+            self.dials[usize::from(dial)] += 1;
+            ctx.set_timer(dial, Duration::from_millis(1)..=Duration::from_millis(9));
+        }
+    }
+
+    fn about(name: &str, holds: fn(&Climber) -> bool) -> Predicate {
+        Predicate::holds(name, move |view| view.node(SERVER).is_some_and(holds))
+    }
+
+    /// Returns the verdict of a stage with 100 states, and the depth of its finding.
+    fn outcome(settings: Settings, shallow: Option<u32>) -> (&'static str, Option<usize>) {
+        let mut system = System::new();
+        system.add(SERVER, Climber::default()).unwrap();
+        let starts = [State::initial(&system).unwrap()];
+        let results = seek(&starts, &settings.max_states(100), Need::Goal, shallow).unwrap().results;
+        let depth = results.trace.map(|trace| trace.events.len());
+        assert!(results.goal_states.iter().all(|state| Some(state.depth() as usize) == depth));
+        (results.verdict.word(), depth)
+    }
+
+    fn top() -> Settings {
+        Settings::default().goal(about("top", |node| node.level == 20 && node.dials[3] > 0))
+    }
+
+    #[test]
+    fn a_fair_run_reaches_a_deep_goal_on_a_minimal_path() {
+        assert_eq!(outcome(top(), None), ("goal-found", Some(21)));
+        assert_eq!(outcome(top(), Some(1)), ("goal-found", Some(21)));
+    }
+
+    #[test]
+    fn walks_reach_a_goal_that_needs_an_unfair_order() {
+        let late = Settings::default().goal(about("late", |node| node.level == 20 && node.was_late));
+        assert_eq!(outcome(late, None), ("goal-found", Some(21)));
+    }
+
+    #[test]
+    fn prunes_and_a_depth_limit_still_apply() {
+        assert_eq!(outcome(top().max_depth(21), None), ("goal-found", Some(21)));
+        assert_eq!(outcome(top().max_depth(20), None), ("budget-states", None));
+        assert_eq!(outcome(top().max_depth(1), None), ("budget-depth", None));
+        assert_eq!(
+            outcome(top().prune(about("halfway", |node| node.level == 10)), None),
+            ("budget-states", None)
+        );
+    }
+
+    #[test]
+    fn a_violation_on_the_way_is_reported() {
+        let low = about("low", |node| node.level != 15);
+        assert_eq!(outcome(top().invariant(low.clone()), None), ("violated", Some(15)));
+        let never = Settings::default().goal(about("never", |node| node.level > 20));
+        assert_eq!(outcome(never.invariant(low), None), ("violated", Some(15)));
+    }
+}
