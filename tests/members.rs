@@ -79,7 +79,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 6,
                 "several_changes",
-                "Changes within a few slots of each other take effect in order",
+                "Changes within a few slots of each other take effect in order, and an invalid value changes nothing",
                 runs::several_changes::<D>,
             )
             .points(6),

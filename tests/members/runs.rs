@@ -125,8 +125,12 @@ pub(crate) fn several_changes<D: Reconfigurable + Default>(test: &mut RunTest) -
     let last = if value == "1+2+4" { [S1, S2, S4] } else { [S1, S3, S5] };
     wait_for::<D>(&mut talk, &last)?;
     change_to::<D>(&mut talk, &[S2, S4, S5])?;
-    talk.append(1, "c")?;
-    talk.expect(2, "abc")
+    talk.ask(3, KvCommand::Put { key: MEMBERS.to_owned(), value: "nobody".to_owned() })?;
+    for _ in 0..6 {
+        talk.append(1, "c")?;
+    }
+    wait_for::<D>(&mut talk, &[S2, S4, S5])?;
+    talk.expect(2, "abcccccc")
 }
 
 pub(crate) fn removed_are_quiet<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
@@ -144,8 +148,8 @@ pub(crate) fn removed_are_quiet<D: Reconfigurable + Default>(test: &mut RunTest)
         let took = talk.run.now() - since;
         check!(
             took < CLIENT_RETRY,
-            "a command took {took:?}, so its client had to ask again: server4 and server5 left the group 20 s ago, but at that moment no \
-             server led"
+            "a command took {took:?}, although server4 and server5 left the group over 20 s ago; its client should have the response before \
+             `CLIENT_RETRY`, {CLIENT_RETRY:?}"
         );
     }
     Ok(())

@@ -2,19 +2,19 @@
 
 use clientserver::{KvCommand, KvWorkload, append_same_key_workload, store_linearizable};
 use framework::Address;
-use framework::testing::Workload;
 use framework::testing::predicate::{client_done, client_has_results};
-use paxos::predicates::{decide_next, knows_chosen, proposes};
-use paxos::{MEMBERS, Reconfigurable};
-use paxoskit::{EVENTS, Setup, reach};
+use framework::testing::{Predicate, Workload};
+use paxos::predicates::{decide_next, knows_chosen};
+use paxos::{Inspect as _, MEMBERS, Reconfigurable, members};
+use paxoskit::{EVENTS, Setup, lead, reach};
 use search::State;
 use storekit::{C1, C2, C3, S1, S2, S3, S4, appends, crash_and_restart, crashes, deliver_all, only};
 use testkit::{Failed, Reached, SearchTest};
 
 /// A client that changes the members, to each of these in turn.
-fn changes(members: &[&str]) -> KvWorkload {
-    let change = |members: &&str| KvCommand::Put { key: MEMBERS.to_owned(), value: (*members).to_owned() };
-    Workload::commands(members.iter().map(change).collect::<Vec<_>>())
+fn changes(values: &[&str]) -> KvWorkload {
+    let change = |value: &&str| KvCommand::Put { key: MEMBERS.to_owned(), value: (*value).to_owned() };
+    Workload::commands(values.iter().map(change).collect::<Vec<_>>())
 }
 
 /// The initial state of the first `members` of `count` servers, whose changes take effect after `alpha` slots.
@@ -71,10 +71,15 @@ pub(crate) fn next_leader_finishes<D: Reconfigurable + Default>(
 ) -> Result<Reached, Failed> {
     let start = begin::<D>(search, [3, 3], 2, [changes(&["2+3"]), appends(&["x"])])?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
+    let has = lead::<D>(search, "server1 leads", net, (S1, C1), &start)?;
     let changed = reach(search, "server1 and server2 have chosen the change", net, client_done(C1), &has)?;
     let rest: (&[Address], &[Address]) = (&[S2, S3, C2], &[S2, C2]);
-    let leads = knows_chosen::<D::Server>(S2, C1, 1);
+    // A server may forget a slot in the handler that executes it.
+    let has_executed = Predicate::holds("server2 has executed the change", |view| {
+        view.node::<D::Server>(S2).is_some_and(|node| members(node.store()).is_some())
+    });
+    let leads = knows_chosen::<D::Server>(S2, C1, 1).or(&has_executed);
+    let leads = leads.named("server2 knows that command 1 of client1 is chosen");
     let leads = reach(search, "server2 finds the change", rest, leads, &changed)?;
     let name = "server2 and server3 decide without server1";
     let new = reach(search, name, rest, decide_next::<D::Server>(S2, &[S2, S3]), &leads)?;
@@ -90,7 +95,7 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     let workloads = [changes(&["1+3+4"]), appends(&["x"]), appends(&["y"])];
     let start = begin::<D>(search, [3, 4], 1, workloads)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
+    let has = lead::<D>(search, "server1 leads", net, (S1, C1), &start)?;
     let changed = reach(search, "server1 and server2 have chosen the change", net, client_done(C1), &has)?;
     search
         .stage("server1 and server2 are not a majority any more")
@@ -117,7 +122,7 @@ pub(crate) fn no_slot_before_its_members<D: Reconfigurable + Default>(
     let workloads = [changes(&["2+3"]), appends(&["x"]), appends(&["y"])];
     let start = begin::<D>(search, [3, 3], 2, workloads)?;
     let all: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", all, proposes::<D::Server>(S1, C1), &start)?;
+    let has = lead::<D>(search, "server1 leads", all, (S1, C1), &start)?;
     let net = only(&[S1, C1, C2, C3], &[S1, C2, C3]);
     search.stage("more commands come than slots are known").delivery(net).bounded(50_000).from(&has)?;
     let net = only(&[S1, S2, S3, C1, C2, C3], &[S1]);
@@ -144,7 +149,7 @@ pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let workloads = [changes(&["2+3+4", "1+2"]), both.clone(), both];
     let start = begin::<D>(search, [3, 4], 2, workloads)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
+    let has = lead::<D>(search, "server1 leads", net, (S1, C1), &start)?;
     let changed = reach(search, "the members have changed", net, client_has_results(C1, 1), &has)?;
     search.stage("random paths from the start").random(60).max_depth(300).from(&start)?;
     search.stage("random paths from the first change").random(60).max_depth(300).from(&changed)?;

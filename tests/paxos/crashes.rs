@@ -5,8 +5,8 @@ use std::time::Duration;
 use clientserver::{append_different_key_workload, appends_linearizable};
 use framework::testing::predicate::{client_done, results_ok};
 use paxos::Design;
-use paxos::predicates::{knows_chosen, proposes};
-use paxoskit::{Setup, reach};
+use paxos::predicates::knows_chosen;
+use paxoskit::{EVENTS, Setup, lead, reach};
 use runner::{Check, Nemesis, Network};
 use storekit::{C1, C2, LONG, S1, S2, S3, appends, crash_and_restart, crashes, only};
 use testkit::{Failed, Reached, RunTest, SearchTest};
@@ -16,9 +16,8 @@ pub(crate) fn promises<D: Design + Default>(search: &mut SearchTest) -> Result<R
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = proposes::<D::Server>;
-    let x = reach(search, "server1 leads and has x", (&[S1, S2, C1], &[S1, C1]), has(S1, C1), &start)?;
-    let y = reach(search, "server3 leads and has y", (&[S2, S3, C2], &[S3, C2]), has(S3, C2), &x)?;
+    let x = lead::<D>(search, "server1 leads and has x", (&[S1, S2, C1], &[S1, C1]), (S1, C1), &start)?;
+    let y = lead::<D>(search, "server3 leads and has y", (&[S2, S3, C2], &[S3, C2]), (S3, C2), &x)?;
     // Both requests reach server2, before or after its crash.
     search
         .stage("server2 crashes at any moment")
@@ -42,7 +41,7 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
     let net: (&[_], &[_]) = (&[S1, S2, C1], &[S1, C1]);
-    let x = reach(search, "server1 leads", net, proposes::<D::Server>(S1, C1), &start)?;
+    let x = lead::<D>(search, "server1 leads", net, (S1, C1), &start)?;
     search
         .stage("server2 crashes at any moment")
         .delivery(only(&[S1, S2, S3], &[S1]))
@@ -50,7 +49,10 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
         .bounded(200_000)
         .from(&x)?;
     let x = reach(search, "client1 is answered by server1 and server2", net, client_done(C1), &x)?;
-    let x = reach(search, "server2 knows it", net, knows_chosen::<D::Server>(S2, C1, 1), &x)?;
+    // A follower may learn what is chosen together with the next command.
+    let knows =
+        search.stage("server2 knows it, perhaps").delivery(only(net.0, net.1)).max_depth(x.depth() + EVENTS);
+    let x = knows.perhaps(knows_chosen::<D::Server>(S2, C1, 1)).from(&x)?.unwrap_or(x);
     let restarted = crash_and_restart(&x, S2)?;
     let name = "client2 is answered by server2 and server3";
     reach(search, name, (&[S2, S3, C2], &[S3, C2]), client_done(C2), &restarted)

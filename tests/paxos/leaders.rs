@@ -3,8 +3,8 @@
 use clientserver::appends_linearizable;
 use framework::testing::predicate::{client_done, clients_done};
 use paxos::Design;
-use paxos::predicates::{has_command, has_hole, proposes};
-use paxoskit::{Setup, reach};
+use paxos::predicates::{has_command, has_hole};
+use paxoskit::{Setup, lead, reach};
 use storekit::{C1, C2, C3, S1, S2, S3, S4, S5, appends, only};
 use testkit::{Failed, Reached, SearchTest, Starts};
 
@@ -14,11 +14,10 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let setup = Setup::<D>::new(5, [appends(&["x"]), appends(&["y"]), appends(&["z"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = proposes::<D::Server>;
-    let x = reach(search, "server1 leads and has x", (&[S1, S2, S3, C1], &[S1, C1]), has(S1, C1), &start)?;
+    let x = lead::<D>(search, "server1 leads and has x", (&[S1, S2, S3, C1], &[S1, C1]), (S1, C1), &start)?;
     let x = reach(search, "server2 has x", (&[S1, S2], &[S1]), has_command::<D::Server>(S2, C1, 1), &x)?;
     let last = [S3, S4, S5, C2];
-    let y = reach(search, "server5 leads and has y", (&last, &[S5, C2]), has(S5, C2), &x)?;
+    let y = lead::<D>(search, "server5 leads and has y", (&last, &[S5, C2]), (S5, C2), &x)?;
     let name = "client2 is answered by servers 3 to 5";
     let y = reach(search, name, (&last, &[S5, C2]), client_done(C2), &y)?;
     let net = only(&[S1, S2, S3, S4, S5], &[]);
@@ -26,7 +25,7 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let net = only(&[S2, S3, S4], &[S2, S4]);
     search.stage("whatever servers 2 to 4 find").delivery(net).bounded(200_000).from(&y)?;
     let middle = [S2, S3, S4, C3];
-    let z = reach(search, "server2 leads and has z", (&middle, &[S2, C3]), has(S2, C3), &y)?;
+    let z = lead::<D>(search, "server2 leads and has z", (&middle, &[S2, C3]), (S2, C3), &y)?;
     let name = "client3 is answered by servers 2 to 4";
     let z = reach(search, name, (&middle, &[S2, C3]), client_done(C3), &z)?;
     let net = only(&[S1, S2, S3, S4, S5], &[]);
@@ -40,8 +39,7 @@ pub(crate) fn holes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let has = proposes::<D::Server>;
-    let x = reach(search, "server1 has the first command", (&[S1, S2, C1], &[S1, C1]), has(S1, C1), &start)?;
+    let x = lead::<D>(search, "server1 has the first command", (&[S1, S2, C1], &[S1, C1]), (S1, C1), &start)?;
     // A leader that proposes one command at a time leaves no holes.
     let hole = search
         .stage("server3 has the second command alone, perhaps")

@@ -167,7 +167,8 @@ pub(crate) fn message_count<D: Design + Default>(test: &mut RunTest) -> Result<(
         let took = talk.run.now() - since;
         check!(
             took < CLIENT_RETRY,
-            "a command took {took:?}, so its client had to ask again: nothing disturbs the leader, but at that moment no server led"
+            "a command took {took:?}, although no message was lost and no server was cut off; its client should have the response before \
+             `CLIENT_RETRY`, {CLIENT_RETRY:?}"
         );
     }
     Ok(())

@@ -6,8 +6,8 @@ use framework::testing::predicate::{
     client_done, client_has_results, clients_done, none_decided, results_ok,
 };
 use paxos::Design;
-use paxos::predicates::{chosen_somewhere, knows_chosen, proposes};
-use paxoskit::{EVENTS, Setup, reach};
+use paxos::predicates::{chosen_somewhere, knows_chosen};
+use paxoskit::{EVENTS, Setup, lead, reach};
 use storekit::{C1, C2, S1, S2, S3, S4, S5, appends, only, without_pending};
 use testkit::{Failed, Reached, SearchTest, Starts};
 
@@ -16,17 +16,11 @@ pub(crate) fn simple_operations<D: Design + Default>(search: &mut SearchTest) ->
     search.invariant(results_ok());
     let start = setup.start(search)?;
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
-    let has = proposes::<D::Server>(S1, C1);
-    let has = reach(search, "server1 leads and has the first command", net, has, &start)?;
-    // Neither another request nor another leader repairs this.
-    reach(
-        search,
-        "what server1 has sent is lost, and it sends it again",
-        (&[S1, S2], &[S1]),
-        knows_chosen::<D::Server>(S1, C1, 1),
-        &without_pending(&has),
-    )?;
+    let has = lead::<D>(search, "server1 leads and has the first command", net, (S1, C1), &start)?;
     let first = client_has_results(C1, 1);
+    // No other leader repairs this. Server1 may wait for a timer of its own, or for the client to ask again.
+    let name = "what server1 has sent is lost, and it sends it again";
+    reach(search, name, net, first.clone(), &without_pending(&has))?;
     let first = reach(search, "the first command is done", net, first, &has)?;
     let follower = knows_chosen::<D::Server>(S2, C1, 1);
     reach(search, "server2 knows that it is chosen", net, follower, &first)?;
@@ -48,8 +42,7 @@ pub(crate) fn minority<D: Design + Default>(search: &mut SearchTest) -> Result<R
 fn two_of<D: Design + Default>(search: &mut SearchTest, count: u16, enough: &str) -> Result<Reached, Failed> {
     let setup = Setup::<D>::new(count, [appends(&["x"])])?;
     let start = setup.start(search)?;
-    let has = proposes::<D::Server>(S1, C1);
-    let has = reach(search, "server1 leads", (&[S1, S2, S3, C1], &[S1, C1]), has, &start)?;
+    let has = lead::<D>(search, "server1 leads", (&[S1, S2, S3, C1], &[S1, C1]), (S1, C1), &start)?;
     for (name, from) in
         [("two servers never choose", start.states()), ("a leader with one other", has.states())]
     {
@@ -69,8 +62,7 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
     let setup = Setup::<D>::new(3, [appends(&["x"]), appends(&["y"])])?;
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
-    let x = proposes::<D::Server>(S1, C1);
-    let x = reach(search, "server1 leads", (&[S1, S2, C1], &[S1, C1]), x, &start)?;
+    let x = lead::<D>(search, "server1 leads", (&[S1, S2, C1], &[S1, C1]), (S1, C1), &start)?;
     let name = "client1 is answered by server1 and server2";
     let x = reach(search, name, (&[S1, S2, C1], &[S1, C1]), client_done(C1), &x)?;
     let name = "client2 is answered by server2 and server3";
@@ -96,8 +88,7 @@ fn random<D: Design + Default>(
     search.monitor(appends_linearizable());
     let start = setup.start(search)?;
     let among: &[Address] = if servers == 3 { &[S1, S2, C1] } else { &[S1, S4, S5, C1] };
-    let has = proposes::<D::Server>(S1, C1);
-    let has = reach(search, "server1 leads", (among, &[S1, C1]), has, &start)?;
+    let has = lead::<D>(search, "server1 leads", (among, &[S1, C1]), (S1, C1), &start)?;
     let done = reach(search, "a client is answered", (among, &[S1, C1]), client_has_results(C1, 1), &has)?;
     search.stage("random paths from the start").random(probes).max_depth(250).from(&start)?;
     search.stage("random paths from the first answer").random(probes).max_depth(250).from(&done)?;
@@ -116,7 +107,8 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let setup = Setup::<D>::new(1, [put_append_get_workload()])?;
     search.invariant(results_ok());
     let start = setup.start(search)?;
-    let done = search.stage("the client is done").max_depth(EVENTS).goal(clients_done()).from(&start)?;
+    let done =
+        search.stage("the client is done").goal(clients_done()).breadth_first_to(EVENTS).from(&start)?;
     search.stage("every state until then").prune(clients_done()).bounded(50_000).from(&start)?;
     Ok(done)
 }

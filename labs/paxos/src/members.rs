@@ -11,9 +11,14 @@ pub const MEMBERS: &str = "members";
 /// Returns the members that a store names. `None` if it names no servers, or has another text there: then the members stay as they
 /// were.
 pub fn members(store: &KvStore) -> Option<BTreeSet<Address>> {
+    parse(&value(store)?)
+}
+
+/// Returns the text that a store has under [`MEMBERS`].
+pub(crate) fn value(store: &KvStore) -> Option<String> {
     let get = KvCommand::Get { key: MEMBERS.to_owned() };
     let KvResponse::GetResult { value } = store.clone().execute(&get) else { return None };
-    parse(&value)
+    Some(value)
 }
 
 /// Returns the members that a value names.

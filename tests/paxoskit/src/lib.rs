@@ -9,4 +9,4 @@ mod setup;
 mod stage;
 
 pub use setup::{Setup, agree};
-pub use stage::{EVENTS, reach};
+pub use stage::{EVENTS, lead, reach};

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use framework::testing::{Outcome, Predicate};
 use framework::{Address, Node};
 
-use crate::inspect::Inspect;
-use crate::members::members;
-use crate::predicates::Group;
+use crate::inspect::{Inspect, SlotStatus};
+use crate::members;
+use crate::predicates::{Group, deciders};
 
 /// Writes members as `server1, server2`.
 pub(super) fn names(members: &BTreeSet<Address>) -> String {
@@ -24,7 +24,10 @@ pub(super) fn known(members: Option<&BTreeSet<Address>>) -> String {
 pub fn members_are_those_of_the_store<N: Node + Inspect>(first: BTreeSet<Address>, alpha: u64) -> Predicate {
     Predicate::for_each("members are those that the store has named", move |server: Address, node: &N| {
         let (executed, slot) = (node.last_executed(), node.last_executed() + alpha);
-        let named = members(node.store()).unwrap_or_else(|| first.clone());
+        // After an invalid value, the store no longer shows the members.
+        let named =
+            members::value(node.store()).map_or_else(|| Some(first.clone()), |value| members::parse(&value));
+        let Some(named) = named else { return Outcome::holds() };
         let decide = node.members(slot);
         // A server that joins need not know the first members.
         if decide == Some(&named) || decide.is_none() && !first.contains(&server) {
@@ -66,8 +69,9 @@ pub fn one_set_of_members_a_slot<N: Node + Inspect>(alpha: u64) -> Predicate {
     )
 }
 
-/// A server has accepted something only in slots whose members were known: at most `alpha` after the last slot that any server has
-/// executed.
+/// A server has accepted something only in slots whose members could be known: all slots up to `alpha` earlier are chosen.
+///
+/// That some server has executed them would be too much to ask, since the leader may have forgotten that in a crash.
 pub fn nothing_runs_ahead<N: Node + Inspect>(group: &Group<N>, alpha: u64) -> Predicate {
     let group = group.clone();
     Predicate::new("nothing is proposed before its members are known", move |view| {
@@ -75,13 +79,15 @@ pub fn nothing_runs_ahead<N: Node + Inspect>(group: &Group<N>, alpha: u64) -> Pr
         let Some((last, server)) = last.filter(|(last, _)| *last > alpha) else { return Outcome::holds() };
         let all = group.look_at_all(view);
         let executed = all.iter().map(|(_, node)| node.last_executed()).max().unwrap_or(0);
-        if last <= executed + alpha {
-            return Outcome::holds();
-        }
+        let is_open = |slot: &u64| {
+            let deciders = deciders(&all, *slot);
+            let without = deciders.iter().filter(|(_, node)| node.status(*slot) == SlotStatus::Empty);
+            !deciders.is_empty() && 2 * without.count() >= deciders.len()
+        };
+        let Some(open) = (executed + 1..=last - alpha).find(is_open) else { return Outcome::holds() };
         Outcome::fails(format!(
-            "{server} has accepted a command in slot {last}, but no server has executed more than slot {executed}, which tells the members \
-             up to slot {}",
-            executed + alpha
+            "{server} has accepted a command in slot {last}, but nothing is chosen in slot {open}, so no server knows the members of slot {}",
+            open + alpha
         ))
         .blaming(server, "log")
     })
