@@ -11,7 +11,7 @@ use framework::testing::{
 use crate::design::{Handout, changing_system, system};
 use crate::inspect::Inspect;
 use crate::message::Message;
-use crate::predicates::Group;
+use crate::predicates::{Group, promises_commute};
 use crate::server::PaxosServer;
 use crate::synod;
 
@@ -139,14 +139,16 @@ impl Lab for Paxos {
         };
         let (system, _) = system.map_err(|error| error.to_string())?;
         let group: Group<PaxosServer> = Group::of(&system);
-        let (of_group, steps) = match alpha {
+        let (mut of_group, steps) = match alpha {
             0 => (group.invariants(), group.step_invariants()),
             _ => {
                 let members = (1..=servers).map(Address::server).collect();
                 (group.changing_invariants(members, alpha), group.changing_step_invariants(alpha))
             }
         };
-        let step_invariants = if options.own::<bool>("steps")? { steps } else { Vec::new() };
+        let is_thorough = options.own::<bool>("steps")?;
+        of_group.extend(is_thorough.then(promises_commute::<PaxosServer>));
+        let step_invariants = if is_thorough { steps } else { Vec::new() };
         Ok(Scenario {
             system,
             invariants: [of_group, invariants].concat(),
@@ -231,11 +233,13 @@ mod tests {
         chosen commands are accepted by a majority
         commands are forgotten when all servers have executed them
         finished writes are accepted by a majority
+        the order of promises does not matter
         clients got the expected results
         chosen commands never change
         accepted commands are never forgotten
         ");
-        assert!(names("true").starts_with(&names("false")));
+        assert!(names("false").lines().all(|name| names("true").contains(name)));
+        assert_eq!(names("false").lines().count(), 6);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 use clientserver::store_linearizable;
 use framework::testing::LabOptions;
 use paxos::drawn::Plan;
+use paxos::predicates::promises_commute;
 use paxos::{Design, Reconfigurable};
 use storekit::{described, workloads};
 use testkit::{Drawn, Failed, Reached, SearchTest};
@@ -55,5 +56,7 @@ fn drawn<D: Design + Default>(
 ) -> Result<Drawn, Failed> {
     search.monitor(store_linearizable());
     let description = described(&plan.options(&LabOptions::default()));
-    Ok(Drawn::new(description, setup.initial(search)?, setup.group.guidance(), steps).crashes(plan.crashes))
+    let start = setup.initial(search)?;
+    search.invariant(promises_commute::<D::Server>());
+    Ok(Drawn::new(description, start, setup.group.guidance(), steps).crashes(plan.crashes))
 }

@@ -9,6 +9,7 @@ mod goals;
 mod log;
 mod members;
 mod progress;
+mod promises;
 mod proposals;
 mod rules;
 mod steps;
@@ -28,6 +29,7 @@ pub use log::{
     chosen_by_majority, cleared_when_all_executed, markers_in_order, one_command_a_slot, results_are_chosen,
 };
 pub use members::{members_are_those_of_the_store, nothing_runs_ahead, one_set_of_members_a_slot};
+pub use promises::promises_commute;
 pub use steps::{chosen_commands_never_change, members_of_a_slot_never_change, slots_are_never_emptied};
 
 /// The servers of a system as they were created.
