@@ -26,25 +26,30 @@ mod synod_suite;
 use std::process::ExitCode;
 
 use designs::Case;
+use testkit::Part;
 
 use faulty::Mistake;
 use nulls::{Idle, Lone, Secretive};
 use one_value::{AsksOne, Hasty, Refusing, Silent, Telling};
-use server::{Eager, Forwarding, Gullible, Headstrong, Insistent, Prompt, Reticent, Stepwise};
+use server::Chosen;
 
 fn main() -> ExitCode {
     designs::main(&[
         Case::right("refusing::synod", synod_suite::part::<Refusing>),
         Case::right("telling::synod", synod_suite::part::<Telling>),
         Case::right("hasty::synod", synod_suite::part::<Hasty>),
-        Case::right("prompt::paxos", paxos_suite::part::<Prompt>),
-        Case::right("stepwise::paxos", paxos_suite::part::<Stepwise>),
-        Case::right("forwarding::paxos", paxos_suite::part::<Forwarding>),
-        Case::right("insistent::paxos", paxos_suite::part::<Insistent>),
-        Case::right("eager::paxos", paxos_suite::part::<Eager>),
-        Case::right("prompt::members", members_suite::part::<Prompt>),
-        Case::right("stepwise::members", members_suite::part::<Stepwise>),
-        Case::right("forwarding::members", members_suite::part::<Forwarding>),
+        Case::right("prompt::paxos", || paxos_of("prompt")),
+        Case::right("stepwise::paxos", || paxos_of("stepwise")),
+        Case::right("forwarding::paxos", || paxos_of("forwarding")),
+        Case::right("insistent::paxos", || paxos_of("insistent")),
+        Case::right("eager::paxos", || paxos_of("eager")),
+        Case::right("separate::paxos", || paxos_of("separate")),
+        Case::right("lazy::paxos", || paxos_of("lazy")),
+        Case::right("prompt::members", || members_of("prompt")),
+        Case::right("stepwise::members", || members_of("stepwise")),
+        Case::right("forwarding::members", || members_of("forwarding")),
+        Case::right("separate::members", || members_of("separate")),
+        Case::right("lazy::members", || members_of("lazy")),
         Case::worthless("silent::synod", synod_suite::part::<Silent>, 0),
         Case::worthless("asks-one::synod", synod_suite::part::<AsksOne>, 0),
         Case::worthless("idle::paxos", paxos_suite::part::<Idle>, 0),
@@ -93,16 +98,16 @@ fn main() -> ExitCode {
             "t05",
             "but no majority has accepted one proposal",
         ),
-        Case::explained("reticent::paxos", paxos_suite::part::<Reticent>, "t22", "answered phase 1 of"),
+        Case::explained("reticent::paxos", || paxos_of("reticent"), "t22", "answered phase 1 of"),
         Case::explained(
             "headstrong::paxos",
-            paxos_suite::part::<Headstrong>,
+            || paxos_of("headstrong"),
             "t22",
             "ended phase 1 and then proposed",
         ),
         Case::explained(
             "gullible::paxos",
-            paxos_suite::part::<Gullible>,
+            || paxos_of("gullible"),
             "t26",
             "although it had made another in event",
         )
@@ -113,4 +118,14 @@ fn main() -> ExitCode {
         Case::table("docs/paxos.md", paxos_suite::part::<paxos::Handout>),
         Case::table("docs/members.md", members_suite::part::<paxos::Handout>),
     ])
+}
+
+fn paxos_of(design: &str) -> Part {
+    Chosen::select(design);
+    paxos_suite::part::<Chosen>()
+}
+
+fn members_of(design: &str) -> Part {
+    Chosen::select(design);
+    members_suite::part::<Chosen>()
 }

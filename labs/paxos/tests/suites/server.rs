@@ -1,5 +1,5 @@
 // INSTRUCTOR ONLY
-//! Other correct designs: another implementation of multi-decree Paxos, in three variants.
+//! Other correct designs: another implementation of multi-decree Paxos, in several variants.
 //!
 //! It shares no code with the reference. Ballots are plain numbers; a handler collects its messages, then saves the changes, then
 //! sends; servers count ticks of one timer; who lacks commands asks for them; and each server finds out by itself what all have
@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use clientserver::{AmoApplication, AmoCommand, AmoResponse, KvCommand, KvResponse, KvStore};
@@ -34,6 +35,18 @@ pub(crate) struct Choices {
     keeps_ballot: bool,
     /// Every server starts phase 1 in `init`.
     starts_at_once: bool,
+    /// The leader and the acceptor of a server talk through the network, as the processes of *Paxos Made Moderately Complex* do.
+    separate_roles: bool,
+    /// Every server answers the client, and not only the leader.
+    all_reply: bool,
+    /// A new leader that finds nothing to propose begins with a no-op.
+    begins_with_noop: bool,
+    /// Where the members stay, a leader repeats its proposals only when a client asks.
+    resends_on_request: bool,
+    /// With separate roles: what is chosen is saved only together with a promise, a vote or a report of progress.
+    saves_lazily: bool,
+    /// Where the members can change, a slot is forgotten in the handler that executes it.
+    forgets_at_once: bool,
     /// Wrong: a promise has only the commands that are known to be chosen.
     hides_accepted: bool,
     /// Wrong: a new leader looks only at its own log.
@@ -86,9 +99,15 @@ const PATIENCE: u8 = 4;
 enum Mode {
     Follows,
     Asks(BTreeMap<Address, Entries>),
-    /// The acceptors of each slot that is not chosen, and the last slot that it may fill: later ones have other members, or it has found
+    /// The proposal for each slot that is not executed, and the last slot that it may fill: later ones have other members, or it has found
     /// something there that it could not propose yet.
-    Leads(BTreeMap<u64, BTreeSet<Address>>, u64),
+    Leads(BTreeMap<u64, Proposal>, u64),
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Proposal {
+    command: Option<Command>,
+    acceptors: BTreeSet<Address>,
 }
 
 /// The state that survives a crash.
@@ -131,6 +150,11 @@ impl Server {
 
     fn to_others(&self, message: &Message, out: &mut Out) {
         out.extend(self.others().map(|server| (server, message.clone())));
+    }
+
+    fn to_acceptors(&self, message: &Message, out: &mut Out) {
+        self.to_others(message, out);
+        out.extend(self.choices.separate_roles.then(|| (self.own, message.clone())));
     }
 
     /// All that were ever members: also servers that have left still hear of the group.
@@ -195,8 +219,9 @@ impl Server {
         let own = u64::from(self.own.number().unwrap_or_default());
         self.saved.ballot = (self.saved.ballot / SERVERS + 1) * SERVERS + own;
         self.silence = 0;
-        self.mode = Mode::Asks(BTreeMap::from([(self.own, self.saved.log.clone())]));
-        self.to_others(&Message::Prepare(self.saved.ballot, self.saved.executed), out);
+        let promise = (!self.choices.separate_roles).then(|| (self.own, self.saved.log.clone()));
+        self.mode = Mode::Asks(promise.into_iter().collect());
+        self.to_acceptors(&Message::Prepare(self.saved.ballot, self.saved.executed), out);
         self.lead_if_promised(out);
     }
 
@@ -212,7 +237,10 @@ impl Server {
                 best.insert(*slot, entry.clone());
             }
         }
-        let (found, free) = (best.keys().next_back().copied().unwrap_or(0), self.last_free());
+        // Its own promise may not be among them.
+        let found = best.keys().next_back().copied().unwrap_or(0).max(self.last_non_empty());
+        let found = found.max(self.saved.executed + u64::from(self.choices.begins_with_noop));
+        let free = self.last_free();
         let until = if found > free || self.next_change().is_some() { free } else { u64::MAX };
         self.mode = Mode::Leads(BTreeMap::new(), until);
         for slot in self.saved.executed + 1..=found.min(free) {
@@ -226,7 +254,7 @@ impl Server {
     fn fill(&mut self, out: &mut Out) {
         let Mode::Leads(_, until) = &self.mode else { return };
         if self.next_change().is_some() {
-            for slot in self.last_non_empty() + 1..=self.last_free().min(*until) {
+            for slot in self.last_used() + 1..=self.last_free().min(*until) {
                 self.propose(slot, None, out);
             }
         }
@@ -237,9 +265,27 @@ impl Server {
     }
 
     fn propose(&mut self, slot: u64, command: Option<Command>, out: &mut Out) {
-        self.accept(slot, self.saved.ballot, command.clone());
-        self.to_others(&Message::Accept(self.saved.ballot, slot, command), out);
-        self.count(slot, self.own, out);
+        if let Mode::Leads(proposals, _) = &mut self.mode {
+            proposals.insert(slot, Proposal { command: command.clone(), acceptors: BTreeSet::new() });
+        }
+        self.to_acceptors(&Message::Accept(self.saved.ballot, slot, command.clone()), out);
+        if !self.choices.separate_roles {
+            self.accept(slot, self.saved.ballot, command);
+            self.count(slot, self.own, out);
+        }
+    }
+
+    fn propose_again(&self, out: &mut Out) {
+        let Mode::Leads(proposals, _) = &self.mode else { return };
+        for (slot, proposal) in proposals {
+            self.to_acceptors(&Message::Accept(self.saved.ballot, *slot, proposal.command.clone()), out);
+        }
+    }
+
+    /// The last slot that is filled, or for which it has a proposal.
+    fn last_used(&self) -> u64 {
+        let Mode::Leads(proposals, _) = &self.mode else { return self.last_non_empty() };
+        proposals.keys().copied().fold(self.last_non_empty(), u64::max)
     }
 
     fn accept(&mut self, slot: u64, ballot: u64, command: Option<Command>) {
@@ -251,20 +297,16 @@ impl Server {
     }
 
     fn count(&mut self, slot: u64, from: Address, out: &mut Out) {
-        let Mode::Leads(votes, _) = &mut self.mode else { return };
-        if slot <= self.saved.executed {
-            return;
-        }
-        let votes = votes.entry(slot).or_default();
-        votes.insert(from);
-        let votes = votes.clone();
-        if self.is_majority(slot, votes.iter())
-            && let Some(entry) = self.saved.log.get_mut(&slot)
-            && !std::mem::replace(&mut entry.chosen, true)
-            && self.choices.tells_at_once
-        {
-            let chosen = Message::Chosen(slot, entry.clone());
-            self.to_others(&chosen, out);
+        let Mode::Leads(proposals, _) = &mut self.mode else { return };
+        let Some(proposal) = proposals.get_mut(&slot).filter(|_| slot > self.saved.executed) else { return };
+        proposal.acceptors.insert(from);
+        let Proposal { command, acceptors } = proposal.clone();
+        if self.is_majority(slot, acceptors.iter()) && self.status(slot) != SlotStatus::Chosen {
+            let entry = Entry { ballot: self.saved.ballot, command, chosen: true };
+            if self.choices.tells_at_once {
+                self.to_others(&Message::Chosen(slot, entry.clone()), out);
+            }
+            self.saved.log.insert(slot, entry);
         }
         self.execute(out);
     }
@@ -274,13 +316,13 @@ impl Server {
             self.saved.executed += 1;
             let Some(command) = entry.command.clone() else { continue };
             let response = self.saved.application.execute(&command);
-            if let (Some(response), Mode::Leads(..)) = (response, &self.mode) {
+            if let Some(response) = response.filter(|_| self.leads() || self.choices.all_reply) {
                 out.push((command.client, Message::Reply(response)));
             }
             self.note_members();
         }
-        if let Mode::Leads(votes, _) = &mut self.mode {
-            votes.retain(|slot, _| *slot > self.saved.executed);
+        if let Mode::Leads(proposals, _) = &mut self.mode {
+            proposals.retain(|slot, _| *slot > self.saved.executed);
         }
         self.clear();
     }
@@ -312,13 +354,14 @@ impl Server {
     }
 
     fn clear(&mut self) {
-        let done = self.others().map(|server| self.done.get(&server).copied().unwrap_or(0));
+        let waits = !self.choices.forgets_at_once || self.alpha.is_none();
+        let done = self.others().filter(|_| waits).map(|server| self.done.get(&server).copied().unwrap_or(0));
         self.saved.cleared = done.chain([self.saved.executed]).min().unwrap_or(0).max(self.saved.cleared);
         self.saved.log = self.saved.log.split_off(&(self.saved.cleared + 1));
     }
 
     fn on_request(&mut self, command: Command, out: &mut Out) {
-        let Mode::Leads(votes, until) = &self.mode else {
+        let Mode::Leads(proposals, until) = &self.mode else {
             if self.choices.forwards && self.saved.ballot > 0 && self.leader() != self.own {
                 out.push((self.leader(), Message::Request(command)));
             }
@@ -329,12 +372,16 @@ impl Server {
             out.extend(response.map(|response| (command.client, Message::Reply(response))));
             return;
         }
-        let mut open = self.saved.log.range(self.saved.executed + 1..);
+        if self.choices.resends_on_request {
+            self.propose_again(out);
+        }
+        let open = self.saved.log.range(self.saved.executed + 1..).map(|(_, entry)| &entry.command);
+        let mut open = open.chain(proposals.values().map(|proposal| &proposal.command)).flatten();
         // Its client asks again.
-        let last = self.last_non_empty();
+        let last = self.last_used();
         let is_full = last >= self.last_free().min(*until);
-        let must_wait = self.choices.one_at_a_time && !votes.is_empty() || is_full || self.is_out();
-        if !must_wait && !open.any(|(_, entry)| entry.command.as_ref() == Some(&command)) {
+        let must_wait = self.choices.one_at_a_time && !proposals.is_empty() || is_full || self.is_out();
+        if !must_wait && !open.any(|other| *other == command) {
             self.propose(last + 1, Some(command), out);
         }
     }
@@ -424,7 +471,12 @@ impl Server {
 
     /// Saves the changes, and then sends.
     fn finish(&self, out: Out, ctx: &mut Context<Message, Tick>) {
-        ctx.persist(self.saved.clone());
+        let says_nothing = |(_, message): &(Address, Message)| {
+            matches!(message, Message::Reply(_) | Message::Accept(..) | Message::Chosen(..))
+        };
+        if !self.choices.saves_lazily || !out.iter().all(says_nothing) {
+            ctx.persist(self.saved.clone());
+        }
         for (to, message) in out {
             ctx.send(to, message);
         }
@@ -455,15 +507,14 @@ impl Node for Server {
     fn on_timer(&mut self, tick: Tick, ctx: &mut Context<Message, Tick>) {
         ctx.set_timer(tick, TICK);
         let mut out = Out::new();
-        if let Mode::Leads(votes, _) = &self.mode {
-            for slot in votes.keys() {
-                let command = self.saved.log.get(slot).and_then(|entry| entry.command.clone());
-                self.to_others(&Message::Accept(self.saved.ballot, *slot, command), &mut out);
+        if self.leads() {
+            if !self.choices.resends_on_request || self.alpha.is_some() {
+                self.propose_again(&mut out);
             }
             self.beat(&mut out);
             self.continue_change(&mut out);
         } else if self.choices.keeps_ballot && matches!(self.mode, Mode::Asks(_)) {
-            self.to_others(&Message::Prepare(self.saved.ballot, self.saved.executed), &mut out);
+            self.to_acceptors(&Message::Prepare(self.saved.ballot, self.saved.executed), &mut out);
         } else if !self.is_dispensable() {
             self.silence += 1;
             if self.silence >= PATIENCE {
@@ -514,64 +565,62 @@ impl Inspect for Server {
     }
 }
 
-/// A design with these choices.
-macro_rules! design {
-    ($(#[$about:meta])* $name:ident { $($choice:ident),* }) => {
-        $(#[$about])*
-        #[derive(Clone, Copy, Debug, Default)]
-        pub(crate) struct $name;
+/// The design of this process. One type stands for all designs, so that the suites are compiled once for them.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Chosen;
 
-        impl Design for $name {
-            type Server = Server;
-            type Client = Asking;
+static CHOICES: OnceLock<Choices> = OnceLock::new();
 
-            fn server(&self, own: Address, servers: &[Address]) -> Server {
-                Server::new(Choices { $($choice: true,)* ..Choices::default() }, own, servers, None)
+impl Chosen {
+    /// Selects the design with this name.
+    pub(crate) fn select(name: &str) {
+        let plain = Choices::default();
+        let separate = Choices { separate_roles: true, refuses: true, ..plain };
+        CHOICES.get_or_init(|| match name {
+            "prompt" => Choices { tells_at_once: true, refuses: true, ..plain },
+            "stepwise" => Choices { one_at_a_time: true, ..plain },
+            "forwarding" => Choices { forwards: true, refuses: true, ..plain },
+            // A minority then has a narrow and very deep state space.
+            "insistent" => Choices { keeps_ballot: true, ..plain },
+            "eager" => Choices { starts_at_once: true, ..plain },
+            // Breadth-first searches run out of states before several of its goals.
+            "separate" => Choices {
+                tells_at_once: true,
+                starts_at_once: true,
+                all_reply: true,
+                begins_with_noop: true,
+                ..separate
+            },
+            "lazy" => {
+                Choices { resends_on_request: true, saves_lazily: true, forgets_at_once: true, ..separate }
             }
+            "reticent" => Choices { hides_accepted: true, ..plain },
+            "headstrong" => Choices { ignores_promises: true, ..plain },
+            "gullible" => Choices { counts_old_promises: true, ..plain },
+            _ => panic!("unknown design `{name}`"),
+        });
+    }
 
-            fn client(&self, servers: &[Address]) -> Asking {
-                let choices = Choices { $($choice: true,)* ..Choices::default() };
-                Asking::new(servers, choices.forwards)
-            }
-        }
-
-        impl Reconfigurable for $name {
-            fn changing(&self, own: Address, members: &[Address], alpha: u64) -> Server {
-                Server::new(Choices { $($choice: true,)* ..Choices::default() }, own, members, Some(alpha))
-            }
-        }
-    };
+    fn choices() -> Choices {
+        *CHOICES.get().expect("a design was selected")
+    }
 }
 
-design! {
-    /// A leader sends chosen commands at once, and old leaders are refused.
-    Prompt { tells_at_once, refuses }
+impl Design for Chosen {
+    type Server = Server;
+    type Client = Asking;
+
+    fn server(&self, own: Address, servers: &[Address]) -> Server {
+        Server::new(Self::choices(), own, servers, None)
+    }
+
+    fn client(&self, servers: &[Address]) -> Asking {
+        Asking::new(servers, Self::choices().forwards)
+    }
 }
-design! {
-    /// Wrong: promises leave commands out.
-    Reticent { hides_accepted }
-}
-design! {
-    /// Wrong: the commands in promises do not count.
-    Headstrong { ignores_promises }
-}
-design! {
-    /// Wrong: a promise for any ballot counts.
-    Gullible { counts_old_promises }
-}
-design! {
-    /// One command after the other.
-    Stepwise { one_at_a_time }
-}
-design! {
-    /// Clients ask any server.
-    Forwarding { forwards, refuses }
-}
-design! {
-    /// Candidates keep their ballots, so a minority has a narrow and very deep state space.
-    Insistent { keeps_ballot }
-}
-design! {
-    /// All servers are candidates from the start.
-    Eager { starts_at_once }
+
+impl Reconfigurable for Chosen {
+    fn changing(&self, own: Address, members: &[Address], alpha: u64) -> Server {
+        Server::new(Self::choices(), own, members, Some(alpha))
+    }
 }
