@@ -1,11 +1,10 @@
 //! Guided searches of drawn systems. They try every timing that the bound on drift allows, and servers pause for any time.
 
-use clientserver::store_linearizable;
 use framework::testing::Predicate;
 use raft::drawn::{Family, Plan, Threat};
 use raft::predicates::{lease_guidance, lease_reads_are_current, lease_rules, reads_make_no_entries};
 use raft::{CLOCK_DRIFT, Reconfigurable};
-use raftkit::guided::{administered, drawn, plans};
+use raftkit::guided::{administered, check_everything, drawn, plans};
 use runner::{Run, Settings};
 use testkit::{Drawn, Failed, Reached, SearchTest};
 
@@ -24,11 +23,8 @@ pub(crate) fn guided<D: Reconfigurable + Default>(
 fn build<D: Reconfigurable + Default>(search: &mut SearchTest, plan: &Plan) -> Result<Drawn, Failed> {
     let mut setup = administered::<D>(plan)?;
     setup.system.set_drift(CLOCK_DRIFT);
-    setup.states(search);
+    check_everything(search, plan, &setup, plan.crashes > 0)?;
     search.invariant(reads_make_no_entries::<D::Server>()).step_invariant(lease_reads_are_current::<D>());
-    if !plan.clients.is_empty() {
-        search.monitor(store_linearizable());
-    }
     let start = search.rules(lease_rules::<D>(&setup.group)).start(&setup.system)?;
     Ok(drawn(plan, start, lease_guidance::<D>(&setup.group)).prune(too_many_timers()))
 }

@@ -1,12 +1,12 @@
 //! Builds systems of this lab for the `lab` command.
 
 use clientserver::{DEFAULT_WORKLOAD, LabClients, Said, responses_linearizable};
+use framework::Address;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{
     AnyNode, Bound, CommandParser, Exchange, Guidance, Lab, LabOption, LabOptions, Outcome, Predicate,
-    Scenario, StepPredicate, Summary, System,
+    Scenario, Summary, System,
 };
-use framework::{Address, Node};
 
 use crate::admin::AdminParser;
 use crate::design::{Handout, Reconfigurable, add_servers};
@@ -16,10 +16,8 @@ use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{
-    Group, answers_keep_the_leader, changes_happen_once, durable_state_is_current, durable_state_survives,
-    handover_stops_commands, lease_guidance, lease_reads_are_current, lease_rules, matching_entries_stay,
-    new_voters_have_caught_up, pre_votes_keep_the_term, reads_need_a_majority, snapshot_is_persisted,
-    some_leader, term_above,
+    Group, durable_state_is_current, durable_state_survives, lease_guidance, lease_reads_are_current,
+    lease_rules, snapshot_is_persisted, some_leader, term_above, thorough_properties,
 };
 use crate::server::RaftServer;
 
@@ -235,19 +233,14 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     if changes {
         invariants.extend(group.membership_invariants());
     }
-    let steps = options.own::<bool>("steps")?;
-    let mut step_invariants = if steps { step_invariants(&group, changes) } else { Vec::new() };
-    // It assumes that `--admin` lists all commands, which a running cluster need not respect.
-    if steps && changes {
+    let mut step_invariants = Vec::new();
+    if options.own::<bool>("steps")? {
+        // One of them assumes that `--admin` lists all commands, which a running cluster need not respect.
         let commands = commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?;
-        invariants.push(changes_happen_once(&group, commands));
-    }
-    if steps && changes && members_stay(&admin) && !asked.pipelining {
-        step_invariants.push(handover_stops_commands::<D::Server>());
-    }
-    if steps && members_stay(&admin) && spare == 0 && !asked.pipelining && !has_leases(options)? {
-        invariants.extend(asked.check_quorum.then(|| answers_keep_the_leader(&group)));
-        invariants.extend(asked.read_index.then(|| reads_need_a_majority::<D>(&group)));
+        let of_states;
+        (of_states, step_invariants) =
+            thorough_properties::<D>(&group, &asked, changes.then_some(commands), has_leases(options)?);
+        invariants.extend(of_states);
     }
     match (options.own::<bool>("durable")?, asked.pipelining) {
         (true, false) => {
@@ -268,15 +261,6 @@ fn commands(admin: &str) -> impl Iterator<Item = &str> {
 
 fn members_stay(admin: &str) -> bool {
     commands(admin).all(|command| command.starts_with("TRANSFER"))
-}
-
-/// Returns all properties of steps, for a system with or without an `administrator`.
-fn step_invariants<N: Node + Inspect>(group: &Group<N>, administrator: bool) -> Vec<StepPredicate> {
-    let mut invariants = group.step_invariants();
-    invariants.extend([matching_entries_stay::<N>(), pre_votes_keep_the_term::<N>()]);
-    invariants.extend(group.cause_invariants(administrator));
-    invariants.extend(administrator.then(|| new_voters_have_caught_up(group)));
-    invariants
 }
 
 /// A bound is made without the options, so it covers the servers of part 9 too.

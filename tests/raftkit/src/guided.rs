@@ -5,11 +5,9 @@ use framework::CommandParser;
 use framework::testing::{Draw, Guidance, LabOptions};
 use raft::drawn::{Family, Plan};
 use raft::predicates::{
-    answers_keep_the_leader, changes_happen_once, handover_stops_commands, matching_entries_stay,
-    new_voters_have_caught_up, pre_votes_keep_the_term, reads_make_no_entries, reads_need_a_majority,
-    snapshot_is_persisted,
+    logs_are_compacted, reads_make_no_entries, snapshot_is_persisted, thorough_properties,
 };
-use raft::{AdminParser, Design, Reconfigurable};
+use raft::{AdminCommand, AdminParser, Design, Reconfigurable};
 use search::State;
 use storekit::{described, workloads};
 use testkit::{Drawn, Failed, Reached, SearchTest};
@@ -39,15 +37,14 @@ pub fn elections<D: Design + Default>(search: &mut SearchTest) -> Result<Reached
 pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.covering(plans(Family::Part(PART)), |search, plan| {
         let setup = Setup::<D>::with_options(plan.members, &plan.features, workloads(&plan.clients))?;
-        match (PART, plan.features.snapshot_every) {
-            (5, Some(every)) => setup.snapshots(search, every),
-            _ => check_log(search, plan, &setup),
-        }
-        if PART == 6 {
-            search.invariant(reads_make_no_entries::<D::Server>());
-            search.invariant(reads_need_a_majority::<D>(&setup.group));
-        }
-        check_causes(search, plan, &setup);
+        check_everything(search, plan, &setup, plan.crashes > 0 || PART == 5)?;
+        // Later parts can be solved without these two.
+        let own = match PART {
+            5 => plan.features.snapshot_every.map(logs_are_compacted::<D::Server>),
+            6 => Some(reads_make_no_entries::<D::Server>()),
+            _ => None,
+        };
+        own.into_iter().fold(&mut *search, SearchTest::invariant);
         Ok(drawn(plan, setup.start_open(search)?, setup.group.guidance()))
     })
 }
@@ -60,18 +57,10 @@ pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest)
 pub fn transfers<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.covering(plans(Family::Part(7)), |search, plan| {
         let setup = administered::<D>(plan)?;
-        check_log(search, plan, &setup);
-        if !plan.admins.is_empty() {
-            search.step_invariant(handover_stops_commands::<D::Server>());
-        }
-        check_causes(search, plan, &setup);
+        check_everything(search, plan, &setup, plan.crashes > 0)?;
         // Later parts do not depend on part 7, so only its own test demands what check-quorum promises.
-        let guidance = if plan.features.check_quorum {
-            search.invariant(answers_keep_the_leader(&setup.group));
-            setup.group.stable_guidance()
-        } else {
-            setup.group.guidance()
-        };
+        let guidance =
+            if plan.features.check_quorum { setup.group.stable_guidance() } else { setup.group.guidance() };
         Ok(drawn(plan, setup.start_open(search)?, guidance))
     })
 }
@@ -87,13 +76,7 @@ pub fn changes<D: Reconfigurable + Default, const COMBINED: bool>(
     let family = if COMBINED { Family::Part(8) } else { Family::Changes };
     search.covering(plans(family), |search, plan| {
         let setup = administered::<D>(plan)?;
-        check_log(search, plan, &setup);
-        setup.group.membership_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
-        let parsed =
-            plan.admins.iter().flatten().map(|text| AdminParser.command(text).map_err(Failed::because));
-        search.invariant(changes_happen_once(&setup.group, parsed.collect::<Result<_, _>>()?));
-        search.step_invariant(new_voters_have_caught_up(&setup.group));
-        check_causes(search, plan, &setup);
+        check_everything(search, plan, &setup, plan.crashes > 0)?;
         // A server that waits to be added need not set a timer.
         Ok(drawn(plan, setup.initial(search)?, setup.group.guidance()))
     })
@@ -121,26 +104,34 @@ pub fn drawn(plan: &Plan, start: State, guidance: Guidance) -> Drawn {
     Drawn::of(described(&plan.options(&LabOptions::default())), start, guidance).crashes(plan.crashes)
 }
 
-fn check_log<D: Design + Default>(search: &mut SearchTest, plan: &Plan, setup: &Setup<D>) {
-    setup.everything(search);
-    if plan.crashes > 0 {
+/// Makes later stages check all properties that apply to a plan; those of durable state only if it `is_durable`.
+///
+/// # Errors
+///
+/// When a command of an administrator cannot be parsed.
+pub fn check_everything<D: Design + Default>(
+    search: &mut SearchTest,
+    plan: &Plan,
+    setup: &Setup<D>,
+    is_durable: bool,
+) -> Result<(), Failed> {
+    setup.states(search);
+    if is_durable {
         setup.durable(search);
         search.invariant(snapshot_is_persisted(&setup.group));
     }
-}
-
-/// Checks that every change of a log, a term or a role has a cause, and that the clients' results have an explanation.
-fn check_causes<D: Design>(search: &mut SearchTest, plan: &Plan, setup: &Setup<D>) {
-    search.step_invariant(matching_entries_stay::<D::Server>());
-    if plan.features.pre_vote {
-        search.step_invariant(pre_votes_keep_the_term::<D::Server>());
+    let commands =
+        plan.admins.iter().flatten().map(|text| AdminParser.command(text).map_err(Failed::because));
+    let commands: Vec<AdminCommand> = commands.collect::<Result<_, _>>()?;
+    if commands.iter().any(|command| !matches!(command, AdminCommand::TransferLeadership(_))) {
+        setup.group.membership_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
     }
+    let commands = Some(commands).filter(|commands| !commands.is_empty());
+    let (states, steps) = thorough_properties::<D>(&setup.group, &plan.features, commands, plan.lease);
+    states.into_iter().fold(&mut *search, SearchTest::invariant);
+    steps.into_iter().fold(&mut *search, SearchTest::step_invariant);
     if !plan.clients.is_empty() {
         search.monitor(store_linearizable());
     }
-    setup
-        .group
-        .cause_invariants(!plan.admins.is_empty())
-        .into_iter()
-        .fold(search, SearchTest::step_invariant);
+    Ok(())
 }

@@ -14,8 +14,8 @@ use crate::predicates::{Group, term_at};
 /// The number of timers after which a leader is taken not to step down.
 const TIMERS_MAX: usize = 100;
 
-/// A leader does not step down right after a majority has answered it, even if those servers are not up to date. For groups whose
-/// members stay.
+/// A leader does not step down right after a majority has answered it, even if those servers are not up to date. A leader that is
+/// leaving the group is not judged.
 ///
 /// On a fast network a follower catches up long before the leader counts its answers, so runs do not show this. Here a copy of the
 /// leader hears nothing until the timer at which it would step down. Just before that timer, its latest messages make one round trip to
@@ -23,7 +23,9 @@ const TIMERS_MAX: usize = 100;
 pub fn answers_keep_the_leader<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::new("a leader that a majority answers stays", move |view| {
-        let mut leaders = view.nodes::<N>().filter(|(_, node)| group.leads_first_members(node));
+        let mut leaders = view.nodes::<N>().filter(|(server, node)| {
+            node.role() == Role::Leader && group.latest_configuration(node).voters.contains(server)
+        });
         leaders.find_map(|leader| ignored_answers(&group, view, leader)).unwrap_or_else(Outcome::holds)
     })
 }
@@ -35,21 +37,27 @@ fn ignored_answers<N: Node + Inspect>(
 ) -> Option<Outcome> {
     let mut copy = Isolated::new(leader, node, view.timers(leader))?;
     let deadline = copy.run_until_it_would_step_down()?;
+    let configuration = group.latest_configuration(node);
+    let votes =
+        |server: &Address| configuration.voters.contains(server) || configuration.outgoing.contains(server);
     let mut followers: Vec<(Address, &N)> = view
         .nodes::<N>()
-        .filter(|(server, other)| *server != leader && other.current_term() <= node.current_term())
+        .filter(|(server, other)| {
+            *server != leader && votes(server) && other.current_term() <= node.current_term()
+        })
         .collect();
     followers.sort_by_key(|(_, other)| (term_at(*other, other.last_index()), other.last_index()));
     let mut followers = followers.into_iter();
     let mut answered = Vec::new();
-    while !is_quorum(&group.bootstrap, |server| server == leader || answered.contains(&server)) {
+    while !is_quorum(configuration, |server| server == leader || answered.contains(&server)) {
         let (follower, other) = followers.next()?;
         answered.extend(copy.round_trip(follower, other.clone()).then_some(follower));
     }
-    // An answer may have ended a transfer, or reset the timer.
+    // An answer may have ended a transfer or a joint configuration, or reset the timer.
     if copy.node.role() != Role::Leader
         || answered.is_empty()
         || copy.run_until_it_would_step_down()? > deadline
+        || group.latest_configuration(&copy.node) != configuration
     {
         return None;
     }

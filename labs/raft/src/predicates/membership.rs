@@ -191,9 +191,8 @@ pub fn only_voters_campaign<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     })
 }
 
-/// A leader promotes only learners that have caught up. (Dissertation, 4.2.1)
-///
-/// Only the entries up to the previous configuration are required, since leaders may measure a learner's lag in different ways.
+/// A leader promotes only learners that have all entries which it knows to be committed. This is a rule of the lab; the dissertation (4.2.1)
+/// tolerates a small lag.
 pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
     StepPredicate::new("new voters have caught up", move |step| {
@@ -204,7 +203,7 @@ pub fn new_voters_have_caught_up<N: Node + Inspect>(group: &Group<N>) -> StepPre
             let (_, joint) = configurations(after)
                 .next()
                 .filter(|(index, new)| *index > before.last_index() && new.is_joint())?;
-            let index = configurations(before).next()?.0.min(before.commit_index());
+            let index = before.commit_index();
             let term = term_at(before, index)?;
             let lags = |voter: &&Address| {
                 group.look(step.after, **voter).is_some_and(|node| !has_entry(node.as_ref(), index, term))

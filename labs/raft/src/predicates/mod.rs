@@ -21,6 +21,7 @@ mod rules;
 mod snapshot;
 mod steps;
 mod store;
+mod thorough;
 mod transfer;
 
 use std::ops::Deref;
@@ -31,7 +32,7 @@ use framework::testing::{Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Durable, Node};
 
 use crate::configuration::Configuration;
-use crate::inspect::{EntryKind, EntryView, Inspect, Role};
+use crate::inspect::{EntryKind, EntryView, Inspect};
 
 pub use check_quorum::answers_keep_the_leader;
 pub use client::{reads_make_no_entries, results_are_committed};
@@ -62,6 +63,7 @@ pub use steps::{
     one_vote_a_term, only_own_term_is_counted, pre_votes_keep_the_term, terms_never_decrease,
 };
 pub use store::{store_matches_log, stores_agree};
+pub use thorough::thorough_properties;
 pub use transfer::handover_stops_commands;
 
 /// The servers of a system as they were created: their addresses, those that form the group at first, and, for a server
@@ -97,11 +99,6 @@ impl<N> AsRef<N> for Seen<'_, N> {
 }
 
 impl<N: Node + Inspect> Group<N> {
-    /// Returns whether a server leads the group as it was created. A deployed group can change without an administrator among its nodes.
-    fn leads_first_members(&self, node: &N) -> bool {
-        node.role() == Role::Leader && *self.latest_configuration(node) == self.bootstrap
-    }
-
     /// Returns the servers of a system: all its nodes of type `N`. All are members.
     pub fn of(system: &System) -> Self {
         let servers: Arc<[(Address, N)]> = system

@@ -1,78 +1,107 @@
 //! Reads without log entries, judged on copies of the servers, since tests know no message of a solution. (Part 6)
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use clientserver::KvCommand;
 use framework::testing::predicate::with_first_options;
-use framework::testing::{Effect, Outcome, Predicate};
+use framework::testing::{Effect, Outcome, Predicate, View};
 use framework::{Address, Client, Context};
 
+use crate::configuration::Configuration;
 use crate::design::Design;
+use crate::inspect::{Inspect, Role};
 use crate::predicates::Group;
 use crate::predicates::lease::READER;
+use crate::predicates::quorum::is_quorum;
 use crate::predicates::transfer::handled;
 
 /// The number of messages after which a read is taken to get no answer.
 const MESSAGES_MAX: usize = 30;
 
-/// A leader answers no new read while a majority is cut off from it. For groups without leases whose members stay.
+/// No new read is answered while a majority of a leader's voters, or of its outgoing ones, is cut off from it. For groups without leases.
 ///
 /// That majority could have elected another leader before the read began, and this one could not tell. Unlike a stale result, the
 /// mistake shows without that election.
 pub fn reads_need_a_majority<D: Design + Default>(group: &Group<D::Server>) -> Predicate {
     let group = group.clone();
-    let minority = group.addresses().count().saturating_sub(1) / 2;
     Predicate::new("a new read needs new confirmations", move |view| {
-        let leaders =
-            view.nodes::<D::Server>().filter(|(_, node)| minority > 0 && group.leads_first_members(node));
-        for (leader, node) in leaders {
-            // A leader may remember something of a client's earlier reads.
-            let done = view.workers().filter(|worker| worker.is_done()).map(|worker| worker.address());
-            let known = done.filter_map(|client| Some((client, view.node::<D::Client>(client)?.clone())));
-            let readers: Vec<_> = known.chain([(READER, D::default().client(&[leader]))]).collect();
-            let others: Vec<_> = view.nodes::<D::Server>().filter(|(server, _)| *server != leader).collect();
-            let helpers =
-                if minority == 1 { vec![&others[..0]] } else { others.windows(minority - 1).collect() };
-            for helpers in helpers {
-                let servers = helpers.iter().copied().chain([(leader, node)]);
-                let copies = || servers.clone().map(|(server, node)| (server, node.clone())).collect();
-                if readers.iter().any(|(reader, client)| is_answered::<D>(*reader, client, copies())) {
-                    let names: Vec<String> = servers.map(|(server, _)| server.to_string()).collect();
-                    let reason = format!(
-                        "{leader} would answer a read that begins now after hearing only from {}, although the others could have a later leader",
-                        names.join(" and ")
-                    );
-                    return Outcome::fails(reason).blaming(leader, "role");
-                }
-            }
-        }
-        Outcome::holds()
+        let mut leaders = view.nodes::<D::Server>().filter(|(_, node)| node.role() == Role::Leader);
+        leaders.find_map(|leader| unconfirmed_read::<D>(&group, view, leader)).unwrap_or_else(Outcome::holds)
     })
 }
 
-/// Returns whether an idle client gets the response to a read if only these servers exchange messages.
-fn is_answered<D: Design>(
+fn unconfirmed_read<D: Design + Default>(
+    group: &Group<D::Server>,
+    view: &View<'_>,
+    (leader, node): (Address, &D::Server),
+) -> Option<Outcome> {
+    // A leader may remember something of a client's earlier reads.
+    let done = view.workers().filter(|worker| worker.is_done()).map(|worker| worker.address());
+    let known = done.filter_map(|client| Some((client, view.node::<D::Client>(client)?.clone())));
+    let readers: Vec<_> = known.chain([(READER, D::default().client(&[leader]))]).collect();
+    majorities_without(group.latest_configuration(node), leader).iter().find_map(|cut| {
+        let servers: BTreeMap<Address, &D::Server> = view.nodes().filter(|(server, _)| !cut.contains(server)).collect();
+        let answering = readers.iter().find_map(|(reader, client)| answers::<D>(group, *reader, client, &servers))?;
+        let names: Vec<String> = servers.keys().map(Address::to_string).collect();
+        let reason = format!(
+            "{answering} would answer a read that begins now after hearing only from {}, although the others could have a later leader",
+            names.join(" and ")
+        );
+        Some(Outcome::fails(reason).blaming(answering, "role"))
+    })
+}
+
+/// Returns bare majorities of each half of a configuration that do without a server. Each other voter is left out of one, if that is possible.
+fn majorities_without(configuration: &Configuration, server: Address) -> BTreeSet<BTreeSet<Address>> {
+    let mut majorities = BTreeSet::new();
+    for half in [&configuration.voters, &configuration.outgoing] {
+        let (others, size) =
+            (Vec::from_iter(half.iter().filter(|voter| **voter != server)), half.len() / 2 + 1);
+        let firsts = (0..others.len()).filter(|_| size <= others.len());
+        majorities.extend(
+            firsts.map(|first| others.iter().cycle().skip(first).take(size).map(|voter| **voter).collect()),
+        );
+    }
+    majorities
+}
+
+/// Returns the server that answers the read of an idle client if only these servers exchange messages. Returns `None` also if they are a
+/// majority for one of their leaders, which may be another one, or get to another configuration meanwhile.
+fn answers<D: Design>(
+    group: &Group<D::Server>,
     reader: Address,
     client: &D::Client,
-    mut servers: BTreeMap<Address, D::Server>,
-) -> bool {
+    servers: &BTreeMap<Address, &D::Server>,
+) -> Option<Address> {
     let (mut client, asked) = with_first_options(|| {
         let (mut client, mut ctx) = (client.clone(), Context::new(reader));
         client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut ctx);
         (client, ctx)
     });
+    let has_majority = |node: &D::Server| {
+        is_quorum(group.latest_configuration(node), |server| servers.contains_key(&server))
+    };
+    let mut changed: BTreeMap<Address, D::Server> = BTreeMap::new();
     let mut in_flight: VecDeque<_> = sent(reader, asked).collect();
     for _ in 0..MESSAGES_MAX {
-        let Some((from, to, message)) = in_flight.pop_front() else { break };
+        let (from, to, message) = in_flight.pop_front()?;
         if to == reader {
             (client, _) = handled(&client, (from, to), message);
-        } else if let Some(node) = servers.get_mut(&to) {
+            if client.response().is_some() {
+                return Some(from);
+            }
+        } else if let Some(node) = changed.get(&to).or(servers.get(&to).copied()) {
             let (after, ctx) = handled(node, (from, to), message);
-            *node = after;
+            if [node, &after].iter().any(|it| it.role() == Role::Leader)
+                && [node, &after].into_iter().any(has_majority)
+            {
+                return None;
+            }
+            changed.insert(to, after);
             in_flight.extend(sent(to, ctx));
         }
     }
-    client.response().is_some()
+    None
 }
 
 fn sent<M, T>(from: Address, ctx: Context<M, T>) -> impl Iterator<Item = (Address, Address, M)> {

@@ -145,9 +145,18 @@ fn newest_up_to(node: &impl Inspect, index: u64) -> Option<Option<&Configuration
 ///
 /// This is a rule of this lab; the paper leaves open when a server compacts its log.
 pub fn logs_are_compacted<N: Node + Inspect>(snapshot_every: u64) -> Predicate {
+    compacted::<N>(snapshot_every, |_| true)
+}
+
+/// The same for the servers that have a snapshot, since later parts do not need part 5.
+pub(super) fn logs_stay_compacted<N: Node + Inspect>(snapshot_every: u64) -> Predicate {
+    compacted::<N>(snapshot_every, |node| node.snapshot().is_some())
+}
+
+fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) -> Predicate {
     Predicate::for_each("logs are compacted", move |server: Address, node: &N| {
         let kept = (node.last_applied() + 1).saturating_sub(node.first_index());
-        if kept <= 2 * snapshot_every {
+        if kept <= 2 * snapshot_every || !applies(node) {
             return Outcome::holds();
         }
         Outcome::fails(format!(

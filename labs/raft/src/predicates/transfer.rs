@@ -1,34 +1,39 @@
 //! Leadership transfer, recognized by its effect, since tests know no message of a solution. (Part 7)
 
-use clientserver::KvResponse;
 use framework::testing::predicate::with_first_options;
 use framework::testing::{Effect, Event, Outcome, Step, StepPredicate};
 use framework::{Address, Context, Node};
 
+use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
 
-/// A leader that has just told another server to campaign appends no command: the other log would be too short to win.
+/// A leader that has just told another server to campaign appends no command of a client or an administrator: the other log would be
+/// too short to win.
 ///
 /// Both halves are tried on copies of the servers. Timers are not judged, because one may abort the transfer.
 pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::new("a leader that hands over accepts no commands", |step| {
         let leader = step.event.node();
         let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
-        let is_client =
-            |node| step.after.worker(node).is_some_and(|worker| worker.results::<KvResponse>().is_some());
+        // A change that has begun must go on.
+        let is_joint = node.configuration().is_some_and(Configuration::is_joint);
         let accepts = step.after.any_message(|from, to, request: &N::Message| {
-            to == leader && is_client(from) && {
+            to == leader && step.after.worker(from).is_some() && {
                 let (tried, _) = handled(node, (from, to), request.clone());
                 let mut added =
                     (node.last_index() + 1..=tried.last_index()).filter_map(|index| tried.entry(index));
-                added.any(|entry| matches!(entry.kind, EntryKind::Command(_)))
+                added.any(|entry| match entry.kind {
+                    EntryKind::Command(_) => true,
+                    EntryKind::Configuration(_) => !is_joint,
+                    EntryKind::Noop => false,
+                })
             }
         });
         if !accepts {
             return Outcome::holds();
         }
         Outcome::fails(format!(
-            "{leader} tells {successor} to take over, but would append a client's command that arrives next"
+            "{leader} tells {successor} to take over, but would append a command that arrives next"
         ))
         .blaming(leader, "role")
     })
@@ -38,7 +43,9 @@ pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
 fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> {
     let Event::Deliver(envelope) = step.event else { return None };
     let leader = envelope.to;
-    let after = step.after.node::<N>(leader).filter(|node| node.role() == Role::Leader)?;
+    // A leader that leaves the group may hand over without a transfer.
+    let stays = |node: &N| node.configuration().is_none_or(|its| its.voters.contains(&leader));
+    let after = step.after.node::<N>(leader).filter(|node| node.role() == Role::Leader && stays(node))?;
     let (_, sent) =
         handled(step.before.node::<N>(leader)?, (envelope.from, leader), envelope.message.to().ok()?);
     sent.into_effects().into_iter().find_map(|effect| {
