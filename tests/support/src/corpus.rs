@@ -95,7 +95,8 @@ pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
     crate::replay::at_stage(stage);
     let kept = Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| kept.stage == stage.name)?;
     stage.starts.iter().find_map(|start| {
-        let (verdict, events) = replay(stage.settings, start, &kept.events)?;
+        let find = |state: &State, wanted: &String| event_with_key(stage.settings, state, wanted);
+        let (verdict, events) = replay(stage.settings, start, &kept.events, find)?;
         let found_len = events.len();
         let trace = Trace { start: start.clone(), events, found_len };
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
@@ -142,13 +143,27 @@ fn hex(bytes: &[u8]) -> String {
 
 /// Returns the first failure on a path, with the events up to there.
 pub(crate) fn failure_on(settings: &Settings, trace: &Trace) -> Option<(Verdict, Trace)> {
-    let (verdict, events) = replay(settings, &trace.start, &Vec::from_iter(trace.events.iter().map(key)))?;
+    let (verdict, events) = replay(settings, &trace.start, &trace.events, |_, event| Some(event.clone()))?;
     Some((verdict, Trace { start: trace.start.clone(), found_len: events.len(), events }))
 }
 
-/// Performs the events one after the other, without those that are no longer possible, until something fails.
-fn replay(settings: &Settings, start: &State, keys: &[String]) -> Option<(Verdict, Vec<Event>)> {
+fn event_with_key(settings: &Settings, state: &State, wanted: &str) -> Option<Event> {
     let (delivery, faults) = (&settings.delivery, &settings.faults);
+    // As many crashes as in the kept trace, which the budgets allowed.
+    let crashes = match faults.is_off() {
+        true => Vec::new(),
+        false => state.fault_events(faults, delivery).unwrap_or_default(),
+    };
+    state.events(delivery).into_iter().chain(crashes).find(|event| key(event) == wanted)
+}
+
+/// Performs the events one after the other, without those for which `find` finds none, until something fails.
+fn replay<T>(
+    settings: &Settings,
+    start: &State,
+    steps: &[T],
+    find: impl Fn(&State, &T) -> Option<Event>,
+) -> Option<(Verdict, Vec<Event>)> {
     let mut state = start.clone();
     let mut happened = Vec::new();
     // One that cannot judge these clients is left to the search.
@@ -157,16 +172,10 @@ fn replay(settings: &Settings, start: &State, keys: &[String]) -> Option<(Verdic
     if let Some(verdict) = violated(settings, &state).or_else(|| unexplained(&followers)) {
         return Some((verdict, happened));
     }
-    for wanted in keys {
-        let possible = state.events(delivery).into_iter();
-        // As many crashes as in the kept trace, which the budgets allowed.
-        let crashes = match faults.is_off() {
-            true => Vec::new(),
-            false => state.fault_events(faults, delivery).unwrap_or_default(),
-        };
-        let Some(event) = possible.chain(crashes).find(|event| key(event) == *wanted) else { continue };
+    for step in steps {
+        let Some(event) = find(&state, step) else { continue };
         happened.push(event.clone());
-        let next = match state.step(&event, delivery) {
+        let next = match state.step(&event, &settings.delivery) {
             Ok(next) => next,
             Err(StepError::Panicked(fault)) => return Some((Verdict::HandlerPanicked(fault), happened)),
             Err(_) => return None,

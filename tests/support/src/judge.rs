@@ -30,6 +30,16 @@ pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<
     }
 }
 
+/// Describes a second try with lent timers that missed the goal, unless it visited every state.
+pub(crate) fn second_try(verdict: &Verdict) -> Option<String> {
+    let end = match verdict {
+        Verdict::Exhausted => return None,
+        Verdict::BudgetSpent(_) => "its budget ended before the goal was found".to_owned(),
+        other => format!("it ended with this: {other}"),
+    };
+    Some(format!("A second search let the timers of all connected nodes fire, and {end}."))
+}
+
 /// Judges a stage with an optional goal, which passes unless it finds a failure or is interrupted.
 pub(crate) fn optional_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
     match &results.verdict {

@@ -6,7 +6,9 @@
 use std::collections::VecDeque;
 
 use framework::testing::{Envelope, Event, Local, Predicate, guard};
-use search::{Budget, Query, QueryError, Report, Results, Settings, State, Strategy, Trace, Verdict};
+use search::{
+    Budget, Query, QueryError, Report, Results, Settings, State, StepError, Strategy, Trace, Verdict,
+};
 
 use crate::effort::{self, Need};
 use crate::{corpus, judge_run};
@@ -47,8 +49,7 @@ pub(crate) fn seek(
 
 /// Returns the first goal or failure that a fair run or walks find.
 fn go_on(starts: &[State], settings: &Settings) -> Result<Option<Results>, QueryError> {
-    let by_run =
-        starts.iter().find_map(|start| arrival(FairRun::new(start, settings).find_goal()?, settings));
+    let by_run = starts.iter().find_map(|start| finding(FairRun::new(start, settings).run(), settings));
     if by_run.is_some() {
         return Ok(by_run);
     }
@@ -60,7 +61,7 @@ fn go_on(starts: &[State], settings: &Settings) -> Result<Option<Results>, Query
         let walked = query.run(start)?.results;
         let found = match (&walked.verdict, walked.trace.clone()) {
             (Verdict::BudgetSpent(_), _) => None,
-            (Verdict::GoalFound { .. }, Some(trace)) => arrival(trace, settings),
+            (Verdict::GoalFound { .. }, Some(trace)) => finding(trace, settings),
             (_, Some(trace)) => Some(failure(walked.verdict, trace, settings))
                 .filter(|found| found.trace.iter().all(|trace| is_within_depth(trace, settings))),
             (_, None) => Some(walked),
@@ -72,9 +73,14 @@ fn go_on(starts: &[State], settings: &Settings) -> Result<Option<Results>, Query
     Ok(None)
 }
 
-/// Returns the results for a path that ends in a goal: the goal state of a minimal path, or a failure on it. Returns `None` if the limits of
-/// the stage exclude the path.
-fn arrival(trace: Trace, settings: &Settings) -> Option<Results> {
+/// Returns the first failure on a path, or else the goal in which it ends, as the end of a minimal path within the limits of the stage.
+fn finding(trace: Trace, settings: &Settings) -> Option<Results> {
+    let failure_on = |trace: &Trace| {
+        corpus::failure_on(settings, trace).map(|(verdict, failing)| failure(verdict, failing, settings))
+    };
+    if let Some(failure) = failure_on(&trace) {
+        return Some(failure);
+    }
     let last = search::replay(&trace, &settings.delivery).ok()?.pop()?;
     let goal = settings.goals.iter().find(|goal| holds(goal, &last))?;
     let verdict = Verdict::GoalFound { goal: goal.name().to_owned() };
@@ -89,8 +95,8 @@ fn arrival(trace: Trace, settings: &Settings) -> Option<Results> {
         if states.iter().skip(1).any(|state| is_pruned(state, settings)) {
             return None;
         }
-        if let Some((verdict, failing)) = corpus::failure_on(settings, &trace) {
-            return Some(failure(verdict, failing, settings));
+        if let Some(failure) = failure_on(&trace) {
+            return Some(failure);
         }
         let mut results = judge_run::results(verdict.clone(), trace);
         (results.stats.depth, results.goal_states) = (last.depth(), vec![last]);
@@ -134,8 +140,8 @@ impl<'a> FairRun<'a> {
         Self { settings, trace, state: start.clone(), in_flight: start.network().into(), tried: 0 }
     }
 
-    /// Returns the path to the first goal state.
-    fn find_goal(mut self) -> Option<Trace> {
+    /// Returns the events up to the first goal state or faulty handler, or all.
+    fn run(mut self) -> Trace {
         let mut timers = VecDeque::new();
         while self.tried < RUN_EVENTS {
             let end = self.tried + BURST;
@@ -143,7 +149,7 @@ impl<'a> FairRun<'a> {
                 && let Some(message) = self.in_flight.pop_front()
             {
                 if self.take(Event::Deliver(message)) {
-                    return Some(self.trace);
+                    return self.trace;
                 }
             }
             if timers.is_empty() {
@@ -151,18 +157,34 @@ impl<'a> FairRun<'a> {
                 timers.extend(events.filter(|event| matches!(event, Event::Fire { .. })));
             }
             match timers.pop_front() {
-                Some(timer) if self.take(timer.clone()) => return Some(self.trace),
+                Some(timer) if self.take(timer.clone()) => break,
                 None if self.in_flight.is_empty() => break,
                 _ => {}
             }
         }
-        None
+        self.trace
     }
 
-    /// Takes an event if the stage allows it. Returns whether a goal holds then.
+    /// Takes an event if the stage allows it. Returns whether the run ends with it.
     fn take(&mut self, event: Event) -> bool {
         self.tried += 1;
-        let Ok(next) = self.state.step(&event, &self.settings.delivery) else { return false };
+        let next = match self.state.step(&event, &self.settings.delivery) {
+            Ok(next) => next,
+            Err(StepError::Panicked(_)) => {
+                self.trace.events.push(event);
+                return true;
+            }
+            // The walks report these.
+            Err(
+                StepError::Nondeterministic(_)
+                | StepError::NotSerializable(_)
+                | StepError::Hung(_)
+                | StepError::Died(_),
+            ) => {
+                return true;
+            }
+            Err(_) => return false,
+        };
         let is_goal = self.settings.goals.iter().any(|goal| holds(goal, &next));
         if !is_goal && is_pruned(&next, self.settings) {
             return false;
@@ -206,6 +228,7 @@ mod tests {
         dials: [u32; 4],
         /// Whether a timer fired before the first message arrived, which no fair run allows.
         was_late: bool,
+        is_fragile: bool,
     }
 
     impl Node for Climber {
@@ -215,7 +238,7 @@ mod tests {
         fn init(&mut self, ctx: &mut Context<u32, u8>) {
             ctx.send(SERVER, 0);
             (0..4).for_each(|dial| self.on_timer(dial, ctx));
-            *self = Self::default();
+            *self = Self { is_fragile: self.is_fragile, ..Self::default() };
         }
 
         fn on_message(&mut self, _: Address, level: u32, ctx: &mut Context<u32, u8>) {
@@ -226,6 +249,7 @@ mod tests {
         }
 
         fn on_timer(&mut self, dial: u8, ctx: &mut Context<u32, u8>) {
+            assert!(!(self.is_fragile && self.level == 20 && dial == 0), "it falls");
             self.was_late |= self.level == 0;
             self.dials[usize::from(dial)] += 1;
             ctx.set_timer(dial, Duration::from_millis(1)..=Duration::from_millis(9));
@@ -238,8 +262,12 @@ mod tests {
 
     /// Returns the verdict of a stage with 100 states, and the depth of its finding.
     fn outcome(settings: Settings, shallow: Option<u32>) -> (&'static str, Option<usize>) {
+        outcome_of(Climber::default(), settings, shallow)
+    }
+
+    fn outcome_of(node: Climber, settings: Settings, shallow: Option<u32>) -> (&'static str, Option<usize>) {
         let mut system = System::new();
-        system.add(SERVER, Climber::default()).unwrap();
+        system.add(SERVER, node).unwrap();
         let starts = [State::initial(&system).unwrap()];
         let results = seek(&starts, &settings.max_states(100), Need::Goal, shallow).unwrap().results;
         let depth = results.trace.map(|trace| trace.events.len());
@@ -272,6 +300,14 @@ mod tests {
             outcome(top().prune(about("halfway", |node| node.level == 10)), None),
             ("budget-states", None)
         );
+    }
+
+    #[test]
+    fn a_failure_counts_also_if_the_minimal_path_avoids_it() {
+        let still = about("still", |node| node.level < 20 || node.dials[0] == 0);
+        assert_eq!(outcome(top().invariant(still), None), ("violated", Some(21)));
+        let fragile = Climber { is_fragile: true, ..Climber::default() };
+        assert_eq!(outcome_of(fragile, top(), None), ("handler-panicked", Some(21)));
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! One stage of a search test: its settings, its aim, and whether it met it.
 
+use std::cell::OnceCell;
+
 use format::{Judgement, StageRecord};
 use framework::testing::{Predicate, StepPredicate};
 use search::{
@@ -224,8 +226,8 @@ pub(crate) fn stage_record(
     }
 }
 
-/// The report of a stage's [second try](SearchTest::lend_timers), if it has one and that finds a goal.
-fn found_with_lent_timers(
+/// The report of a stage's [second try](SearchTest::lend_timers), if it has one.
+fn with_lent_timers(
     settings: &Settings,
     starts: &[State],
     disturbs: Option<Disturbs>,
@@ -242,11 +244,9 @@ fn found_with_lent_timers(
         lent.goals = lent.goals.iter().map(|goal| goal.and(&disturbed.not()).named(goal.name())).collect();
         lent.prunes.push(disturbed);
     }
-    let report = (lent.prunes.len() > settings.prunes.len())
-        .then(|| pursuit::seek(starts, &lent, Need::Goal, shallow));
-    Ok(report
-        .transpose()?
-        .filter(|report| matches!(report.results.verdict, search::Verdict::GoalFound { .. })))
+    (lent.prunes.len() > settings.prunes.len())
+        .then(|| pursuit::seek(starts, &lent, Need::Goal, shallow))
+        .transpose()
 }
 
 impl Stage<'_, ToGoal> {
@@ -280,15 +280,26 @@ impl Stage<'_, ToGoal> {
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Reached, Failed> {
         let (starts, disturbs, shallow) = (start.states(), self.test.disturbs, self.aim.shallow);
+        let second_try = OnceCell::new();
         let search = |settings: &Settings| {
             let report = pursuit::seek(starts, settings, Need::Goal, shallow)?;
             if !matches!(report.results.verdict, search::Verdict::Exhausted | search::Verdict::BudgetSpent(_))
             {
                 return Ok(report);
             }
-            Ok(found_with_lent_timers(settings, starts, disturbs, shallow)?.unwrap_or(report))
+            Ok(match with_lent_timers(settings, starts, disturbs, shallow)? {
+                Some(lent) if matches!(lent.results.verdict, search::Verdict::GoalFound { .. }) => lent,
+                lent => {
+                    second_try.get_or_init(|| lent.and_then(|lent| judge::second_try(&lent.results.verdict)));
+                    report
+                }
+            })
         };
-        let results = self.run(starts, search, &judge::goal_stage)?;
+        let results = self.run(starts, search, &|stage, results| {
+            let mut failure = judge::goal_stage(stage, results)?;
+            second_try.get().into_iter().flatten().for_each(|line| failure.say(line));
+            Some(failure)
+        })?;
         let search::Verdict::GoalFound { goal } = results.verdict else {
             unreachable!("a goal stage passes only with a goal")
         };
@@ -338,7 +349,7 @@ impl Stage<'_, Perhaps> {
 impl Stage<'_, StillPossible> {
     /// Also lets the stage pass when this many states violate nothing and there are more: for spaces that are small in
     /// some correct designs, and in others too large to be decided. It also passes undecided if only
-    /// [lent timers](SearchTest::lend_timers) lead from a state to the goal.
+    /// [lent timers](SearchTest::lend_timers) lead from a state to the goal, or if the budget ends before that is known.
     pub fn or_states(mut self, states: u64) -> Self {
         self.settings.max_states = Some(states);
         self.aim.enough = Some(states);
@@ -372,8 +383,13 @@ impl Stage<'_, StillPossible> {
         let is_deferred = |found: &CanFinish| {
             let FinishAnswer::Trap(trap) = &found.answer else { return Ok(false) };
             let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };
-            found_with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs, None)
-                .map(|report| report.is_some())
+            let lent = with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs, None)?;
+            Ok::<_, QueryError>(lent.is_some_and(|lent| {
+                matches!(
+                    lent.results.verdict,
+                    search::Verdict::GoalFound { .. } | search::Verdict::BudgetSpent(_)
+                )
+            }))
         };
         let failure = match report.can_finish.first() {
             Some((_, found)) if self.aim.enough.is_some() && is_deferred(found)? => {
