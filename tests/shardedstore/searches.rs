@@ -232,7 +232,7 @@ fn t15<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .stage("the shards move, and a server may restart")
         .delivery(only(&[M1, S11, S21], &[S11, S21]))
         .settings(one_crash)
-        .exhaust()
+        .bounded(STATES)
         .from(&left)?;
     Ok(written)
 }

@@ -47,6 +47,11 @@ pub fn last_executed(replica: &Replica) -> u64 {
     replica.last_executed()
 }
 
+/// Returns whether a server has slots that it has not executed. After a restart, these may be some that it had executed before.
+pub fn is_behind(replica: &Replica) -> bool {
+    Inspect::last_executed(replica) < Inspect::last_non_empty(replica)
+}
+
 /// Returns whether a leader needs a new command to finish the log of its predecessor. Only Raft's does.
 pub fn awaits_command(_: &Replica) -> bool {
     false

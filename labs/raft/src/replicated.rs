@@ -72,6 +72,11 @@ pub fn store(replica: &Replica) -> &clientserver::KvStore {
     replica.store()
 }
 
+/// Returns whether a server has entries that it has not executed. After a restart, these may be some that it had executed before.
+pub fn is_behind(replica: &Replica) -> bool {
+    replica.last_applied() < Inspect::last_index(replica)
+}
+
 /// Returns whether a leader has entries of earlier terms that it can commit only together with a new command. (Section 5.4.2)
 pub fn awaits_command(replica: &Replica) -> bool {
     let last = Inspect::last_index(replica);

@@ -17,4 +17,9 @@ pub trait Inspect {
     fn awaits_command(&self) -> bool {
         true
     }
+    /// Returns `shardgroup_replica::is_behind` of its replica. While this holds, tests do not take the other answers for those of its
+    /// group. The default is enough unless a restarted replica can have an outdated store that is not empty.
+    fn is_behind(&self) -> bool {
+        false
+    }
 }

@@ -1,6 +1,7 @@
 //! The properties that tests assert, in terms of the inspection interface.
 //!
-//! They compare servers as if each knew all that its group has decided, so they are for groups of one server.
+//! They compare servers as if each knew all that its group has decided, so they are for groups of one server. They skip one that
+//! [is behind](Inspect::is_behind).
 
 mod progress;
 mod rules;
@@ -64,7 +65,7 @@ pub fn serves<S: Node + Inspect>(server: Address, shard: u16) -> Predicate {
 pub fn one_group_serves_a_shard<S: Node + Inspect>() -> Predicate {
     Predicate::new("one group serves a shard", |view| {
         let mut owners: BTreeMap<u16, Address> = BTreeMap::new();
-        for (address, node) in view.nodes::<S>() {
+        for (address, node) in view.nodes::<S>().filter(|(_, node)| !node.is_behind()) {
             for shard in (1..=SHARDS).filter(|shard| node.serves(*shard)) {
                 if let Some(other) = owners.insert(shard, address) {
                     return Outcome::fails(format!("{other} and {address} both serve shard {shard}"));
@@ -100,7 +101,9 @@ pub fn finished_appends_move_along<S: Node + Inspect>() -> Predicate {
         }
         for (key, (result, client)) in results.iter().filter(|(key, _)| !put.contains(*key)) {
             let shard = shard_of(key, SHARDS);
-            for (address, node) in view.nodes::<S>().filter(|(_, node)| node.serves(shard)) {
+            for (address, node) in
+                view.nodes::<S>().filter(|(_, node)| node.serves(shard) && !node.is_behind())
+            {
                 let value = node.value(key).unwrap_or_default();
                 if !value.starts_with(result) {
                     return Outcome::fails(format!(
@@ -139,3 +142,53 @@ pub fn store_specification() -> ApplicationSpecification<WholeStore> {
 pub fn transactions_linearizable() -> Monitor {
     Monitor::linearizable(store_specification()).named("transactions are strictly serializable")
 }
+// BEGIN INSTRUCTOR ONLY
+
+#[cfg(test)]
+mod tests {
+    use framework::Context;
+    use framework::testing::System;
+    use search::State;
+
+    use super::*;
+
+    /// Serves every shard.
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Greedy {
+        is_behind: bool,
+    }
+
+    impl Node for Greedy {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+    }
+
+    impl Inspect for Greedy {
+        fn configuration(&self) -> u64 {
+            1
+        }
+        fn serves(&self, _: u16) -> bool {
+            true
+        }
+        fn value(&self, _: &str) -> Option<String> {
+            None
+        }
+        fn is_behind(&self) -> bool {
+            self.is_behind
+        }
+    }
+
+    #[test]
+    fn a_server_that_is_behind_does_not_speak_for_its_group() {
+        for is_behind in [false, true] {
+            let mut system = System::new();
+            system.add(Address::server(11), Greedy { is_behind }).unwrap();
+            system.add(Address::server(21), Greedy { is_behind: false }).unwrap();
+            let state = State::initial(&system).unwrap();
+            assert_eq!(one_group_serves_a_shard::<Greedy>().check(&state.view()).is_ok(), is_behind);
+        }
+    }
+}
+// END INSTRUCTOR ONLY

@@ -99,4 +99,8 @@ impl Inspect for StoreServer {
     fn awaits_command(&self) -> bool {
         shardgroup_replica::awaits_command(&self.replica)
     }
+
+    fn is_behind(&self) -> bool {
+        shardgroup_replica::is_behind(&self.replica)
+    }
 }

@@ -20,7 +20,9 @@ pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
     let healing = Healing::new("groups answer clients and finish moves")
         .when(move |view, connected| configurations(view) > 0 && is_enough(view, connected, servers))
         .unless(move |view, connected| {
-            servers > 1 && among::<S>(view, connected).any(|(_, node)| node.awaits_command())
+            // A single server that restarts with an empty store gets a command: the first configuration.
+            let may_wait = |node: &S| servers > 1 || node.is_behind() && node.configuration() > 0;
+            among::<S>(view, connected).any(|(_, node)| node.awaits_command() && may_wait(node))
         })
         .until(moves_are_finished::<S>);
     // The stand-in for lab 3 cannot replace a leader that is cut off.

@@ -66,4 +66,7 @@ impl Inspect for Server {
     fn awaits_command(&self) -> bool {
         self.0.awaits_command()
     }
+    fn is_behind(&self) -> bool {
+        self.0.is_behind()
+    }
 }

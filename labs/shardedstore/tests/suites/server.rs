@@ -125,4 +125,7 @@ impl Inspect for Server {
     fn awaits_command(&self) -> bool {
         shardgroup_replica::awaits_command(&self.raft)
     }
+    fn is_behind(&self) -> bool {
+        shardgroup_replica::is_behind(&self.raft)
+    }
 }

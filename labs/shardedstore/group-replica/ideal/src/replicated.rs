@@ -67,6 +67,11 @@ pub fn last_executed(replica: &Replica) -> u64 {
     replica.contents.executed
 }
 
+/// Returns whether a server has commands that it has not executed. This one saves only what it has executed.
+pub fn is_behind(_: &Replica) -> bool {
+    false
+}
+
 /// Returns whether a leader needs a new command to finish the log of its predecessor. Only Raft's does.
 pub fn awaits_command(_: &Replica) -> bool {
     false
