@@ -148,7 +148,8 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
 ) -> Result<Reached, Failed> {
     let admin: &[&str] = &["LEARN:4", "CHANGE:1,2,4"];
     let options = Options { snapshot_every: Some(1), ..with_noop() };
-    let setup = Setup::<D>::changing(3, 4, &options, [appends(&["x"])], &[admin])?;
+    let clients = [appends(&["x"]), appends(&["a", "b", "c", "d", "e", "f"])];
+    let setup = Setup::<D>::changing(3, 4, &options, clients, &[admin])?;
     setup.changes(search);
     setup.durable(search);
     let new = [S1, S2, S4];
@@ -156,9 +157,9 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let start = setup.start_changing(search)?;
     let mut script = Script::<D::Server>::new(search);
     let led = script.elect("server1 is leader", S1, &[S1, S2], &start)?;
-    let net = only(&[S1, S2, A1], &[S1, A1]);
     let compacted = client_has_results(A1, 1).and(&has_snapshot_with_learner::<D::Server>(S1, S4));
-    let compacted = script.reach("the log that server4 lacks is discarded", net, compacted, &led)?;
+    let name = "the log that server4 lacks is discarded";
+    let compacted = after_compaction(&mut script, name, &[S1, S2, A1], compacted, &led)?;
     let compacted = without_pending(&compacted);
     let net = only(&[S1, S4], &[S1]);
     let installed = has_snapshot_with_learner::<D::Server>(S4, S4);
@@ -184,9 +185,8 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
             .from(&**within);
         again?;
     }
-    let net = only(&[S1, S2, S4, A1], &[S1, A1]);
     let moved = snapshot_has::<D::Server>(S1, &after).and(&client_done(A1));
-    let moved = script.reach("C_new is in a snapshot", net, moved, &entered)?;
+    let moved = after_compaction(&mut script, "C_new is in a snapshot", &[S1, S2, S4, A1], moved, &entered)?;
     script
         .stage("server1 restarts from it and uses it, too", only(&[], &[]), term)
         .settings(|settings| {
@@ -203,6 +203,25 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let done = script.reach("the new leader executes commands", net, client_done(C1), &next)?;
     script.some("old snapshots and entries arrive late", only(&[S1, S2, S3, S4], &[]), 60_000, &lagging)?;
     Ok(done)
+}
+
+/// Reaches a goal that needs a snapshot of `server1`, which leads. A design may wait for further entries before it makes one, so `client2`
+/// supplies them if necessary.
+fn after_compaction<N: Node + Inspect>(
+    script: &mut Script<'_, N>,
+    name: &str,
+    nodes: &[Address],
+    goal: Predicate,
+    from: &Reached,
+) -> Result<Reached, Failed> {
+    let stage = script.stage(name, only(nodes, &[S1, A1]), latest_term::<N>(&from.view()));
+    match stage.perhaps(goal.clone()).from(from)? {
+        Some(reached) => Ok(reached),
+        None => {
+            let nodes = [nodes, &[C2]].concat();
+            script.reach(&format!("{name}, after further commands"), only(&nodes, &[S1, A1, C2]), goal, from)
+        }
+    }
 }
 
 fn is_down(server: Address) -> Predicate {

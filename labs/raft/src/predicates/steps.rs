@@ -175,7 +175,9 @@ pub fn entries_are_made_by_leaders<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::for_each("entries are made by leaders", |server, before: &N, after: &N, event| {
         // All servers have the label `server`; every other sender is a client.
         let from_server = matches!(event, Event::Deliver(e) if e.from.label() == server.label());
-        if from_server {
+        // A server may hold the messages of others back until a wait or a lease ends. (Part 9)
+        let is_timed = matches!(event, Event::Fire { timer, .. } if timer.length.timed().is_some());
+        if from_server || is_timed {
             return Outcome::holds();
         }
         let led = |node: &N| (node.role() == Role::Leader).then(|| node.current_term());

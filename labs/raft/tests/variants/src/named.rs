@@ -203,12 +203,13 @@ pub const LITERAL: Variant = Variant {
 };
 
 /// Sends as little as possible: nothing about earlier terms, and entries only with heartbeats; a leader that leaves hands
-/// over without telling all others first.
+/// over without telling all others first. It also compacts as late as it may.
 pub const QUIET: Variant = Variant {
     batch: Batch::All,
     heartbeat: Heartbeat::Full,
     lazy: true,
     silent: true,
+    snapshots: Snapshots { compaction: Compaction::Latest, ..NAIVE.snapshots },
     members: Members { leaves_at_once: true, farewell: Farewell::HandsOver, ..NAIVE.members },
     ..NAIVE
 };

@@ -50,6 +50,8 @@ pub enum Compaction {
     KeepsSome,
     /// When a timer fires and there are enough, or at the latest when there would be more than twice as many.
     Late,
+    /// Only when there would be more than twice as many.
+    Latest,
 }
 
 /// Part 5: the handling of a snapshot whose last entry the follower has.

@@ -20,6 +20,7 @@ impl VariantServer {
             Compaction::Eager => (kept >= every, self.applied),
             Compaction::KeepsSome => (kept >= 2 * every, self.applied.saturating_sub(every)),
             Compaction::Late => (kept > 2 * every || (at_tick && kept >= every), self.applied),
+            Compaction::Latest => (kept > 2 * every, self.applied),
         };
         if !due {
             return;
