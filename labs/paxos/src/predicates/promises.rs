@@ -10,8 +10,8 @@ use framework::{Address, Context, Node};
 use crate::inspect::{Inspect, SlotStatus};
 use crate::predicates::describe;
 
-/// The number of timers after which a server is taken not to become a candidate.
-const TIMERS_MAX: usize = 24;
+/// The number of timers and round trips after which a server is taken not to get two promises.
+const ROUNDS_MAX: usize = 24;
 
 /// The number of messages to itself that a server handles after one event.
 const OWN_MESSAGES_MAX: usize = 30;
@@ -57,8 +57,9 @@ fn order_matters<N: Node + Inspect>(
     rivals: [(Address, &N); 2],
 ) -> Option<Outcome> {
     let mut candidate = Alone::new(own, node, view.timers(own))?;
-    for _ in 0..TIMERS_MAX {
-        let requests = candidate.fire()?;
+    let mut next = Vec::new();
+    for _ in 0..ROUNDS_MAX {
+        let requests = if next.is_empty() { candidate.fire()? } else { std::mem::take(&mut next) };
         let [first, second] = rivals.map(|(rival, its)| {
             let mut rival = Alone { own: rival, node: its.clone(), now: Duration::ZERO, timers: Vec::new() };
             rival.receive(&requests)
@@ -69,8 +70,11 @@ fn order_matters<N: Node + Inspect>(
         let Some((one, other)) =
             candidate.elected_by(&first, &second).zip(candidate.elected_by(&second, &first))
         else {
-            // A refusal tells it of a later ballot.
-            candidate.receive(&[first, second].concat());
+            // The answers may tell it of a later ballot, or be those of a round before phase 1.
+            next = candidate.receive(&[first, second].concat());
+            if candidate.node.leads() {
+                break;
+            }
             continue;
         };
         // Other slots may be filled with waiting requests, in any order.
