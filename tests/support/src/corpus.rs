@@ -8,7 +8,7 @@ use std::fs;
 use std::path::Path;
 
 use format::Judgement;
-use framework::testing::{Event, Step, guard};
+use framework::testing::{Event, Outcome, Step, guard};
 use search::{Coverage, Follower, Results, Settings, State, Stats, StepError, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -100,16 +100,19 @@ pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
         let found_len = events.len();
         let trace = Trace { start: start.clone(), events, found_len };
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
-        let results = Results {
-            verdict,
-            trace: Some(trace),
-            goal_states: Vec::new(),
-            missed: None,
-            stats: Stats::default(),
-            coverage: Coverage::default(),
-        };
-        Some(Found { results, start: start.clone() })
+        Some(Found { results: results(verdict, trace), start: start.clone() })
     })
+}
+
+pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {
+    Results {
+        verdict,
+        trace: Some(trace),
+        goal_states: Vec::new(),
+        missed: None,
+        stats: Stats::default(),
+        coverage: Coverage::default(),
+    }
 }
 
 /// Whether repeating the trace shows the failure: yes for violations and panics, but not for handlers that hang or
@@ -178,6 +181,11 @@ fn replay<T>(
         let next = match state.step(&event, &settings.delivery) {
             Ok(next) => next,
             Err(StepError::Panicked(fault)) => return Some((Verdict::HandlerPanicked(fault), happened)),
+            Err(StepError::Hung(fault)) => return Some((Verdict::HandlerHung(fault), happened)),
+            Err(StepError::Died(fault)) => return Some((Verdict::HandlerDied(fault), happened)),
+            Err(StepError::Nondeterministic(fault) | StepError::NotSerializable(fault)) => {
+                return Some((Verdict::Nondeterministic(fault), happened));
+            }
             Err(_) => return None,
         };
         for follower in &mut followers {
@@ -202,12 +210,16 @@ fn goes_on(settings: &Settings, state: &State) -> bool {
     !over && settings.max_depth.is_none_or(|max| state.depth() < max)
 }
 
-/// The first invariant that fails in a state. Panics of predicates are left to the search.
+/// The first invariant that fails or panics in a state.
 pub(crate) fn violated(settings: &Settings, state: &State) -> Option<Verdict> {
-    settings.invariants.iter().find_map(|invariant| {
-        let outcome = guard::catch(|| invariant.explained(&state.view())).ok()?;
-        (!outcome.is_ok()).then(|| Verdict::Violated { invariant: invariant.name().to_owned(), outcome })
-    })
+    settings.invariants.iter().find_map(|it| failed(it.name(), || it.explained(&state.view())))
+}
+
+fn failed(name: &str, check: impl FnOnce() -> Outcome) -> Option<Verdict> {
+    match guard::catch(check) {
+        Ok(outcome) => (!outcome.is_ok()).then(|| Verdict::Violated { invariant: name.to_owned(), outcome }),
+        Err(panic) => Some(Verdict::PredicatePanicked { predicate: name.to_owned(), panic: panic.text }),
+    }
 }
 
 /// The violation of the first monitor that cannot explain the results.
@@ -228,7 +240,6 @@ pub(crate) fn step_violated(
     settings.step_invariants.iter().find_map(|invariant| {
         let (before, after) = (before.view(), after.view());
         let step = Step { before: &before, event, after: &after };
-        let outcome = guard::catch(|| invariant.explained(&step)).ok()?;
-        (!outcome.is_ok()).then(|| Verdict::Violated { invariant: invariant.name().to_owned(), outcome })
+        failed(invariant.name(), || invariant.explained(&step))
     })
 }

@@ -16,6 +16,9 @@ pub(crate) enum Need {
     Budget,
 }
 
+/// The steps of all walks that go on towards a goal after the budget of states is spent.
+pub(crate) const WALK_STEPS: u64 = 100_000;
+
 /// The handler calls that a stage may make for each state of its budget, and at least.
 const CALLS_PER_STATE: u64 = 3;
 const CALLS_MIN: u64 = 500_000;

@@ -1,6 +1,7 @@
 //! Decides whether a stage met its aim, and describes the failure for the student if not.
 
 use format::Judgement;
+use framework::Address;
 use framework::testing::Predicate;
 use search::record::record;
 use search::{Budget, CanFinish, FinishAnswer, Results, Settings, State, Trap, Verdict};
@@ -10,8 +11,8 @@ use trace::numbers::counted;
 use trace::text::{self, Layout, fit};
 
 use crate::context::{Context, StageContext};
+use crate::effort::WALK_STEPS;
 use crate::failed::Failure;
-use crate::pursuit::WALK_STEPS;
 use crate::stage::Covering;
 use crate::text::depth_covered;
 
@@ -31,13 +32,14 @@ pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<
 }
 
 /// Describes a second try with lent timers that missed the goal, unless it visited every state.
-pub(crate) fn second_try(verdict: &Verdict) -> Option<String> {
+pub(crate) fn second_try(lent: &[Address], verdict: &Verdict) -> Option<String> {
     let end = match verdict {
         Verdict::Exhausted => return None,
         Verdict::BudgetSpent(_) => "its budget ended before the goal was found".to_owned(),
         other => format!("it ended with this: {other}"),
     };
-    Some(format!("A second search let the timers of all connected nodes fire, and {end}."))
+    let lent: Vec<String> = lent.iter().map(Address::to_string).collect();
+    Some(format!("A second search also let the timers of {} fire, and {end}.", lent.join(", ")))
 }
 
 /// Judges a stage with an optional goal, which passes unless it finds a failure or is interrupted.

@@ -8,12 +8,13 @@ use framework::Address;
 use framework::testing::predicate::Rule;
 use framework::testing::{Event, HandlerFault, guard};
 use runner::{FailureKind, TimedEvent, Wait};
-use search::{Budget, Coverage, Results, Settings, State, Stats, Trace, Verdict};
+use search::{Budget, Settings, State, Trace, Verdict};
 use trace::file::TraceFile;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
 use crate::context::Context;
+use crate::corpus::results;
 use crate::diagnosis::{cause_of_rule, cause_of_verdict};
 use crate::failed::Failure;
 use crate::judge::{events_of, save_trace};
@@ -293,17 +294,6 @@ fn save_steps(
         failure.say("The trace could not be saved: it is too large, or its folder is not writable.");
     }
     file
-}
-
-pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {
-    Results {
-        verdict,
-        trace: Some(trace),
-        goal_states: Vec::new(),
-        missed: None,
-        stats: Stats::default(),
-        coverage: Coverage::default(),
-    }
 }
 
 /// Describes the clients without a response, and the nodes without a timer.

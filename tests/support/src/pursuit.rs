@@ -10,11 +10,8 @@ use search::{
     Budget, Query, QueryError, Report, Results, Settings, State, StepError, Strategy, Trace, Verdict,
 };
 
-use crate::effort::{self, Need};
-use crate::{corpus, judge_run};
-
-/// The steps of all walks together.
-pub(crate) const WALK_STEPS: u64 = 100_000;
+use crate::corpus;
+use crate::effort::{self, Need, WALK_STEPS};
 
 /// The number of a stage's start states from which it goes on.
 const STARTS_MAX: usize = 4;
@@ -98,7 +95,7 @@ fn finding(trace: Trace, settings: &Settings) -> Option<Results> {
         if let Some(failure) = failure_on(&trace) {
             return Some(failure);
         }
-        let mut results = judge_run::results(verdict.clone(), trace);
+        let mut results = corpus::results(verdict.clone(), trace);
         (results.stats.depth, results.goal_states) = (last.depth(), vec![last]);
         Some(results)
     })
@@ -106,7 +103,7 @@ fn finding(trace: Trace, settings: &Settings) -> Option<Results> {
 
 fn failure(verdict: Verdict, trace: Trace, settings: &Settings) -> Results {
     let (verdict, trace) = search::shorten(verdict, trace, settings);
-    let mut results = judge_run::results(verdict, trace);
+    let mut results = corpus::results(verdict, trace);
     // Only the trace of a breadth-first search may be called a shortest one.
     results.stats.probes = 1;
     results
@@ -170,17 +167,14 @@ impl<'a> FairRun<'a> {
         self.tried += 1;
         let next = match self.state.step(&event, &self.settings.delivery) {
             Ok(next) => next,
-            Err(StepError::Panicked(_)) => {
-                self.trace.events.push(event);
-                return true;
-            }
-            // The walks report these.
             Err(
-                StepError::Nondeterministic(_)
+                StepError::Panicked(_)
+                | StepError::Nondeterministic(_)
                 | StepError::NotSerializable(_)
                 | StepError::Hung(_)
                 | StepError::Died(_),
             ) => {
+                self.trace.events.push(event);
                 return true;
             }
             Err(_) => return false,
@@ -308,6 +302,8 @@ mod tests {
         assert_eq!(outcome(top().invariant(still), None), ("violated", Some(21)));
         let fragile = Climber { is_fragile: true, ..Climber::default() };
         assert_eq!(outcome_of(fragile, top(), None), ("handler-panicked", Some(21)));
+        let panics = about("panics", |node| node.level != 15 || panic!("it cannot tell"));
+        assert_eq!(outcome(top().invariant(panics), None), ("predicate-panicked", Some(15)));
     }
 
     #[test]

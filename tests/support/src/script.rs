@@ -7,8 +7,8 @@ use search::{Budget, Follower, Settings, State, Stats, StepError, Trace, Verdict
 use trace::text::fit;
 
 use crate::context::{Context, StageContext};
+use crate::corpus::results;
 use crate::failed::{Failed, Failure};
-use crate::judge_run::results;
 use crate::search_test::{Reached, SearchTest};
 use crate::{corpus, judge, replay};
 

@@ -3,6 +3,7 @@
 use std::cell::OnceCell;
 
 use format::{Judgement, StageRecord};
+use framework::Address;
 use framework::testing::{Predicate, StepPredicate};
 use search::{
     Budget, CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
@@ -226,27 +227,30 @@ pub(crate) fn stage_record(
     }
 }
 
-/// The report of a stage's [second try](SearchTest::lend_timers), if it has one.
+/// The nodes that lend their timers to a stage's [second try](SearchTest::lend_timers), and its report, if it has one.
 fn with_lent_timers(
     settings: &Settings,
     starts: &[State],
     disturbs: Option<Disturbs>,
     shallow: Option<u32>,
-) -> Result<Option<Report>, QueryError> {
+) -> Result<Option<(Vec<Address>, Report)>, QueryError> {
     let Some(disturbs) = disturbs else { return Ok(None) };
     let start = &starts[0];
     let (nodes, delivery) = (start.addresses(), &settings.delivery);
     let mut lent = Settings { explain_missed: false, minimize: false, ..settings.clone() };
+    let mut lenders = Vec::new();
     for &node in nodes.iter().filter(|node| !delivery.may_fire(**node)) {
         let is_connected = nodes.iter().any(|other| *other != node && delivery.may_deliver(*other, node));
         let Some(disturbed) = disturbs(start, node).filter(|_| is_connected) else { continue };
         lent.delivery.node_timers(node, true);
         lent.goals = lent.goals.iter().map(|goal| goal.and(&disturbed.not()).named(goal.name())).collect();
         lent.prunes.push(disturbed);
+        lenders.push(node);
     }
-    (lent.prunes.len() > settings.prunes.len())
-        .then(|| pursuit::seek(starts, &lent, Need::Goal, shallow))
-        .transpose()
+    if lenders.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some((lenders, pursuit::seek(starts, &lent, Need::Goal, shallow)?)))
 }
 
 impl Stage<'_, ToGoal> {
@@ -288,9 +292,11 @@ impl Stage<'_, ToGoal> {
                 return Ok(report);
             }
             Ok(match with_lent_timers(settings, starts, disturbs, shallow)? {
-                Some(lent) if matches!(lent.results.verdict, search::Verdict::GoalFound { .. }) => lent,
+                Some((_, lent)) if matches!(lent.results.verdict, search::Verdict::GoalFound { .. }) => lent,
                 lent => {
-                    second_try.get_or_init(|| lent.and_then(|lent| judge::second_try(&lent.results.verdict)));
+                    second_try.get_or_init(|| {
+                        lent.and_then(|(nodes, lent)| judge::second_try(&nodes, &lent.results.verdict))
+                    });
                     report
                 }
             })
@@ -384,7 +390,7 @@ impl Stage<'_, StillPossible> {
             let FinishAnswer::Trap(trap) = &found.answer else { return Ok(false) };
             let settings = Settings { goals: vec![self.aim.goal.clone()], ..settings.clone() };
             let lent = with_lent_timers(&settings, std::slice::from_ref(&trap.state), disturbs, None)?;
-            Ok::<_, QueryError>(lent.is_some_and(|lent| {
+            Ok::<_, QueryError>(lent.is_some_and(|(_, lent)| {
                 matches!(
                     lent.results.verdict,
                     search::Verdict::GoalFound { .. } | search::Verdict::BudgetSpent(_)
