@@ -226,7 +226,8 @@ fn t05<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Searches for a state in which all clients are done, and then visits every state.
+/// Searches for a state in which all clients are done, and then visits every state. A leader that appends each duplicate request has
+/// infinitely many, so there is a limit.
 fn search_all<D: Design + Default>(
     search: &mut SearchTest,
     setup: &Setup<D>,
@@ -236,7 +237,7 @@ fn search_all<D: Design + Default>(
     search.invariant(results_ok());
     // A server that only counts its timeouts would spend the budget on one endless path.
     let done = search.stage(goal).goal(clients_done()).breadth_first_to(200).from(&start)?;
-    search.stage("every state until then").prune(clients_done()).exhaust().from(&start)?;
+    search.stage("every state until then").prune(clients_done()).bounded(200_000).from(&start)?;
     Ok(done)
 }
 

@@ -82,7 +82,7 @@ pub(crate) fn counted<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let start = setup.start(search)?;
     let mut script = Script::<D::Server>::new(search);
     let c = until_c::<D>(&mut script, &start)?;
-    script.all("(c) what the leader commits", only(&[S1, S2, S3], &[S1]), &c.reached)?;
+    script.some("(c) what the leader commits", only(&[S1, S2, S3], &[S1]), 500_000, &c.reached)?;
     let d = from_d::<D>(&mut script, &c.reached)?;
     script.some("late messages of all terms", only(&ALL, &[]), 300_000, &d)?;
     Ok(d)

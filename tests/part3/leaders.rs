@@ -151,7 +151,8 @@ pub(crate) fn old_acknowledgments<D: Design + Default>(search: &mut SearchTest) 
     script
         .stage("old acknowledgments do not count", late, latest)
         .invariant(committed_somewhere::<D::Server>(C4, 1).not().named("two of five are not a majority"))
-        .exhaust()
+        // A leader may append a forwarded request each time it arrives.
+        .bounded(200_000)
         .from(&fourth)?;
     let net = only(&[S1, S2, S3], &[S1]);
     script.reach("new acknowledgments count", net, committed::<D::Server>(S1, C4, 1), &fourth)

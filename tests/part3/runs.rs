@@ -8,9 +8,9 @@ use clientserver::{
 };
 use framework::Address;
 use framework::testing::predicate::results_ok;
-use framework::testing::{Outcome, Predicate};
+use framework::testing::{Outcome, Predicate, View};
 use raft::predicates::leads_after;
-use raft::{Design, Inspect as _, server_addresses};
+use raft::{Design, Inspect, server_addresses};
 use raftkit::{LONG, Setup, Talk, agree, elect, linearizable, without};
 use runner::{Check, Interactive, Nemesis, Network, Run};
 use testkit::{Failed, RunTest, check};
@@ -55,15 +55,20 @@ pub(crate) fn each_entry_is_sent_once<D: Design + Default>(test: &mut RunTest) -
     // After this command, a client that sent its first request to a follower knows the leader.
     talk.append(1, "a")?;
     let before = talk.run.traffic().sent_by(elected.leader).bytes;
+    let last_index = |view: &View<'_>| view.node::<D::Server>(elected.leader).map_or(0, Inspect::last_index);
+    let first = talk.run.inspect(last_index);
     for number in 0..VALUES {
         let command = KvCommand::Put { key: format!("key{number}"), value: "x".repeat(usize::from(VALUE)) };
         talk.ask(1, command)?;
     }
     let bytes = talk.run.traffic().sent_by(elected.leader).bytes - before;
-    let once = 2 * u64::from(VALUE) * u64::from(VALUES);
+    // A leader may append a request that arrives both from its client and by way of the followers three times.
+    let entries =
+        talk.run.inspect(last_index).saturating_sub(first).clamp(VALUES.into(), (3 * VALUES).into());
+    let once = 2 * u64::from(VALUE) * entries;
     check!(
         bytes * 2 < once * 5,
-        "the leader sent {bytes} bytes for {VALUES} values of {VALUE} bytes; to send each to both followers once takes \
+        "the leader sent {bytes} bytes for {entries} entries of {VALUE} bytes; to send each to both followers once takes \
          {once}, and some may be sent again before they are acknowledged, but not all of them repeatedly"
     );
     Ok(())

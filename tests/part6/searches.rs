@@ -137,7 +137,8 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let mut script = Script::<D::Server>::new(search);
     let leader = script.elect("server1 is leader", S1, &[S1], &start)?;
     let net = || only(&[S1, C1, C2], &[S1, C1, C2]);
-    script.all("every state", net(), &leader)?;
+    // Each duplicate read may begin a round.
+    script.some("every state", net(), 200_000, &leader)?;
     script.reach("all clients are answered", net(), clients_done(), &leader)
 }
 

@@ -176,7 +176,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
         .from(&entered)?;
     if let Some(within) = &within {
         let again = script
-            .stage("server1 restarts from it and uses it", only(&[], &[]), term)
+            .stage("server2 restarts from it and uses it", only(&[], &[]), term)
             .settings(|settings| {
                 settings.faults.crashes(1).restarts(1).node(S1, false);
             })
@@ -188,7 +188,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let moved = snapshot_has::<D::Server>(S1, &after).and(&client_done(A1));
     let moved = after_compaction(&mut script, "C_new is in a snapshot", &[S1, S2, S4, A1], moved, &entered)?;
     script
-        .stage("server1 restarts from it and uses it, too", only(&[], &[]), term)
+        .stage("server1 restarts from it and uses it", only(&[], &[]), term)
         .settings(|settings| {
             settings.faults.crashes(1).restarts(1);
         })

@@ -90,31 +90,27 @@ fn begin<D: Design>(
 
 /// Both groups join, and then shard 1 belongs to the first one, and shard 2 to the second one. In the end, all belong to the second one.
 fn orders(layout: Layout) -> Workload<MasterCommand, shardedstore::MasterResponse> {
-    orders_to(layout, [1, 2])
+    orders_to(layout, &[1, 2])
 }
 
-/// The same, but with other groups for the shards 1 and 2.
-fn orders_to(layout: Layout, groups: [u16; 2]) -> Workload<MasterCommand, shardedstore::MasterResponse> {
+/// The same, but with these groups for the first shards.
+fn orders_to(layout: Layout, groups: &[u16]) -> Workload<MasterCommand, shardedstore::MasterResponse> {
     // A shard that is in the right place already does not move: the command is refused.
-    let [first, second] =
-        [1, 2].map(|shard| MasterCommand::Move { shard, group: groups[usize::from(shard) - 1] });
-    Workload::commands([layout.join(1), layout.join(2), first, second, MasterCommand::Leave { group: 1 }])
+    let moves = (1..).zip(groups).map(|(shard, &group)| MasterCommand::Move { shard, group });
+    let joins = [layout.join(1), layout.join(2)].into_iter();
+    Workload::commands(joins.chain(moves).chain([MasterCommand::Leave { group: 1 }]))
 }
 
 /// The stages after which `server11` serves shard 1, and `server21` shard 2.
 fn divided<D: Design>(search: &mut SearchTest, start: &State) -> Result<Reached, Failed> {
-    divided_to::<D>(search, [1, 2], start)
+    divided_to::<D>(search, &[1, 2], start)
 }
 
-/// The stages after which the shards 1 and 2 are served by these groups.
-fn divided_to<D: Design>(
-    search: &mut SearchTest,
-    groups: [u16; 2],
-    start: &State,
-) -> Result<Reached, Failed> {
-    let joined = asked(search, ALONE, 1..=4, start)?;
-    let [first, second] = groups.map(|group| server(group, 1));
-    let goal = serves::<D::Server>(first, 1).and(&serves::<D::Server>(second, 2));
+/// The stages after which the first shards are served by these groups.
+fn divided_to<D: Design>(search: &mut SearchTest, groups: &[u16], start: &State) -> Result<Reached, Failed> {
+    let joined = asked(search, ALONE, 1..=2 + groups.len(), start)?;
+    let served = (1..).zip(groups).map(|(shard, group)| serves::<D::Server>(server(*group, 1), shard));
+    let goal = served.reduce(|all, next| all.and(&next)).expect("a test places at least one shard");
     let servers = [S11, S21];
     search.stage("the shards are divided").delivery(only(&[M1, S11, S21], &servers)).goal(goal).from(&joined)
 }
@@ -259,8 +255,8 @@ fn t14<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
 /// group 1 gives its shard away.
 fn moves_locked<D: Design>(search: &mut SearchTest, groups: [u16; 2], shard: u16) -> Result<Reached, Failed> {
     let workload = expecting([("MULTIPUT:a-1:x:a-2:y", "Ok"), ("MULTIGET:a-1:a-2", "a-1:x:a-2:y")]);
-    let start = begin::<D>(search, ALONE, orders_to(ALONE, groups), [workload])?;
-    let ready = divided_to::<D>(search, groups, &start)?;
+    let start = begin::<D>(search, ALONE, orders_to(ALONE, &groups), [workload])?;
+    let ready = divided_to::<D>(search, &groups, &start)?;
     let nodes = [M1, S11, S21, C1];
     let written = search
         .stage("the client has written")
@@ -285,10 +281,16 @@ fn t15<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
 }
 
 fn t16<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
+    // A design may execute a transaction within one group in one step, so each of the two spans the groups once.
+    outcome_is_pending::<D>(search, &[1, 2, 2])?;
+    outcome_is_pending::<D>(search, &[1, 2, 1])
+}
+
+fn outcome_is_pending<D: Design>(search: &mut SearchTest, groups: &[u16]) -> Result<Reached, Failed> {
     let first = expecting([("MULTIPUT:a-2:x:a-3:y", "Ok")]);
     let second = expecting([("MULTIGET:a-1:a-3", "a-3:y")]);
-    let start = begin::<D>(search, ALONE, orders(ALONE), [first, second])?;
-    let ready = divided::<D>(search, &start)?;
+    let start = begin::<D>(search, ALONE, orders_to(ALONE, groups), [first, second])?;
+    let ready = divided_to::<D>(search, groups, &start)?;
     let nodes = [M1, S11, S21, C1, C2];
     let written = search
         .stage("client1 is done")
@@ -300,6 +302,6 @@ fn t16<D: Design>(search: &mut SearchTest) -> Result<Reached, Failed> {
         .delivery(only(&nodes, &[S11, S21, C2]))
         .goal(client_done(C2))
         .from(&written)?;
-    search.stage("what can happen before").prune(client_done(C2)).bounded(100_000).from(&written)?;
+    search.stage("what can happen before").prune(client_done(C2)).bounded(50_000).from(&written)?;
     Ok(done)
 }

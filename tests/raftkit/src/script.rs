@@ -44,7 +44,8 @@ impl<'t, N: Node + Inspect> Script<'t, N> {
     }
 
     /// `server` becomes leader in the term after the latest one, while only `among` exchange messages and only its
-    /// timers fire. If it leads in an earlier term, it first learns that this is over.
+    /// timers fire. If it leads in an earlier term, it first learns that this is over. A server that is a majority by itself may
+    /// lead already.
     ///
     /// # Errors
     ///
@@ -56,6 +57,9 @@ impl<'t, N: Node + Inspect> Script<'t, N> {
         among: &[Address],
         from: &S,
     ) -> Result<Reached, Failed> {
+        if among == [server] {
+            return self.lead(name, server, among, from);
+        }
         let deposed = self.deposed(server, among, from)?;
         let from = deposed.as_ref().map_or(from.states(), Starts::states);
         let latest = latest_of::<N, _>(from);
