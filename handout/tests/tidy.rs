@@ -1,6 +1,9 @@
 //! Rules of the repository that no lint knows.
 #![cfg(test)]
 
+#[path = "tidy/requirements.rs"]
+mod requirements;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
