@@ -35,6 +35,7 @@ pub const NAIVE: Variant = Variant {
         gives_up_asking: false,
         asks_again: true,
         asks_twice: false,
+        alone_at_once: false,
         doubt: Doubt::Window,
         hand_over: HandOver::WhenEqual,
         steps_down: false,
@@ -81,6 +82,7 @@ pub const ETCD_LIKE: Variant = Variant {
         gives_up_asking: false,
         asks_again: true,
         asks_twice: false,
+        alone_at_once: false,
         doubt: Doubt::Ticks,
         hand_over: HandOver::WhenEqual,
         steps_down: false,
@@ -127,6 +129,7 @@ pub const BATCHING: Variant = Variant {
         gives_up_asking: true,
         asks_again: true,
         asks_twice: false,
+        alone_at_once: false,
         doubt: Doubt::Window,
         hand_over: HandOver::Summons,
         steps_down: false,
@@ -173,6 +176,7 @@ pub const STREAMING: Variant = Variant {
         gives_up_asking: true,
         asks_again: false,
         asks_twice: false,
+        alone_at_once: false,
         doubt: Doubt::Ticks,
         hand_over: HandOver::WhenEqual,
         steps_down: true,
@@ -192,12 +196,12 @@ pub const STREAMING: Variant = Variant {
 };
 
 /// Figure 2 to the letter, and further freedoms: a leader appends every request, and sends entries while it saves them; a
-/// candidate repeats its requests.
+/// candidate repeats its requests; a single voter leads from the start.
 pub const LITERAL: Variant = Variant {
     all_reply: true,
     sends_first: true,
     repeats: true,
-    elections: Elections { asks_twice: true, ..BATCHING.elections },
+    elections: Elections { asks_twice: true, alone_at_once: true, ..BATCHING.elections },
     members: Members { answers_at_once: true, ..BATCHING.members },
     ..BATCHING
 };

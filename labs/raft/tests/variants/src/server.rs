@@ -162,6 +162,19 @@ impl VariantServer {
         }
     }
 
+    fn start_ticking(&mut self, ctx: &mut Context<Message, Timer>) {
+        if self.variant.quirk.includes(Quirk::ChoosesTimeout) {
+            self.phase = Phase::Follower { missed: ctx.choose(0..PATIENCE) };
+        }
+        ctx.set_timer(Timer::Tick, TICK);
+    }
+
+    fn stand_if_alone(&mut self, ctx: &mut Context<Message, Timer>) {
+        if self.variant.elections.alone_at_once && self.is_quorum(|server| server == self.own) {
+            self.run(ctx, Self::stand);
+        }
+    }
+
     /// Runs a handler, then saves its changes, then sends its messages.
     fn run(&mut self, ctx: &mut Context<Message, Timer>, handler: impl FnOnce(&mut Self, &mut Out)) {
         let (before, known) = (self.saved.clone(), self.commit);
@@ -262,10 +275,8 @@ impl Node for VariantServer {
     const CHOOSES: bool = true;
 
     fn init(&mut self, ctx: &mut Context<Message, Timer>) {
-        if self.variant.quirk.includes(Quirk::ChoosesTimeout) {
-            self.phase = Phase::Follower { missed: ctx.choose(0..PATIENCE) };
-        }
-        ctx.set_timer(Timer::Tick, TICK);
+        self.start_ticking(ctx);
+        self.stand_if_alone(ctx);
     }
 
     fn on_message(&mut self, from: Address, message: Message, ctx: &mut Context<Message, Timer>) {
@@ -335,7 +346,7 @@ impl Node for VariantServer {
     }
 
     fn recover(&mut self, durable: Option<Durable>, ctx: &mut Context<Message, Timer>) {
-        self.init(ctx);
+        self.start_ticking(ctx);
         if let Some(durable) = durable {
             self.saved = durable.to().unwrap();
             if self.has(Flaw::LosesVote) {
@@ -354,5 +365,6 @@ impl Node for VariantServer {
             self.remember_changes();
             self.compact(false);
         }
+        self.stand_if_alone(ctx);
     }
 }

@@ -114,6 +114,8 @@ pub struct Elections {
     pub asks_again: bool,
     /// A candidate sends its requests for votes twice in a term.
     pub asks_twice: bool,
+    /// The only voter of a group stands for election when it starts.
+    pub alone_at_once: bool,
     pub doubt: Doubt,
     pub hand_over: HandOver,
     /// A leader steps down when it has sent the request to stand for election.
@@ -185,7 +187,7 @@ pub struct Variant {
     pub notify: bool,
     /// A leader sends new entries before it saves them. (Ongaro's dissertation, section 10.2.1)
     pub sends_first: bool,
-    /// A leader appends every request that arrives, also one that waits in its log already. (Figure 2)
+    /// A leader appends every request that arrives, also one that waits in its log or was executed. (Figure 2)
     pub repeats: bool,
     /// Messages of an earlier term get no answer, unless part 7 needs one. (etcd)
     pub silent: bool,

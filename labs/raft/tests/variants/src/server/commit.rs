@@ -31,7 +31,7 @@ impl VariantServer {
         if self.is_transferring() {
             return;
         }
-        if self.application.already_executed(&command) {
+        if self.application.already_executed(&command) && (read || !self.variant.repeats) {
             if !self.has(Flaw::AnswersOnce) {
                 self.answer(&command, out);
             }
