@@ -16,7 +16,7 @@ pub(crate) enum Need {
     Budget,
 }
 
-/// The steps of all walks that go on towards a goal after the budget of states is spent.
+/// The steps of all walks that continue towards a goal after the budget of states is spent.
 pub(crate) const WALK_STEPS: u64 = 100_000;
 
 /// The handler calls that a stage may make for each state of its budget, and at least.

@@ -1,4 +1,4 @@
-//! The search for the goal of a stage. A spent budget is no evidence against a design, so a fair run and walks go on where the
+//! The search for the goal of a stage. A spent budget is no evidence against a design, so a fair run and walks continue where the
 //! breadth-first search has to stop.
 //!
 //! Later stages expect that little else has happened on the way to a goal. So the path is minimized before its last state is handed on.
@@ -13,7 +13,7 @@ use search::{
 use crate::corpus;
 use crate::effort::{self, Need, WALK_STEPS};
 
-/// The number of a stage's start states from which it goes on.
+/// The number of a stage's start states from which the fair run and the walks begin.
 const STARTS_MAX: usize = 4;
 
 /// The number of events of a fair run.
@@ -22,7 +22,7 @@ const RUN_EVENTS: usize = 5_000;
 /// The number of messages after which a fair run fires the next timer. Some protocols never fall silent.
 const BURST: usize = 200;
 
-/// Searches breadth first, to `shallow` at most, and goes on if a budget ends that search. A finding replaces the results of the report.
+/// Searches breadth first, to `shallow` at most, and continues if a budget ends that search. A finding replaces the results of the report.
 pub(crate) fn seek(
     starts: &[State],
     settings: &Settings,

@@ -74,7 +74,7 @@ impl<'a> Stage<'a, Aimless> {
         Stage { test: self.test, name: self.name, settings: self.settings, aim }
     }
 
-    /// Makes the stage look for a state that satisfies the goal. If its budget ends the breadth-first search, it goes on with a fair
+    /// Makes the stage look for a state that satisfies the goal. If its budget ends the breadth-first search, it continues with a fair
     /// run and with walks.
     pub fn goal(mut self, goal: Predicate) -> Stage<'a, ToGoal> {
         self.settings.goals.push(goal);

@@ -41,11 +41,11 @@ pub(crate) struct Choices {
     all_reply: bool,
     /// A new leader that finds nothing to propose begins with a no-op.
     begins_with_noop: bool,
-    /// Where the members stay, a leader repeats its proposals only when a client asks.
+    /// A leader of a fixed group repeats its proposals only when a client asks.
     resends_on_request: bool,
     /// With separate roles: what is chosen is saved only together with a promise, a vote or a report of progress.
     saves_lazily: bool,
-    /// Where the members can change, a slot is forgotten in the handler that executes it.
+    /// A server of a changing group forgets a slot in the handler that executes it.
     forgets_at_once: bool,
     /// Wrong: a promise has only the commands that are known to be chosen.
     hides_accepted: bool,

@@ -15,7 +15,7 @@ pub fn handover_stops_commands<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::new("a leader that hands over accepts no commands", |step| {
         let leader = step.event.node();
         let Some((node, successor)) = handover::<N>(step) else { return Outcome::holds() };
-        // A change that has begun must go on.
+        // A change that has begun must continue.
         let is_joint = node.configuration().is_some_and(Configuration::is_joint);
         let accepts = step.after.any_message(|from, to, request: &N::Message| {
             to == leader && step.after.worker(from).is_some() && {
