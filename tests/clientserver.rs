@@ -3,14 +3,15 @@
 //! Source: DSLabs `KVStoreTest`, `ClientServerPart1Test` and `ClientServerPart2Test`, with simulated time instead of
 //! time limits and states in place of seconds.
 
+use std::collections::BTreeSet;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clientserver::{
-    Appends, KvCommand, KvParser, KvResponse, KvStore, KvWorkload, SimpleClient, SimpleServer,
-    append_append_get, append_different_key_workload, append_same_key_workload, appends_linearizable,
-    different_keys_infinite_workload, put_append_get_workload, simple_workload, small_clients,
-    store_linearizable,
+    AmoApplication, AmoCommand, Appends, CLIENT_RETRY, KvCommand, KvParser, KvResponse, KvStore, KvWorkload,
+    Message, SimpleClient, SimpleServer, append_append_get, append_different_key_workload,
+    append_same_key_workload, appends_linearizable, different_keys_infinite_workload,
+    put_append_get_workload, simple_workload, small_clients, store_linearizable,
 };
 use framework::testing::predicate::{clients_done, none_decided, results_ok};
 use framework::testing::{CommandParser, Draw, Outcome, Predicate, System, Workload};
@@ -286,6 +287,25 @@ fn t06(test: &mut RunTest) -> Result<(), Failed> {
     let settings = test.simulated().network(Network::unreliable);
     let mut run = test.start(&system([simple_workload()])?, settings)?;
     run.wait_for_clients(LONG)?;
+    retries_steadily(test)
+}
+
+/// The timers of quick commands are still pending when a later one waits.
+fn retries_steadily(test: &mut RunTest) -> Result<(), Failed> {
+    const RETRIES: u32 = 50;
+    let mut run = test.start(&system([different_keys_infinite_workload(None)])?, test.simulated())?;
+    run.run_for(Duration::from_secs(1))?;
+    run.network(|network| network.network(false));
+    run.run_for(CLIENT_RETRY)?;
+    let sent = |run: &Run| run.traffic().sent_by(Address::client(1)).sent;
+    let before = sent(&run);
+    run.run_for(RETRIES * CLIENT_RETRY)?;
+    let requests = sent(&run) - before;
+    check!(
+        requests <= u64::from(3 * RETRIES),
+        "the client sent one request {requests} times while its timer could fire {RETRIES} times; it has to ignore the timers of \
+         earlier commands"
+    );
     Ok(())
 }
 
@@ -294,7 +314,17 @@ fn t07(test: &mut RunTest) -> Result<(), Failed> {
 }
 
 fn t08(test: &mut RunTest) -> Result<(), Failed> {
-    Clients::new(1, &append_different_key_workload(50)).run(test, Network::unreliable).map(drop)
+    Clients::new(1, &append_different_key_workload(50)).run(test, Network::unreliable)?;
+    let mut application = AmoApplication::new(KvStore::default());
+    let [_, _, late] = [1, 2, 1].map(|sequence| {
+        let command = KvCommand::Get { key: "k".to_owned() };
+        application.execute(&AmoCommand { client: Address::client(1), sequence, command })
+    });
+    check!(
+        late.is_none(),
+        "`AmoApplication` got the commands 1, 2 and 1 of a client, and the last response is {late:?}, expected None"
+    );
+    Ok(())
 }
 
 fn t09(test: &mut RunTest) -> Result<(), Failed> {
@@ -364,6 +394,17 @@ fn t13(search: &mut SearchTest) -> Result<Reached, Failed> {
         })
         .exhaust()
         .from(&start)?;
+    let mut numbers = BTreeSet::new();
+    done.view().any_message(|_, _, message: &Message| {
+        if let Message::Request(command) = message {
+            numbers.insert(command.sequence);
+        }
+        false
+    });
+    check!(
+        numbers == [1, 2, 3].into(),
+        "the client's three commands have the numbers {numbers:?}, expected 1, 2 and 3"
+    );
     Ok(done)
 }
 
