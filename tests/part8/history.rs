@@ -8,9 +8,9 @@ use framework::{Address, Node};
 use raft::predicates::{committed, has_command, leads};
 use raft::{AdminResponse, Configuration, Inspect, Options, Reconfigurable};
 use raftkit::{
-    A1, A2, C1, C2, S1, S2, S3, S4, S5, S6, Script, Setup, about, all_have, appends, follows, has,
-    has_learner, has_log_of, is_committed, joint, knows, latest_term, none_has, only, settled, snapshot_has,
-    uses, with_noop, without_pending,
+    A1, A2, C1, C2, S1, S2, S3, S4, S5, S6, Script, Setup, about, all_have, appends, crash_and_restart,
+    follows, has, has_learner, has_log_of, is_committed, joint, knows, latest_term, none_has, only, settled,
+    snapshot_has, uses, with_noop, without_pending,
 };
 use testkit::{Failed, Reached, SearchTest};
 
@@ -337,14 +337,7 @@ fn requests_once<D: Reconfigurable + Default>(
         .invariant(has_learner::<D::Server>(S1, S2).not().named("server2 does not become a learner again"))
         .bounded(FAR)
         .from(&done)?;
-    let down = script
-        .stage("server1 crashes and starts again", only(&[], &[]), term)
-        .settings(|settings| {
-            settings.faults.crashes(1).restarts(1);
-        })
-        .goal(follows::<D::Server>(S1))
-        .from(&done)?;
-    let next = script.elect("server1 is leader again", S1, &[S1], &down)?;
+    let next = script.elect("server1 is leader again", S1, &[S1], &crash_and_restart(&done, S1)?)?;
     script
         .stage("old requests change nothing at the next leader", net(), term + 1)
         .invariant(has_learner::<D::Server>(S1, S2).not().named("server2 does not become a learner again"))

@@ -55,12 +55,8 @@ pub(crate) fn start_open<D: Design, C: Client>(
         .rules(shardedstore::predicates::rules::<D::Server>())
         .lend_timers(disturbs::<D>)
         .start(&system)?;
-    let decided = storekit::decided(&start)?;
-    let outcome = none_decided().check(&decided.view());
+    let outcome = none_decided().check(&storekit::decided(&start)?.view());
     check!(outcome.is_ok(), "no message has arrived yet, but {}", outcome.reason());
-    if decided.view().nodes::<D::Server>().any(|(_, node)| shardedstore::Inspect::is_behind(node)) {
-        search.leave_undecided("which shards a group serves (Inspect::is_behind is true for a new server)");
-    }
     if layout.servers == 1 {
         search.invariant(one_group_serves_a_shard::<D::Server>());
     }

@@ -3,7 +3,7 @@
 use framework::testing::{Event, Outcome, Predicate, StepPredicate};
 use framework::{Address, Node};
 
-use crate::inspect::Inspect;
+use crate::inspect::{Inspect, Role};
 use crate::predicates::{Group, describe};
 
 /// If a server crashed now, it would have the same term, vote and log after its restart. The restart is tried, with the
@@ -28,10 +28,12 @@ pub fn durable_state_is_current<N: Node + Inspect>(group: &Group<N>) -> Predicat
 /// Returns the first of term, vote and log that differs after a restart: the field, its value, and the value it would have.
 pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, String, String)> {
     let (term, new_term) = (node.current_term(), after.current_term());
-    if term != new_term {
+    // The only voter of a group has no reason to wait for a timeout before it stands for election.
+    let has_stood = new_term == term + 1 && matches!(after.role(), Role::Candidate | Role::Leader);
+    if term != new_term && !has_stood {
         return Some(("current_term", format!("is in term {term}"), format!("be in term {new_term}")));
     }
-    if node.voted_for() != after.voted_for() {
+    if node.voted_for() != after.voted_for() && !has_stood {
         let vote =
             |node: &N| node.voted_for().map_or("no server".to_owned(), |candidate| candidate.to_string());
         let (now, later) = (vote(node), vote(after));
@@ -44,7 +46,12 @@ pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, Str
     let last = node.last_index().max(after.last_index());
     // The snapshots may replace different entries; `snapshot_is_persisted` checks that none is missing.
     let first = node.first_index().max(after.first_index());
-    let index = (first..=last).find(|index| node.entry(*index) != after.entry(*index))?;
+    let is_new = |index: u64| {
+        has_stood
+            && index > node.last_index()
+            && after.entry(index).is_some_and(|entry| entry.term == new_term)
+    };
+    let index = (first..=last).find(|index| node.entry(*index) != after.entry(*index) && !is_new(*index))?;
     let at = |node: &N| format!("{} at index {index}", describe(node.entry(index)));
     Some(("log", format!("has {}", at(node)), format!("have {}", at(after))))
 }
