@@ -6,6 +6,7 @@ use framework::{Address, Context, Node};
 
 use crate::configuration::Configuration;
 use crate::inspect::{EntryKind, Inspect, Role};
+use crate::predicates::term_at;
 
 /// A leader that has just told another server to campaign appends no command of a client or an administrator: the other log would be
 /// too short to win.
@@ -50,7 +51,9 @@ fn handover<'a, N: Node + Inspect>(step: &Step<'a>) -> Option<(&'a N, Address)> 
         handled(step.before.node::<N>(leader)?, (envelope.from, leader), envelope.message.to().ok()?);
     sent.into_effects().into_iter().find_map(|effect| {
         let Effect::Send { to, message } = effect else { return None };
-        let is_ready = |node: &&N| node.role() == Role::Follower && node.last_index() == after.last_index();
+        // A server whose log is not complete yet may stand when it gets the rest, because of an earlier message.
+        let end = |node: &N| (node.last_index(), term_at(node, node.last_index()));
+        let is_ready = |node: &&N| node.role() == Role::Follower && end(node) == end(after);
         let (tried, _) = handled(step.after.node::<N>(to).filter(is_ready)?, (leader, to), message);
         (tried.role() == Role::Candidate).then_some((after, to))
     })
