@@ -170,7 +170,7 @@ impl VariantServer {
     }
 
     fn stand_if_alone(&mut self, ctx: &mut Context<Message, Timer>) {
-        if self.variant.elections.alone_at_once && self.is_quorum(|server| server == self.own) {
+        if self.variant.quirk == Quirk::LeadsAlone && self.is_quorum(|server| server == self.own) {
             self.run(ctx, Self::stand);
         }
     }

@@ -114,8 +114,6 @@ pub struct Elections {
     pub asks_again: bool,
     /// A candidate sends its requests for votes twice in a term.
     pub asks_twice: bool,
-    /// The only voter of a group stands for election when it starts.
-    pub alone_at_once: bool,
     pub doubt: Doubt,
     pub hand_over: HandOver,
     /// A leader steps down when it has sent the request to stand for election.
@@ -228,6 +226,8 @@ pub enum Quirk {
     ResetsTimer,
     /// The previous three together. Its follower never ticks while it has a leader, so it applies entries on a timer of their own.
     AllTimed,
+    /// The only voter of a group stands for election when it starts.
+    LeadsAlone,
 }
 
 impl Quirk {
