@@ -180,7 +180,7 @@ fn a_change_may_repeat_as_often_as_it_was_asked_for() {
 }
 
 #[test]
-fn only_new_voters_need_the_previous_configuration() {
+fn only_new_voters_need_all_committed_entries() {
     let learning = Configuration { learners: servers(&[4]), ..Configuration::of(servers(&[1, 2, 3])) };
     let all = [None, Some(learning), None, Some(joint())];
     let has = |length: usize| Holder { log: all[..length].to_vec(), ..Holder::default() };
@@ -192,5 +192,5 @@ fn only_new_voters_need_the_previous_configuration() {
         let step = Step { before: &before.view(), event: &event, after: &after.view() };
         p::new_voters_have_caught_up(&group).check(&step).is_ok()
     };
-    assert_eq!([0, 1, 2, 3].map(may_promote), [false, false, true, true]);
+    assert_eq!([0, 1, 2, 3].map(may_promote), [false, false, false, true]);
 }
