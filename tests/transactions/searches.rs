@@ -302,6 +302,6 @@ fn outcome_is_pending<D: Design>(search: &mut SearchTest, groups: &[u16]) -> Res
         .delivery(only(&nodes, &[S11, S21, C2]))
         .goal(client_done(C2))
         .from(&written)?;
-    search.stage("what can happen before").prune(client_done(C2)).bounded(50_000).from(&written)?;
+    search.stage("what can happen before").prune(client_done(C2)).bounded(100_000).from(&written)?;
     Ok(done)
 }
