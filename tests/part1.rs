@@ -71,7 +71,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 6,
                 "put_append_get",
-                "A client that puts, appends and gets has correct results in every state, and none without a network",
+                "A client that puts, appends and gets has correct results in every state searched, and none without a network",
                 t06::<D>,
             )
             .points(7)
@@ -93,7 +93,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             Test::search(
                 8,
                 "two_clients_same_key",
-                "The appends of two clients to one key are linearizable in every state",
+                "The appends of two clients to one key are linearizable in every state searched",
                 t08::<D>,
             )
             .points(6)

@@ -1,4 +1,4 @@
-//! The search for the goal of a stage. A spent budget is no evidence against a design, so a fair run and walks continue where the
+//! The search for the goal of a stage. A spent budget does not show that a design is wrong, so a fair run and walks continue where the
 //! breadth-first search has to stop.
 //!
 //! Later stages expect that little else has happened on the way to a goal. So the path is minimized before its last state is handed on.
