@@ -14,6 +14,7 @@ use crate::console::{count, note, say};
 use crate::generate::{self, Target};
 use crate::grade::{self, Shard};
 use crate::gradescope;
+use crate::mutants::Mutants;
 use crate::new_lab;
 use crate::sandbox::jail;
 use crate::update;
@@ -31,6 +32,7 @@ enum Command {
     Generate(Generate),
     Check(Check),
     Bugs(Bugs),
+    Mutants(Mutants),
     Grade(Box<Grade>),
     Mark(Mark),
     Replay(grade::Replay),
@@ -385,6 +387,7 @@ pub(crate) fn main() -> ExitCode {
             time_to_bug: command.time_to_bug.then_some(command.effort),
             out: command.out,
         }),
+        Command::Mutants(command) => command.run(&source(command.source.as_ref())),
         Command::Grade(command) => command.run(),
         Command::Mark(command) => grade::mark(&command.results, &command.outcome),
         Command::Replay(command) => command.run(),

@@ -13,7 +13,8 @@
 //! | `HANDOUT.json`, results, updates | the crate `format`; `description.rs` describes a new handout |
 //! | files for students besides the sources | `template/` |
 //! | the tests that pass without any work | `passes-on-skeleton.txt` |
-//! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/`; matrices in `bugs/matrix/` |
+//! | seeded bugs | `bugs/<lab>/<bug>.patch`, read by `src/bugs/` |
+//! | mutation testing | `src/mutants/`; the arguments for survivors are in `mutants/<lab>.toml` |
 //! | the template of a new lab | `new-lab/` |
 //! | downloads, archives and layouts of uploads | `src/grade/intake/` |
 //! | rosters, marks, the late policy | `src/grade/roster/`, `marks/`, `late.rs`; `students.rs` combines them |
@@ -36,6 +37,7 @@ mod labs;
 mod lock;
 mod manifest;
 mod markers;
+mod mutants;
 mod new_lab;
 mod pages;
 mod place;

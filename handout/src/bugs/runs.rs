@@ -84,7 +84,7 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
 }
 
 /// Maps items on `jobs` threads, keeping their order. `run` gets the number of its job, which selects a workspace.
-pub(super) fn in_jobs<T: Sync, R: Send>(
+pub(crate) fn in_jobs<T: Sync, R: Send>(
     items: &[T],
     jobs: usize,
     run: impl Fn(usize, &T) -> Result<R> + Sync,

@@ -1,0 +1,228 @@
+//! Mutation testing: small mechanical changes of a reference solution, each of which a test must kill or an argument must justify.
+
+mod rewrite;
+#[cfg(test)]
+#[expect(dead_code, reason = "compiled here only for the lints")]
+mod switch;
+mod trials;
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use anyhow::{Context, Result, bail, ensure};
+use format::{Selection, hash};
+
+use crate::bugs::in_jobs;
+use crate::console::{count, listed, note, say};
+use crate::generate;
+use crate::manifest;
+use crate::markers::{self, Applied};
+use crate::place::{Place, is_built};
+use crate::reference::solved;
+use crate::tree::Tree;
+
+use rewrite::Mutant;
+use trials::{Fate, Kill, Trials};
+
+/// The causes of failures that show a wrong step or a proven stall. Any other may be a false alarm.
+const CERTAIN: [&str; 5] = ["violated", "check-failed", "panicked", "livelock", "stack-overflow"];
+
+/// Run a lab's suites on mechanical mutants of its reference, and list those that survive
+///
+/// The exit code is 1 unless each mutant is either killed, or argued to be correct in `handout/mutants/<lab>.toml`. An interrupted
+/// run resumes.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Mutants {
+    /// The repository [default: the one this program was built in]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) source: Option<PathBuf>,
+    /// The lab
+    lab: String,
+    /// Only the mutants whose file or name contains one of these texts
+    #[arg(value_name = "TEXT")]
+    filters: Vec<String>,
+    /// Leave out the mutants that are argued to be correct, which take the longest
+    #[arg(long)]
+    skip_argued: bool,
+    /// Only this number of them, chosen by the seed
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    sample: Option<u16>,
+    /// A text that chooses the sample, such as a commit
+    #[arg(long, value_name = "TEXT", default_value = "", requires = "sample")]
+    seed: String,
+    /// The seed of all tests [default: each test's own]
+    #[arg(long, value_name = "N")]
+    test_seed: Option<u64>,
+    /// The number of mutants at a time
+    #[arg(long, default_value_t = 1)]
+    jobs: usize,
+}
+
+/// The arguments for the survivors of a lab, by file and by the name of a mutant.
+///
+/// The name of a function, or `*` for the whole file, covers those of its mutants that make no difference in any test.
+#[derive(Debug)]
+struct Arguments(BTreeMap<String, BTreeMap<String, String>>);
+
+impl Arguments {
+    /// Reads the list of a lab, which must be about these mutants.
+    fn read(source: &Tree, lab: &str, mutants: &[Mutant]) -> Result<Self> {
+        let path = format!("handout/mutants/{lab}.toml");
+        let text = if source.0.contains_key(&path) { source.text(&path)? } else { "" };
+        let arguments = Self(toml_edit::de::from_str(text).with_context(|| format!("cannot read `{path}`"))?);
+        for (file, (key, argument)) in
+            arguments.0.iter().flat_map(|(file, all)| all.iter().map(move |one| (file, one)))
+        {
+            let mut of_file = mutants.iter().filter(|mutant| mutant.file == *file);
+            let exists = of_file.any(|mutant| [&mutant.name, &mutant.function, "*"].contains(&&**key));
+            ensure!(exists, "{path}: `{file}` has no mutant \"{key}\"; remove or rename the line");
+            ensure!(!argument.trim().is_empty(), "{path}: \"{key}\" has no argument");
+        }
+        Ok(arguments)
+    }
+
+    fn has(&self, mutant: &Mutant, key: &str) -> bool {
+        self.0.get(&mutant.file).is_some_and(|all| all.contains_key(key))
+    }
+
+    fn verdict(&self, mutant: &Mutant, fate: &Fate) -> Verdict {
+        match (fate, self.has(mutant, &mutant.name)) {
+            (Fate::Killed(_), true) => Verdict::FalseAlarm,
+            (Fate::Killed(Kill { is_free: true, .. }), false) => Verdict::Free,
+            (Fate::Killed(kill), false) if CERTAIN.contains(&&*kill.cause) => Verdict::Killed,
+            (Fate::Killed(_), false) => Verdict::MissedGoal,
+            (_, true) => Verdict::Argued,
+            (Fate::Unreached, _) if self.has(mutant, &mutant.function) || self.has(mutant, "*") => {
+                Verdict::Unused
+            }
+            (Fate::Unreached, _) => Verdict::Unreached,
+            (Fate::Survived, _) => Verdict::Survived,
+        }
+    }
+}
+
+/// The meaning of a mutant's fate, from good to bad.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Verdict {
+    Killed,
+    Argued,
+    Unused,
+    MissedGoal,
+    Free,
+    Unreached,
+    Survived,
+    FalseAlarm,
+}
+
+impl Verdict {
+    fn text(self) -> &'static str {
+        match self {
+            Self::Killed => "killed",
+            Self::Argued => "argued to be correct",
+            Self::Unused => "in code that no test is meant to run",
+            Self::MissedGoal => "killed by a missed goal or a limit, which may be a false alarm",
+            Self::Free => "killed only by a test without points or of an optional part",
+            Self::Unreached => "NOT KILLED: no test reaches a state in which it makes a difference",
+            Self::Survived => "NOT KILLED",
+            Self::FalseAlarm => "KILLED, although argued to be correct",
+        }
+    }
+}
+
+/// Puts all mutants of a lab's solution into the tree, and returns them.
+fn mutate(tree: &mut Tree, lab: &str) -> Result<Vec<Mutant>> {
+    let (folder, mut mutants) = (format!("labs/{lab}/src/"), Vec::new());
+    let paths = Vec::from_iter(tree.0.keys().filter(|path| path.ends_with(".rs")).cloned());
+    for (path, file) in paths.iter().filter_map(|path| Some((path, path.strip_prefix(&folder)?))) {
+        let text = tree.text(path)?;
+        let regions = match markers::apply(path, text)? {
+            Applied::Unmarked => continue,
+            Applied::Gone { .. } => None,
+            Applied::Skeleton(skeleton) => Some(skeleton.regions),
+        };
+        let is_solution = |line: usize| {
+            let has_line =
+                |region: &markers::Region| (region.line..region.line + region.original.len()).contains(&line);
+            regions.as_ref().is_none_or(|regions| regions.iter().any(has_line))
+        };
+        let text = rewrite::rewrite(file, text, &is_solution, &mut mutants)?;
+        tree.add_text(path, text);
+    }
+    Ok(mutants)
+}
+
+impl Mutants {
+    /// Runs the selected mutants, and prints those that someone should read. True if each is killed or argued.
+    pub(crate) fn run(&self, source: &std::path::Path) -> Result<bool> {
+        let root = source.canonicalize().with_context(|| format!("no `{}`", source.display()))?;
+        let handout = generate::build(&root, &Selection::default())?;
+        let (lab, labs) = (&self.lab, &handout.description.labs);
+        ensure!(labs.contains(lab), "unknown lab `{lab}`; known labs: {}", labs.join(", "));
+        let mut tree = solved(&handout)?;
+        let mut mutants = mutate(&mut tree, lab)?;
+        let arguments = Arguments::read(&handout.source, lab, &mutants)?;
+        let has = |mutant: &Mutant, text: &String| mutant.file.contains(text) || mutant.name.contains(text);
+        let unused = Vec::from_iter(
+            self.filters.iter().filter(|text| !mutants.iter().any(|mutant| has(mutant, text))),
+        );
+        ensure!(unused.is_empty(), "no mutant of `{lab}` matches: {}", listed(unused));
+        mutants.retain(|mutant| self.filters.is_empty() || self.filters.iter().any(|text| has(mutant, text)));
+        mutants.retain(|mutant| !(self.skip_argued && arguments.has(mutant, &mutant.name)));
+
+        let mut suites = manifest::suites(&tree)?;
+        suites.retain(|suite| suite.folder == format!("labs/{lab}"));
+        if mutants.is_empty() || suites.is_empty() {
+            bail!(
+                "`{lab}` has {} to run and {}",
+                count(mutants.len(), "mutant"),
+                count(suites.len(), "suite")
+            );
+        }
+        let place = Place::of_job(&root, 0)?;
+        tree.sync(&place.work, &is_built)?;
+        note(format!(
+            "building {} with all mutants, and running the reference",
+            count(suites.len(), "suite")
+        ));
+        let trials = Trials::prepare(&place, &suites, &tree.hash(), self.test_seed, self.jobs)?;
+        mutants.retain(|mutant| trials.exists(mutant));
+        if let Some(sample) = self.sample {
+            mutants.sort_by_cached_key(|mutant| {
+                hash(format!("{} {} {}", self.seed, mutant.file, mutant.name).as_bytes())
+            });
+            mutants.truncate(sample.into());
+        }
+
+        let finished = AtomicUsize::new(0);
+        let results = in_jobs(&mutants, self.jobs, |_, mutant| {
+            let fate = trials.fate(mutant)?;
+            let (verdict, Mutant { file, line, name, .. }) = (arguments.verdict(mutant, &fate), mutant);
+            let mut text = format!("labs/{lab}/src/{file}:{line}: {name}");
+            if let Fate::Killed(Kill { test, cause, detector, .. }) = fate {
+                let detector = detector.map(|detector| format!(", `{detector}`")).unwrap_or_default();
+                text += &format!(" [{} {}: {cause}{detector}]", test.suite, test.name);
+            }
+            let number = finished.fetch_add(1, Ordering::Relaxed) + 1;
+            note(format!("[{number}/{}] {text}: {}", mutants.len(), verdict.text()));
+            Ok((verdict, text))
+        })?;
+        Ok(report(results))
+    }
+}
+
+/// Prints the mutants that need attention, and the totals. Returns whether none is a failure.
+fn report(results: Vec<(Verdict, String)>) -> bool {
+    let (total, mut groups) = (results.len(), BTreeMap::<Verdict, Vec<String>>::new());
+    for (verdict, text) in results {
+        groups.entry(verdict).or_default().push(text);
+    }
+    for (verdict, texts) in groups.range(Verdict::MissedGoal..) {
+        say(format!("{}:\n  {}\n", verdict.text(), texts.join("\n  ")));
+    }
+    say(count(total, "mutant"));
+    for (verdict, texts) in &groups {
+        say(format!("{:>6} {}", texts.len(), verdict.text()));
+    }
+    groups.range(Verdict::Unreached..).next().is_none()
+}
