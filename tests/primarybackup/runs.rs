@@ -11,7 +11,8 @@ use framework::testing::{Outcome, Predicate, Workload};
 use framework::{Address, Application};
 use primarybackup::predicates::{has_started, views_follow_each_other};
 use primarybackup::{
-    Design, InspectServer, InspectViewServer, PING_CHECK_INTERVAL, PING_INTERVAL, VIEW_SERVER, View, system,
+    CLIENT_RETRY, Design, InspectServer, InspectViewServer, PING_CHECK_INTERVAL, PING_INTERVAL, VIEW_SERVER,
+    View, system,
 };
 use runner::{Check, Network};
 use storekit::{LONG, S1, S2, S3, Talk, linearizable};
@@ -314,6 +315,11 @@ fn t05<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
         "while a client gave {COMMANDS} commands in {time:?}, the view server got {sent} messages; the pings of two servers are half \
          of {allowed}, and nothing else is needed as long as no server fails"
     );
+    group.talk.run.run_for(2 * CLIENT_RETRY)?;
+    let before = group.talk.run.traffic().sent_by(Address::client(1)).sent;
+    group.talk.run.run_for(10 * CLIENT_RETRY)?;
+    let sent = group.talk.run.traffic().sent_by(Address::client(1)).sent - before;
+    check!(sent == 0, "client1 has the response to its last command, but has sent {sent} more messages");
     group.fail_over()?;
     group.talk.expect(2, &(COMMANDS - 1).to_string())
 }
