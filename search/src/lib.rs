@@ -117,7 +117,7 @@ pub use analysis::profile::{Profile, ProfileItem, ProfileRow, Repeat, profile};
 pub use results::missed::{GoalPart, Held, Missed, NearMiss, Obstacles};
 
 pub use strategy::exhaustive::Reduction;
-pub use strategy::guided::Reach;
+pub use strategy::guided::{Reach, Situations};
 pub use strategy::walk::random::Random;
 
 pub use counterexample::minimize::{Target, is_one_minimal, minimize};

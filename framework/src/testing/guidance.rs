@@ -1,5 +1,6 @@
 //! Optional knowledge about a protocol for a guided search: which states are similar, and what progress means.
 
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,6 +9,7 @@ use crate::address::Address;
 use crate::model::any_node::AnyNode;
 use crate::node::Data;
 use crate::testing::asked::Asked;
+use crate::testing::observation::{Memory, Observation};
 use crate::testing::predicate::Outcome;
 use crate::testing::view::View;
 use crate::value::Value;
@@ -104,6 +106,7 @@ fn extended(hash: u64, value: u64) -> u64 {
 }
 
 type Abstraction = dyn Fn(&dyn AnyNode) -> Option<Shape> + Send + Sync;
+type Observer = dyn Fn(&mut Option<Box<dyn Memory>>, &mut Observation<'_>) + Send + Sync;
 type OfConnected<T> = dyn Fn(&View<'_>, &[Address]) -> T + Send + Sync;
 
 /// Hints for a guided search. The default derives shapes from the nodes' fields and checks no liveness.
@@ -112,6 +115,7 @@ pub struct Guidance {
     abstractions: Vec<Arc<Abstraction>>,
     healing: Option<Healing>,
     groups: Vec<Vec<Address>>,
+    observer: Option<Arc<Observer>>,
 }
 
 impl Guidance {
@@ -125,6 +129,32 @@ impl Guidance {
             Some(shape)
         }));
         self
+    }
+
+    /// Makes the search count situations, and spend part of its budget on the rare ones. `observe` describes each event of a node that
+    /// is not a client, with an `M` of its own for each node and path. This changes where the search looks, never whether a finding is real.
+    #[must_use]
+    pub fn observing<M: Clone + Default + 'static>(
+        mut self,
+        observe: impl Fn(&mut M, &mut Observation<'_>) + Send + Sync + 'static,
+    ) -> Self {
+        self.observer = Some(Arc::new(move |memory, observation| {
+            let memory: &mut dyn Any = &mut **memory.get_or_insert_with(|| Box::new(M::default()));
+            observe(memory.downcast_mut().expect("only this observer makes memories"), observation);
+        }));
+        self
+    }
+
+    /// Returns whether it has an observer.
+    #[doc(hidden)]
+    pub fn observes(&self) -> bool {
+        self.observer.is_some()
+    }
+
+    /// Calls the observer. The memory of a node begins as `None`.
+    #[doc(hidden)]
+    pub fn observe(&self, memory: &mut Option<Box<dyn Memory>>, observation: &mut Observation<'_>) {
+        self.observer.iter().for_each(|observer| observer(memory, observation));
     }
 
     /// Makes the search check progress after healing.

@@ -13,6 +13,7 @@ mod message;
 mod predicates;
 mod responses;
 mod server;
+mod situations;
 mod timer;
 mod workload;
 
@@ -26,6 +27,7 @@ pub use message::Message;
 pub use predicates::{Appends, appends_linearizable, store_linearizable, store_specification};
 pub use responses::{Said, responses_linearizable, responses_match};
 pub use server::SimpleServer;
+pub use situations::{MemberChange, delivers_snapshot, observe_request};
 pub use timer::{CLIENT_RETRY, ClientTimer};
 pub use workload::{
     KvParser, KvWorkload, append_append_get, append_different_key_workload, append_same_key_workload,

@@ -57,7 +57,7 @@ impl Plan {
         let mut clients: Vec<Vec<String>> =
             (0..changers).map(|_| (0..changes).map(|_| change()).collect()).collect();
         let others = draw.cover(&[1, 2]);
-        clients.extend(drawn_clients(draw, others, 2, 25));
+        clients.extend(drawn_clients(draw, others, 2, 60));
         Self { members, spare, alpha, clients, crashes: draw.cover(&[0, 6]) }
     }
 

@@ -12,6 +12,7 @@ mod message;
 pub mod predicates;
 mod rules;
 mod server;
+mod situations;
 mod timer;
 mod view;
 mod view_server;

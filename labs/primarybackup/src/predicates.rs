@@ -7,6 +7,7 @@ use framework::testing::{Guidance, Healing, Outcome, Predicate, StepPredicate, V
 use framework::{Address, Application, Node};
 
 use crate::inspect::{InspectServer, InspectViewServer};
+use crate::situations::observe;
 use crate::view;
 
 /// The view server is in this view, and its primary has acknowledged it.
@@ -138,6 +139,7 @@ pub fn views_follow_each_other<V: Node + InspectViewServer>() -> StepPredicate {
 /// the view. It also needs all waiting clients, since a primary may forward a command again only when its client retries.
 pub fn guidance<V: Node + InspectViewServer, S: Node + InspectServer>() -> Guidance {
     Guidance::default()
+        .observing(observe::<V, S>)
         .with_healing(Healing::new("connected servers answer clients").when(|view, connected| {
             let is_connected = |node: Address| connected.contains(&node);
             let can_continue = |server: &V| {

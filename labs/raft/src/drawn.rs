@@ -1,6 +1,8 @@
 //! The systems of this lab for `--strategy auto` and the guided tests.
 
-use clientserver::{client_options, drawn_clients};
+use std::collections::BTreeSet;
+
+use clientserver::{MemberChange, client_options, drawn_clients};
 use framework::testing::{Draw, LabOptions};
 
 use crate::options::Options;
@@ -58,6 +60,12 @@ enum Admin {
     Both,
 }
 
+/// The first change of the voters: its kind, and whether those that leave become learners.
+type First = (MemberChange, bool);
+
+/// The number of draws after which a system is taken to be too small for its first change.
+const TRIES: usize = 200;
+
 /// The parameters of one system.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -81,12 +89,13 @@ pub struct Plan {
 impl Family {
     /// Draws a system. It has the sizes that the user has given.
     pub fn draw(self, draw: &mut Draw<'_>, given: &LabOptions) -> Plan {
-        let (members, spare) = self.size(draw);
+        let (members, spare, first) = self.size(draw);
         let members = given.servers.unwrap_or(members);
         let servers =
             members.saturating_add(given.own("spare").ok().filter(|spare| *spare > 0).unwrap_or(spare));
         let features = self.features(draw);
-        let admins = self.admins(draw).iter().map(|admin| admin.commands(draw, members, servers)).collect();
+        let admins =
+            self.admins(draw).iter().map(|admin| admin.commands(draw, members, servers, first)).collect();
         let clients = draw.cover(match self {
             Self::Part(2) => &[0],
             Self::Part(3..=7) => &[2, 1],
@@ -110,20 +119,30 @@ impl Family {
         Plan { members, servers, features, lease: matches!(self, Self::Leases(_)), clients, admins, crashes }
     }
 
-    /// Returns the numbers of members and of spare servers.
-    fn size(self, draw: &mut Draw<'_>) -> (u16, u16) {
-        match self {
-            Self::Part(2) => (draw.size(&[3], &[5, 2, 4]), 0),
+    /// Returns the numbers of members and of spare servers, and the first change.
+    fn size(self, draw: &mut Draw<'_>) -> (u16, u16, Option<First>) {
+        let exchange = (3, 1, Some((MemberChange::Exchange, false)));
+        let growth = (1, 2, Some((MemberChange::Growth, false)));
+        let shrinking = (3, 0, Some((MemberChange::Shrinking, false)));
+        let demotion = (3, 0, Some((MemberChange::Shrinking, true)));
+        let replacement = (1, 2, Some((MemberChange::Replacement, false)));
+        let members = match self {
+            Self::Part(2) => draw.size(&[3], &[5, 2, 4]),
             // Among three servers, no read is ever partly confirmed.
-            Self::Part(6) => (draw.size(&[3, 5], &[4, 1, 2]), 0),
-            Self::Part(..=7) => (draw.size(&[3], &[5, 1, 2, 4]), 0),
+            Self::Part(6) => draw.size(&[3, 5], &[4, 1, 2]),
+            Self::Part(..=7) => draw.size(&[3], &[5, 1, 2, 4]),
             Self::Part(_) | Self::Changes => {
-                draw.size(&[(3, 1), (1, 2), (3, 0)], &[(2, 1), (3, 2), (1, 1), (2, 2), (5, 0)])
+                let unusual = [(2, 1, None), (3, 2, None), (1, 1, None), (2, 2, None), (5, 0, None)];
+                return draw.size(&[exchange, growth, shrinking, replacement, demotion], &unusual);
             }
-            Self::Leases(Threat::Changes) => draw.size(&[(3, 0), (2, 1), (3, 1)], &[(1, 2), (2, 0), (3, 2)]),
+            Self::Leases(Threat::Changes) => {
+                let unusual = [(2, 1, None), (2, 0, None), (3, 2, None)];
+                return draw.size(&[shrinking, exchange, growth, replacement], &unusual);
+            }
             // With fewer than three servers, no leader can be elected without the old one.
-            Self::Leases(_) => (draw.size(&[3], &[5, 4]), 0),
-        }
+            Self::Leases(_) => draw.size(&[3], &[5, 4]),
+        };
+        (members, 0, None)
     }
 
     fn features(self, draw: &mut Draw<'_>) -> Options {
@@ -173,11 +192,13 @@ impl Family {
 }
 
 impl Admin {
-    fn commands(self, draw: &mut Draw<'_>, members: u16, servers: u16) -> Vec<String> {
+    fn commands(self, draw: &mut Draw<'_>, members: u16, servers: u16, first: Option<First>) -> Vec<String> {
         if matches!(self, Self::Transfers) || servers < 2 {
-            return (0..2).map(|_| format!("TRANSFER:{}", 1 + draw.below(servers.into()))).collect();
+            // Beside changes, two transfers would be over before the voters change.
+            let count = if first.is_some() { 4 } else { 2 };
+            return (0..count).map(|_| format!("TRANSFER:{}", 1 + draw.below(servers.into()))).collect();
         }
-        drawn_changes(&mut |limit| draw.below(limit), members, servers, matches!(self, Self::Both))
+        changes(&mut |limit| draw.below(limit), members, servers, matches!(self, Self::Both), first)
     }
 }
 
@@ -216,13 +237,25 @@ pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Ve
 
 /// Draws commands that add, remove, demote and replace servers. A few have to be refused. `servers` is at least 2.
 pub fn drawn_changes(below: Below<'_>, members: u16, servers: u16, transfers: bool) -> Vec<String> {
+    changes(below, members, servers, transfers, None)
+}
+
+fn changes(
+    below: Below<'_>,
+    members: u16,
+    servers: u16,
+    transfers: bool,
+    mut first: Option<First>,
+) -> Vec<String> {
     let (mut voters, mut learners): (Vec<u16>, Vec<u16>) = ((1..=members).collect(), Vec::new());
-    let mut commands = Vec::new();
+    let (mut commands, mut tries) = (Vec::new(), 0..TRIES);
     while commands.len() < 5 {
         let next: Vec<u16> = (1..=servers)
             .filter(|server| below(100) < if voters.contains(server) { 50 } else { 75 })
             .collect();
-        if next.is_empty() || next == voters {
+        let kind = MemberChange::of(&BTreeSet::from_iter(&voters), &BTreeSet::from_iter(&next));
+        let is_other = first.is_some_and(|(wanted, _)| kind != wanted) && tries.next().is_some();
+        if next.is_empty() || next == voters || is_other {
             continue;
         }
         for server in (1..=servers).filter(|server| !voters.contains(server)) {
@@ -231,7 +264,7 @@ pub fn drawn_changes(below: Below<'_>, members: u16, servers: u16, transfers: bo
                 learners.push(server);
             }
         }
-        let retain = below(100) < 35;
+        let retain = first.take().map_or_else(|| below(100) < 35, |(_, retain)| retain);
         let numbers: Vec<String> = next.iter().map(u16::to_string).collect();
         commands.push(format!("{}:{}", if retain { "RETAIN" } else { "CHANGE" }, numbers.join(",")));
         learners.extend(voters.iter().filter(|_| retain));

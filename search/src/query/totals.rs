@@ -21,6 +21,8 @@ pub(super) struct Totals {
     complete: Option<Results>,
     systems: BTreeMap<usize, Searched>,
     healed: Option<u64>,
+    /// The situations of all searches.
+    met: Reach,
     recovered: Option<State>,
     /// The crashes and restarts of searches in words, by the number of crashes.
     faults: BTreeMap<u16, String>,
@@ -44,6 +46,7 @@ impl Totals {
         let searched = self.systems.entry(system).or_default();
         if let Some(reach) = &details.reach {
             self.healed = reach.healed.map(|runs| runs + self.healed.unwrap_or(0)).or(self.healed);
+            self.met.add_situations(reach);
             if results.stats.states >= searched.longest.0 {
                 searched.longest = (results.stats.states, reach.clone());
             }
@@ -98,6 +101,7 @@ impl Totals {
             abstract_states: longest().map(|(_, reach)| reach.abstract_states).sum(),
             growing: longest().any(|(searched, reach)| reach.growing && !searched.is_complete),
             healed: self.healed,
+            situations: self.met.situations.clone(),
         });
         report.details.recovered.clone_from(&self.recovered);
         let systems = counted(systems, "system");

@@ -32,6 +32,7 @@
 
 mod judge;
 mod run;
+mod situations;
 mod table;
 
 use std::env;
@@ -61,6 +62,8 @@ enum Expected {
     AllPoints,
     /// The tests with one of these words in their names pass with this many seeds.
     AnySeed(&'static [&'static str], u64),
+    /// The guided tests meet the listed situations.
+    Situations,
     /// The solution earns this, and no more.
     Points(u32),
     /// This test fails because of this property or goal.
@@ -95,6 +98,12 @@ impl Case {
         count: u64,
     ) -> Self {
         Self::new(name, part, Expected::AnySeed(words, count))
+    }
+
+    /// The reference, on which the guided tests have to meet the situations that `handout/requirements/situations.md` lists for the suite.
+    /// The name is `situations::` and that of the suite.
+    pub const fn situations(name: &'static str, part: fn() -> Part) -> Self {
+        Self::new(name, part, Expected::Situations).with("TESTKIT_NOTES", "1")
     }
 
     /// A worthless solution, which gets exactly these points.
@@ -171,6 +180,12 @@ impl Case {
                 (first..first + count)
                     .try_for_each(|seed| judge::passes(&suite.run_correct(words, Some(seed))?))
             }
+            Expected::Situations => (1..=3).try_for_each(|seed| {
+                let ran = suite.run_correct(&["_guided"], Some(seed))?;
+                judge::passes(&ran).and_then(|()| {
+                    situations::are_met(self.name.trim_start_matches("situations::"), seed, &ran)
+                })
+            }),
             Expected::Points(points) => judge::earns(&suite.run(None)?, points),
             Expected::Detected(test, detector) => judge::detects(&suite.run(Some(test))?, detector),
             Expected::Explained(test, words) => explains(&suite.run(Some(test))?.records, words),

@@ -108,6 +108,18 @@ impl Context {
         locked(&self.reporter.left_out).add(report, settings);
     }
 
+    /// Lists the situations that the searches of a guided test have met, if notes are wanted.
+    pub(crate) fn note_situations(&self, report: &Report) {
+        let situations =
+            report.details.reach.iter().filter(|_| self.notes).flat_map(|reach| &reach.situations);
+        for (circumstance, occurrences) in situations {
+            let counts = occurrences.iter().map(|(occurrence, count)| format!("{occurrence} ({count})"));
+            locked(&self.reporter.answer)
+                .notes
+                .push(format!("{circumstance}: {}", Vec::from_iter(counts).join(", ")));
+        }
+    }
+
     /// Notes that a stage could not decide whether a goal is `what`, such as "always possible".
     pub(crate) fn note_undecided(&self, goal: &str, what: &str) {
         locked(&self.reporter.left_out).undecided.insert(format!("whether `{goal}` is {what}"));

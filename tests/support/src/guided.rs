@@ -141,7 +141,7 @@ impl SearchTest {
             let all = Query::new(Settings::default().max_states(steps));
             let mut searched = 0;
             // Each search is judged as a stage, so their sum decides nothing.
-            let _sum = all.run_drawn(None, &mut |turn, adapt| {
+            let sum = all.run_drawn(None, &mut |turn, adapt| {
                 if hunt.is_some_and(|hunt| cpu_time() >= hunt.until) {
                     return Err(Unsearched::Absent);
                 }
@@ -163,6 +163,7 @@ impl SearchTest {
                 }));
                 Ok(report)
             })?;
+            self.context.note_situations(&sum);
             for system in (searched..required).filter(|_| hunt.is_none()) {
                 let (drawn, mut query) = prepare(self, system)?;
                 query.strategy = Strategy::Guided;

@@ -60,7 +60,7 @@ const INTERNAL: u8 = 70;
 /// | `TESTKIT_TIME=F` | a factor for all time limits |
 /// | `TESTKIT_CHANNEL=stdin` | the standard input is a socket to a grader, which reads the records there instead of files |
 /// | `TESTKIT_THREADS=N` | the number of threads of a search |
-/// | `TESTKIT_NOTES=1` | failures have notes for the author of a test: prunes that cut nothing, messages never delivered, … |
+/// | `TESTKIT_NOTES=1` | notes for the author of a test: prunes that cut nothing, messages never delivered, the situations of a guided test, … |
 /// | `TESTKIT_AUDIT=1` | for correct solutions: a test fails if an explaining rule fires in its last run or on the way to a goal |
 /// | `TESTKIT_HUNT=STRATEGY,SECONDS` | guided tests measure the time to a bug with `bfs`, `random` or `guided` |
 /// | `COLUMNS=N` | the columns of a line; otherwise values are cut only on a terminal |
@@ -300,8 +300,11 @@ impl Session {
         outcome: supervise::ProcessResult,
         progress: Option<&ProgressLine>,
     ) -> (TestRecord, Option<Diagnosis>) {
-        let supervise::ProcessResult { answer: Answer { failure, stages, stage, left_out }, output, elapsed } =
-            outcome;
+        let supervise::ProcessResult {
+            answer: Answer { failure, stages, stage, left_out, notes },
+            output,
+            elapsed,
+        } = outcome;
         let failure = failure.or_else(|| never_ran(test, &stages));
         let mut record = TestRecord {
             test: test.name.clone(),
@@ -321,7 +324,7 @@ impl Session {
         let Some(mut failure) = failure else {
             let lines =
                 left_out.iter().flat_map(|line| text::wrapped(&text::one_line(line), WIDTH.min(self.width)));
-            record.block = lines.map(|line| format!("  {line}")).collect();
+            record.block = lines.chain(notes).map(|line| format!("  {line}")).collect();
             return (record, None);
         };
         record.verdict = failure.judgement;

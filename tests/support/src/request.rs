@@ -50,6 +50,8 @@ pub(crate) struct Answer {
     pub(crate) stage: Option<String>,
     /// The omissions of the stages.
     pub(crate) left_out: Option<String>,
+    /// The notes of a pass for the author of the test.
+    pub(crate) notes: Vec<String>,
 }
 
 /// The stage that a search is in, for the terminal.

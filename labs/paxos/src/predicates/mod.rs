@@ -12,6 +12,7 @@ mod progress;
 mod promises;
 mod proposals;
 mod rules;
+mod situations;
 mod steps;
 
 use std::borrow::Cow;

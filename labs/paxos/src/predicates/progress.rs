@@ -9,6 +9,7 @@ use framework::{Address, Node};
 use crate::inspect::Inspect;
 use crate::members::{self, MEMBERS};
 use crate::predicates::Group;
+use crate::predicates::situations::observe;
 
 impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance: a connected majority answers clients; if members can change, a majority of each set of members does.
@@ -24,7 +25,7 @@ impl<N: Node + Inspect> Group<N> {
             };
             has_majority(&first) && requested_members(view).iter().all(has_majority)
         });
-        Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
+        Guidance::default().observing(observe::<N>).with_healing(healing).abstracting(|node: &N, shape| {
             shape.fact(node.leads()).fact(node.first_non_cleared());
             shape.watch(node.leads());
             for member in node.members(node.last_executed() + 1).into_iter().flatten() {

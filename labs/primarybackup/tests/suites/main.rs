@@ -31,6 +31,7 @@ fn main() -> ExitCode {
     designs::main(&[
         Case::table("docs/viewserver.md", views::part::<Handout>),
         Case::table("docs/primarybackup.md", store::part::<Handout>),
+        Case::situations("situations::primarybackup", store::part::<Handout>),
         Case::right("copies::viewserver", views::part::<Copies>),
         Case::right("copies::primarybackup", store::part::<Copies>),
         Case::right("numbers::primarybackup", store::part::<Numbers>),

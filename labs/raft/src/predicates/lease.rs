@@ -81,7 +81,7 @@ pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
 /// while a lease holds.
 pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance {
     let healing = group.guidance().healing().cloned();
-    healing.into_iter().fold(Guidance::default(), Guidance::with_healing).abstracting(
+    healing.into_iter().fold(group.observing(), Guidance::with_healing).abstracting(
         |node: &D::Server, shape| {
             // A leader has voted for itself.
             let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));

@@ -18,6 +18,7 @@ mod progress;
 mod quorum;
 mod read;
 mod rules;
+mod situations;
 mod snapshot;
 mod steps;
 mod store;

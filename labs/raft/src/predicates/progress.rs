@@ -8,6 +8,7 @@ use framework::{Address, Node};
 use crate::admin::{AdminCommand, AdminResponse};
 use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
+use crate::predicates::situations::observe_office;
 use crate::predicates::{Group, term_at};
 
 /// The time for which a leader has to stay: several election timeouts of any design.
@@ -24,7 +25,8 @@ impl<N: Node + Inspect> Group<N> {
                     among(view, connected).find_map(|server| disobeys(server, leader))
                 })
             });
-        Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
+        let guidance = Guidance::default().observing(|past, seen| _ = observe_office::<N>(past, seen));
+        guidance.with_healing(healing).abstracting(|node: &N, shape| {
             shape.fact(node.role() as u64).fact(node.voted_for().is_some()).counter(node.current_term());
             shape.watch(node.role() as u64);
         })
@@ -33,7 +35,7 @@ impl<N: Node + Inspect> Group<N> {
     /// Returns the guidance for later parts. A connected majority also answers clients and finishes a membership change, and
     /// every connected member applies what the leader has committed.
     pub fn guidance(&self) -> Guidance {
-        Guidance::default().with_healing(self.healing()).abstracting(describe_shape::<N>)
+        self.observing().with_healing(self.healing()).abstracting(describe_shape::<N>)
     }
 
     /// Returns the same for a group with check-quorum whose members stay. A leader that a majority answers also stays, whatever
@@ -46,9 +48,14 @@ impl<N: Node + Inspect> Group<N> {
             leaders.map(|(_, node)| node.current_term()).max()
         });
         // Candidates are the servers that can disturb a leader.
-        Guidance::default().with_healing(healing).abstracting(|node: &N, shape| {
+        self.observing().with_healing(healing).abstracting(|node: &N, shape| {
             describe_shape(node, shape.fact(node.role() == Role::Candidate));
         })
+    }
+
+    pub(super) fn observing(&self) -> Guidance {
+        let group = self.clone();
+        Guidance::default().observing(move |past, seen| group.observe(past, seen))
     }
 
     fn healing(&self) -> Healing {

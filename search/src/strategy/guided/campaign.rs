@@ -10,6 +10,7 @@ use super::tuning::TUNING;
 use super::{healing, lookahead, phase};
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::sampler::Care;
+use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walked::{End, Walked};
 use crate::strategy::walk::walker::{Stop, Walker};
 
@@ -67,9 +68,15 @@ fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &m
         if 100 * *spent > TUNING.lookahead_calls * calls || !cursor.archive.has(Level::Danger) {
             break;
         }
-        let Some(saved) = cursor.archive.draw(Level::Danger, &mut cursor.walker.random) else { break };
+        let is_old = cursor.archive.has(Level::OldMessage)
+            && cursor.walker.random.percent(TUNING.old_message_lookahead);
+        let level = if is_old { Level::OldMessage } else { Level::Danger };
+        let Some(saved) = cursor.archive.draw(level, &mut cursor.walker.random) else { break };
         cursor.restore(&saved);
-        if let Err(Stop::Search(end)) = lookahead::run(cursor, property) {
+        let Some(suspect) = (if is_old { cursor.last().map(Move::node) } else { cursor.suspect() }) else {
+            continue;
+        };
+        if let Err(Stop::Search(end)) = lookahead::run(cursor, suspect, property) {
             return Err(end);
         }
         cursor.walker.check_invariants()?;
@@ -129,6 +136,8 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         Level::Loss
     } else if confined {
         Level::Small
+    } else if cursor.archive.has(Level::Situation) && random.percent(TUNING.situation_walk) {
+        Level::Situation
     } else {
         random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
     };

@@ -7,6 +7,7 @@ use framework::Address;
 use framework::testing::{AnyNode, Guidance, Shape};
 
 use super::archive::{self, Archive, Extent, Level, feature};
+use super::situations::Past;
 use super::tuning::TUNING;
 use crate::results::Budget;
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
@@ -51,6 +52,8 @@ struct Shapes {
     involved: Vec<bool>,
     /// The node for which to look ahead, as of the latest change of a shape.
     suspect: Option<usize>,
+    /// For each node, what the observer has seen of it; empty without an observer.
+    pasts: Vec<Rc<Past>>,
 }
 
 impl Saved {
@@ -133,6 +136,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
             peaks: self.initial.clone(),
             involved: vec![false; self.initial.len()],
             suspect: None,
+            pasts: vec![Rc::default(); if self.guidance.observes() { self.initial.len() } else { 0 }],
         });
         self.walker.interrupt_inits(self.steps)?;
         self.in_flight.clear();
@@ -214,6 +218,10 @@ impl<'c, 'p> Cursor<'c, 'p> {
             };
             self.previews[place] = (key, impact);
         }
+        // To show that a message has no effect is as good as to deliver it.
+        if let (Impact::None, Some(past)) = (self.previews[place].1, self.shapes.pasts.get(step.node())) {
+            past.count_old(self.walker, step);
+        }
         Ok(self.previews[place].1)
     }
 
@@ -239,7 +247,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         // A healing run is finished even if the budget ends during it.
         self.walker.walked.states = self.walker.walked.states.min(self.steps);
         let effects = taken?;
-        self.arrive(&effects)?;
+        self.follow(Some(step), &effects)?;
         Ok(effects)
     }
 
@@ -270,7 +278,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         (0..steps).try_for_each(|_| {
             self.within_limits()?;
             let effects = menu.step(self.walker)?.ok_or(Stop::Walk)?;
-            Ok(self.arrive(&effects)?)
+            Ok(self.follow(None, &effects)?)
         })
     }
 
@@ -306,7 +314,7 @@ impl<'c, 'p> Cursor<'c, 'p> {
         }
     }
 
-    /// Follows the walker to the state after a move.
+    /// Updates the messages in flight and the shapes after a move.
     fn arrive(&mut self, effects: &Effects) -> Result<(), End> {
         self.launch(&effects.sent);
         let Some(step) = self.last().filter(|_| effects.is_step) else { return Ok(()) };
@@ -339,6 +347,44 @@ impl<'c, 'p> Cursor<'c, 'p> {
             self.record_danger(mix(self.walker.world.table.kind_hash(step), effects.sent.len() as u64));
         }
         Ok(())
+    }
+
+    /// Shows the observer an event that has just happened, and returns the features of its situations.
+    fn observe(&mut self, step: Move, has_changed: bool) -> Result<Vec<(Level, u64)>, End> {
+        let node = step.node();
+        let is_observed = !self.is_client(node) && self.is_up(node) && self.within_limits().is_ok();
+        let Some(past) = self.shapes.pasts.get(node).filter(|_| is_observed) else { return Ok(Vec::new()) };
+        past.count_old(self.walker, step);
+        let latest = || self.walker.world.messages().iter().rfind(|message| message.link() == step.link());
+        let is_request = self.is_client(step.from()) && latest().is_none_or(|latest| *latest == step);
+        if !has_changed && !is_request && step.is_message() {
+            return Ok(Vec::new());
+        }
+        let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
+        past.advance(self.walker, self.guidance, step, is_request)
+    }
+
+    /// Follows the walker after a move, and archives the state under its situations. Every archived state needs both its past and its shapes.
+    fn follow(&mut self, tried: Option<Move>, effects: &Effects) -> Result<(), End> {
+        let step = if effects.is_step { self.last() } else { tried };
+        let step = step.filter(|_| effects.happened && !self.shapes.pasts.is_empty());
+        let features = step.map(|step| self.observe(step, effects.changed)).transpose()?.unwrap_or_default();
+        self.arrive(effects)?;
+        if features.is_empty() {
+            return Ok(());
+        }
+        let Self { walker, archive, in_flight, shapes, .. } = self;
+        let (faults, extent) =
+            (walker.world.has_faults_left(), Extent { depth: walker.world.path.len(), size: 0 });
+        let (mut saved, replaces, mut is_novel) =
+            (None, walker.random.percent(TUNING.replace_situation), false);
+        for (level, feature) in features {
+            is_novel |= archive.visit(level, mix(feature, faults.into()), extent, replaces, || {
+                Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
+            });
+        }
+        self.limit_archive();
+        if is_novel { self.walker.check_invariants() } else { Ok(()) }
     }
 
     /// Returns whether a server has turned to its group about a message from outside. Whatever else it says now may be premature.

@@ -24,8 +24,11 @@ struct Cut {
 }
 
 /// Looks ahead from the current state.
-pub(super) fn run(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>) -> Result<(), Stop> {
-    let Some(suspect) = cursor.suspect() else { return Ok(()) };
+pub(super) fn run(
+    cursor: &mut Cursor<'_, '_>,
+    suspect: usize,
+    property: Option<&Healing>,
+) -> Result<(), Stop> {
     for message in old_messages(cursor, |message| message.node() == suspect) {
         if cursor.preview(message)? != Impact::None {
             sweep::aside(cursor, message, suspect)?;

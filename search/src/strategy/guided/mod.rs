@@ -10,10 +10,12 @@ mod healing;
 mod lasso;
 mod lookahead;
 mod phase;
+mod situations;
 mod sweep;
 mod time;
 mod tuning;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -63,6 +65,37 @@ pub struct Reach {
     pub growing: bool,
     /// The number of healing runs that made progress; `None` if liveness was not checked.
     pub healed: Option<u64>,
+    /// The [situations](Guidance::observing) that it met.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub situations: Situations,
+}
+
+/// By circumstance and occurrence, the number of times that a search met a situation.
+pub type Situations = BTreeMap<&'static str, BTreeMap<String, u64>>;
+
+impl Reach {
+    /// Adds the situations of another search.
+    pub(crate) fn add_situations(&mut self, other: &Self) {
+        for (circumstance, occurrences) in &other.situations {
+            let known = self.situations.entry(circumstance).or_default();
+            occurrences
+                .iter()
+                .for_each(|(occurrence, count)| *known.entry(occurrence.clone()).or_default() += count);
+        }
+    }
+
+    /// Returns the number of situations that `all` lacks, although this search met their circumstance and their occurrence.
+    pub(crate) fn prospects(&self, all: &Self) -> usize {
+        let occurrences = BTreeSet::from_iter(self.situations.values().flat_map(BTreeMap::keys));
+        let open = |circumstance: &&str| {
+            let met = all.situations.get(*circumstance);
+            occurrences
+                .iter()
+                .filter(|occurrence| !met.is_some_and(|met| met.contains_key(**occurrence)))
+                .count()
+        };
+        self.situations.keys().map(open).sum()
+    }
 }
 
 impl fmt::Display for Reach {
@@ -70,6 +103,9 @@ impl fmt::Display for Reach {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let trend = if self.growing { "still growing" } else { "none new in the last tenth of the steps" };
         writeln!(f, "abstract states: {}, {trend}", grouped(self.abstract_states))?;
+        if !self.situations.is_empty() {
+            writeln!(f, "situations: {}", self.situations.values().map(BTreeMap::len).sum::<usize>())?;
+        }
         match self.healed {
             Some(runs) => writeln!(f, "progress after healing: confirmed from {}", counted(runs, "state")),
             None => writeln!(
@@ -131,6 +167,7 @@ pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed
         abstract_states: survey.count(),
         growing: survey.is_full() || survey.has_grown(all.states - all.states.div_ceil(10)),
         healed: healing::property(guidance, &plan.rules).map(|_| survey.healed),
+        situations: survey.situations(),
     };
     let actions = ActionUse::of_walks(start, &all.tally.actions);
     let mut results = finish(&plan, all, begun);

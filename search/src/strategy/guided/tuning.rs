@@ -21,6 +21,8 @@ pub(super) struct Tuning {
     pub(super) stagnant_length: usize,
     /// The share of walks that begin where a node has lost something.
     pub(super) loss_walk: usize,
+    /// The share of walks that begin in a situation, if the guidance observes any.
+    pub(super) situation_walk: usize,
     /// The least number of servers for which the small scope leaves out little.
     pub(super) large_group: usize,
     /// The share of walks that stay in the small scope.
@@ -43,6 +45,8 @@ pub(super) struct Tuning {
     pub(super) tournament: usize,
     /// The share of visits at which a state may replace an archived one of at most its depth. Saving copies the nodes that have changed.
     pub(super) replace: usize,
+    /// The same for situations, which are visited far more often.
+    pub(super) replace_situation: usize,
     /// The chance that a draw passes over a size of states, to the next larger one.
     pub(super) larger: usize,
     /// The same in the small scope.
@@ -110,6 +114,8 @@ pub(super) struct Tuning {
     pub(super) lookahead_calls: u64,
     /// The most lookaheads after one walk.
     pub(super) lookaheads: u32,
+    /// The share of lookaheads that begin where a rare kind of old message may arrive, if the guidance observes situations.
+    pub(super) old_message_lookahead: usize,
     /// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
     pub(super) cut: usize,
     /// The number of timeouts in a lookahead, for each server of a group.
@@ -178,6 +184,7 @@ pub(super) const TUNING: Tuning = Tuning {
     stagnant_walk: 50,
     stagnant_length: 20,
     loss_walk: 15,
+    situation_walk: 30,
     large_group: 5,
     confined_walk: 25,
     large_confined_walk: 50,
@@ -190,6 +197,7 @@ pub(super) const TUNING: Tuning = Tuning {
     depth_slack: 10,
     tournament: 10,
     replace: 40,
+    replace_situation: 10,
     larger: 80,
     larger_small: 30,
     larger_rare: 50,
@@ -226,6 +234,7 @@ pub(super) const TUNING: Tuning = Tuning {
     // Lookaheads
     lookahead_calls: 25,
     lookaheads: 4,
+    old_message_lookahead: 30,
     cut: 50,
     cut_timeouts: 3,
     cut_messages: 16,

@@ -1,6 +1,8 @@
-//! The extra records of guided walks: abstract states, and the outcomes of healing runs.
+//! The extra records of guided walks: abstract states, situations, and the outcomes of healing runs.
 
-use ahash::AHashSet;
+use std::collections::BTreeMap;
+
+use ahash::{AHashMap, AHashSet};
 
 use crate::model::state::State;
 
@@ -25,6 +27,8 @@ pub(crate) struct Survey {
     reached: Vec<(u64, u64)>,
     /// The step that reached the latest one.
     latest: Option<u64>,
+    /// By the hash of a situation, its circumstance, its occurrence and its count.
+    met: AHashMap<u64, ((&'static str, String), u64)>,
     /// The number of healing runs that made progress.
     pub(crate) healed: u64,
     /// The end of the first of them.
@@ -47,11 +51,27 @@ impl Survey {
         is_new
     }
 
+    /// Counts a situation.
+    pub(crate) fn meet(&mut self, situation: u64, names: impl FnOnce() -> (&'static str, String)) {
+        self.met.entry(situation).or_insert_with(|| (names(), 0)).1 += 1;
+    }
+
+    pub(crate) fn situations(&self) -> BTreeMap<&'static str, BTreeMap<String, u64>> {
+        let mut situations: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
+        self.met.values().for_each(|((circumstance, occurrence), count)| {
+            situations.entry(*circumstance).or_default().insert(occurrence.clone(), *count);
+        });
+        situations
+    }
+
     /// Appends the record of a campaign that began after `steps` steps.
     pub(crate) fn add(&mut self, next: Self, steps: u64) {
         for (state, step) in next.reached {
             self.insert(state, steps + step);
         }
+        next.met.into_iter().for_each(|(situation, (names, count))| {
+            self.met.entry(situation).or_insert((names, 0)).1 += count
+        });
         self.healed += next.healed;
         self.recovered = self.recovered.take().or(next.recovered);
         self.stalled = next.stalled;
