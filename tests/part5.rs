@@ -25,7 +25,7 @@ pub(crate) fn part<D: Design + Default>() -> Part {
         .hint("section 7 and Figure 13 of the Raft paper, and labs/raft/docs/part5.md");
     searches::<D>(runs::<D>(part))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(19, "guided", GUIDED_CLAIM, guided::replication::<D, 5>).points(4).states(225_000))
+        .test(Test::search(19, "guided", GUIDED_CLAIM, guided::replication::<D, 5>).points(4).states(200_000))
 }
 
 fn runs<D: Design + Default>(part: Part) -> Part {

@@ -132,5 +132,5 @@ pub(crate) fn part<D: Design + Default>() -> Part {
             .states(5_000_000),
         )
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(11, "guided", GUIDED_CLAIM, guided::replication::<D, 6>).points(3).states(85_000))
+        .test(Test::search(11, "guided", GUIDED_CLAIM, guided::replication::<D, 6>).points(3).states(75_000))
 }

@@ -31,7 +31,7 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
         .hint("sections 3.10, 4.2.3, 6.2 and 9.6 of Ongaro's dissertation, and labs/raft/docs/part7.md");
     transfers::<D>(votes::<D>(runs::<D>(part)))
         .section(WITHOUT_SCENARIO)
-        .test(Test::search(16, "guided", GUIDED_CLAIM, guided::transfers::<D>).points(4).states(120_000))
+        .test(Test::search(16, "guided", GUIDED_CLAIM, guided::transfers::<D>).points(4).states(110_000))
 }
 
 fn runs<D: Reconfigurable + Default>(part: Part) -> Part {

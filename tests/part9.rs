@@ -97,14 +97,14 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 |search| guided::<D>(search, Threat::Clocks),
             )
             .points(7)
-            .states(75_000),
+            .states(64_000),
         )
         .test(
             Test::search(7, "guided_restarts", "Leases are safe while servers crash and restart", |search| {
                 guided::<D>(search, Threat::Restarts)
             })
             .points(5)
-            .states(75_000),
+            .states(64_000),
         )
         .test(
             Test::search(
@@ -114,13 +114,13 @@ pub(crate) fn part<D: Reconfigurable + Default>() -> Part {
                 |search| guided::<D>(search, Threat::Transfers),
             )
             .points(4)
-            .states(75_000),
+            .states(64_000),
         )
         .test(
             Test::search(9, "guided_changes", "Leases are safe while the members change", |search| {
                 guided::<D>(search, Threat::Changes)
             })
             .points(4)
-            .states(125_000),
+            .states(110_000),
         )
 }

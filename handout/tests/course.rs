@@ -336,3 +336,39 @@ fn misuse_says_what_is_possible() {
         "error: labs/echo/src/tally.rs:1: `BEGIN SOLUTION` has no `END SOLUTION`"
     );
 }
+
+#[test]
+fn mutants_are_killed_or_argued() {
+    let course = Course::new();
+    let solution = "if more == 0 || more < 1 {
+            return;
+        }
+        let room = (u64::MAX - 1 - self.count)
+            .min(more);
+        self.count += [room].into_iter().filter(|room| *room > 0 && (..) == (..)).sum::<u64>();";
+    course.replace("labs/echo/src/tally.rs", "self.count = self.count.saturating_add(more);", solution);
+    let (code, text) = course.run(&["mutants", "echo", "--jobs", "2"]);
+    assert_eq!(code, Some(1), "{text}");
+    insta::assert_snapshot!(text.split("building 1 suite").next().unwrap());
+
+    let argue = |lines: &str| {
+        fs::create_dir_all(course.path("handout/mutants")).unwrap();
+        fs::write(course.path("handout/mutants/echo.toml"), format!("['tally.rs']\n{lines}")).unwrap();
+    };
+    argue("'add: `*room > 0` is true' = 'Adding 0 changes nothing.'\n'add: `more == 0` is false' = 'No.'");
+    assert_eq!(course.run(&["mutants", "echo", "`*room > 0` is true"]).0, Some(0));
+    // A function's argument covers only the mutants that no test tells from the reference.
+    argue("add = 'No test adds 0.'");
+    assert_eq!(course.run(&["mutants", "echo", "`more == 0` is false"]).0, Some(0));
+    assert_eq!(course.run(&["mutants", "echo", "`*room > 0` is true"]).0, Some(1));
+    for (lines, filter, expected) in [
+        ("'add: `more < 1` has `<=`' = 'Wrong.'", "more < 1", "KILLED, although argued"),
+        ("'add: `gone` is true' = 'Stale.'", "add", "`tally.rs` has no mutant \"add: `gone` is true\""),
+        ("add = ' '", "add", "\"add\" has no argument"),
+        ("", "nothing", "no mutant of `echo` matches: nothing"),
+    ] {
+        argue(lines);
+        let (code, text) = course.run(&["mutants", "echo", filter]);
+        assert!(code != Some(0) && text.contains(expected), "{expected}\n\n{text}");
+    }
+}

@@ -1,5 +1,6 @@
 //! Mutation testing: small mechanical changes of a reference solution, each of which a test must kill or an argument must justify.
 
+mod journal;
 mod rewrite;
 #[cfg(test)]
 #[expect(dead_code, reason = "compiled here only for the lints")]
@@ -22,8 +23,9 @@ use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::tree::Tree;
 
+use journal::Failure;
 use rewrite::Mutant;
-use trials::{Fate, Kill, Trials};
+use trials::{Fate, Trials};
 
 /// The causes of failures that show a wrong step or a proven stall. Any other may be a false alarm.
 const CERTAIN: [&str; 5] = ["violated", "check-failed", "panicked", "livelock", "stack-overflow"];
@@ -45,6 +47,9 @@ pub(crate) struct Mutants {
     /// Leave out the mutants that are argued to be correct, which take the longest
     #[arg(long)]
     skip_argued: bool,
+    /// Leave a mutant undecided after tests that take the reference this long; most kills are quick
+    #[arg(long, value_name = "N")]
+    seconds: Option<u16>,
     /// Only this number of them, chosen by the seed
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     sample: Option<u16>,
@@ -88,10 +93,12 @@ impl Arguments {
 
     fn verdict(&self, mutant: &Mutant, fate: &Fate) -> Verdict {
         match (fate, self.has(mutant, &mutant.name)) {
-            (Fate::Killed(_), true) => Verdict::FalseAlarm,
-            (Fate::Killed(Kill { is_free: true, .. }), false) => Verdict::Free,
-            (Fate::Killed(kill), false) if CERTAIN.contains(&&*kill.cause) => Verdict::Killed,
-            (Fate::Killed(_), false) => Verdict::MissedGoal,
+            (Fate::Killed { .. }, true) => Verdict::FalseAlarm,
+            (Fate::Killed { is_free: true, .. }, false) => Verdict::Free,
+            (Fate::Killed { failure, .. }, false) if CERTAIN.contains(&&*failure.cause) => Verdict::Killed,
+            (Fate::Killed { .. }, false) => Verdict::MissedGoal,
+            (Fate::Undecided, true) => Verdict::Untried,
+            (Fate::Undecided, false) => Verdict::Undecided,
             (_, true) => Verdict::Argued,
             (Fate::Unreached, _) if self.has(mutant, &mutant.function) || self.has(mutant, "*") => {
                 Verdict::Unused
@@ -107,9 +114,11 @@ impl Arguments {
 enum Verdict {
     Killed,
     Argued,
+    Untried,
     Unused,
     MissedGoal,
     Free,
+    Undecided,
     Unreached,
     Survived,
     FalseAlarm,
@@ -120,6 +129,8 @@ impl Verdict {
         match self {
             Self::Killed => "killed",
             Self::Argued => "argued to be correct",
+            Self::Untried => "argued to be correct, and run on only some tests",
+            Self::Undecided => "NOT KILLED in the time given",
             Self::Unused => "in code that no test is meant to run",
             Self::MissedGoal => "killed by a missed goal or a limit, which may be a false alarm",
             Self::Free => "killed only by a test without points or of an optional part",
@@ -185,7 +196,7 @@ impl Mutants {
             "building {} with all mutants, and running the reference",
             count(suites.len(), "suite")
         ));
-        let trials = Trials::prepare(&place, &suites, &tree.hash(), self.test_seed, self.jobs)?;
+        let trials = Trials::prepare(&place, &suites, self.test_seed, self.jobs)?;
         mutants.retain(|mutant| trials.exists(mutant));
         if let Some(sample) = self.sample {
             mutants.sort_by_cached_key(|mutant| {
@@ -196,10 +207,10 @@ impl Mutants {
 
         let finished = AtomicUsize::new(0);
         let results = in_jobs(&mutants, self.jobs, |_, mutant| {
-            let fate = trials.fate(mutant)?;
+            let fate = trials.fate(mutant, self.seconds)?;
             let (verdict, Mutant { file, line, name, .. }) = (arguments.verdict(mutant, &fate), mutant);
             let mut text = format!("labs/{lab}/src/{file}:{line}: {name}");
-            if let Fate::Killed(Kill { test, cause, detector, .. }) = fate {
+            if let Fate::Killed { test, failure: Failure { cause, detector }, .. } = fate {
                 let detector = detector.map(|detector| format!(", `{detector}`")).unwrap_or_default();
                 text += &format!(" [{} {}: {cause}{detector}]", test.suite, test.name);
             }
@@ -224,5 +235,20 @@ fn report(results: Vec<(Verdict, String)>) -> bool {
     for (verdict, texts) in &groups {
         say(format!("{:>6} {}", texts.len(), verdict.text()));
     }
-    groups.range(Verdict::Unreached..).next().is_none()
+    groups.range(Verdict::Undecided..).next().is_none()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_argument_is_about_a_mutant_that_exists() {
+        let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
+        let handout = generate::build(&root, &Selection::default()).unwrap();
+        for lab in ["primarybackup", "paxos", "raft"] {
+            let mutants = mutate(&mut solved(&handout).unwrap(), lab).unwrap();
+            assert!(!Arguments::read(&handout.source, lab, &mutants).unwrap().0.is_empty(), "{lab}");
+        }
+    }
 }

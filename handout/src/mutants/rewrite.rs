@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use anyhow::{Context, Result};
+use serde::{Deserialize, Serialize};
 use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprBinary, ExprIf, ExprMethodCall, Lit, Signature, Stmt};
@@ -15,7 +16,7 @@ const SELECTING: [&str; 5] = ["filter", "find", "retain", "take_if", "take_while
 const QUOTED: usize = 70;
 
 /// One small change of the reference.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Mutant {
     /// The value of the switch, from 1.
     pub(super) number: usize,

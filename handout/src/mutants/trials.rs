@@ -1,128 +1,37 @@
-//! Runs the graded tests on mutants, in a promising order, and keeps every result.
+//! Runs the graded tests on mutants, in a promising order.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File, OpenOptions};
-use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
-use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
 use crate::bugs::in_jobs;
 use crate::manifest::Suite;
+use crate::mutants::journal::{Baseline, Failure, Journal, Test};
 use crate::mutants::rewrite::Mutant;
 use crate::place::Place;
 use crate::results::Record;
 use crate::suite;
 
-/// A test of a suite.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Test {
-    pub(super) suite: String,
-    pub(super) name: String,
-}
-
-/// The run of a test on the reference.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Baseline {
-    test: Test,
-    seconds: f64,
-    /// Whether failing it costs a student points.
-    counts: bool,
-    /// The mutants that would have computed another value. With any other, the test runs exactly as on the reference.
-    differing: BTreeSet<usize>,
-    /// The mutants that do not exist, because their operands have no order.
-    void: BTreeSet<usize>,
-}
-
-/// The first test that a mutant fails.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Kill {
-    pub(super) test: Test,
-    pub(super) cause: String,
-    pub(super) detector: Option<String>,
-    /// Whether it passes all of the tests that count, although it makes a difference in some.
-    pub(super) is_free: bool,
-}
-
 /// The result of a mutant.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub(super) enum Fate {
-    Killed(Kill),
+    /// The first test that it fails. `is_free` if it passes all tests that count, although it makes a difference in some.
+    Killed {
+        test: Test,
+        failure: Failure,
+        is_free: bool,
+    },
     Survived,
     /// It makes no difference in any test.
     Unreached,
-}
-
-/// A line of the journal. `build` identifies the sources and the seed.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-enum Entry {
-    Baseline { build: String, baseline: Baseline },
-    Mutant { build: String, file: String, function: String, name: String, fate: Fate },
-}
-
-/// The results of all runs so far. Those of other builds only suggest which test to try first.
-#[derive(Debug)]
-struct Journal {
-    file: File,
-    entries: Vec<Entry>,
-}
-
-impl Journal {
-    fn open(path: &Path) -> Result<Self> {
-        let opened = OpenOptions::new().create(true).append(true).open(path);
-        let file = opened.with_context(|| format!("cannot write `{}`", path.display()))?;
-        // What an interruption has cut off is run again.
-        let lines = fs::read(path)?;
-        let entries = lines.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok());
-        Ok(Self { file, entries: entries.collect() })
-    }
-
-    fn add(&mut self, entry: Entry) -> Result<()> {
-        self.file.write_all(format!("\n{}", serde_json::to_string(&entry)?).as_bytes())?;
-        self.entries.push(entry);
-        Ok(())
-    }
-
-    fn baseline(&self, of: &str, test: &Test) -> Option<Baseline> {
-        self.entries.iter().find_map(|entry| match entry {
-            Entry::Baseline { build, baseline } if build == of && baseline.test == *test => {
-                Some(baseline.clone())
-            }
-            _ => None,
-        })
-    }
-
-    fn fate(&self, of: &str, mutant: &Mutant) -> Option<Fate> {
-        self.entries.iter().find_map(|entry| match entry {
-            Entry::Mutant { build, file, name, fate, .. }
-                if (&**build, file, name) == (of, &mutant.file, &mutant.name) =>
-            {
-                Some(fate.clone())
-            }
-            _ => None,
-        })
-    }
-
-    /// Returns how much a test has killed near a mutant.
-    fn merit(&self, test: &Test, mutant: &Mutant) -> f64 {
-        let merit = |entry: &Entry| match entry {
-            Entry::Mutant { file, function, name, fate: Fate::Killed(kill), .. } if kill.test == *test => {
-                match (*file == mutant.file, *function == mutant.function, *name == mutant.name) {
-                    (true, _, true) => 1e6,
-                    (true, true, _) => 3.0,
-                    (true, _, _) => 0.3,
-                    _ => 0.01,
-                }
-            }
-            _ => 0.0,
-        };
-        self.entries.iter().map(merit).sum()
-    }
+    /// It has passed the tests for which there was time.
+    Undecided,
 }
 
 /// The suites of a lab, built with all mutants.
@@ -133,7 +42,6 @@ pub(super) struct Trials<'a> {
     /// The folder of the programs.
     copies: TempDir,
     seed: Option<String>,
-    build: String,
     journal: Mutex<Journal>,
     baselines: Vec<Baseline>,
 }
@@ -147,7 +55,6 @@ impl<'a> Trials<'a> {
     pub(super) fn prepare(
         place: &'a Place,
         suites: &'a [Suite],
-        sources: &str,
         seed: Option<u64>,
         jobs: usize,
     ) -> Result<Self> {
@@ -159,18 +66,23 @@ impl<'a> Trials<'a> {
             let listed = Command::new(&program).arg("--list").output().context("cannot list the tests")?;
             let listed = String::from_utf8_lossy(&listed.stdout);
             let names = listed.lines().filter_map(|line| line.strip_suffix(": test"));
-            let before = tests.len();
-            tests.extend(names.map(|name| Test { suite: suite.name.clone(), name: name.to_owned() }));
-            ensure!(tests.len() > before, "the suite `{}` lists no test", suite.name);
             // Another command may build in this workspace during the hours that follow.
             let copy = copies.path().join(&suite.name);
             fs::copy(program, &copy)?;
+            let build = format!("{:.16} {seed:?}", format::hash(&fs::read(&copy)?));
+            let before = tests.len();
+            tests.extend(names.map(|name| Test {
+                suite: suite.name.clone(),
+                name: name.to_owned(),
+                build: build.clone(),
+            }));
+            ensure!(tests.len() > before, "the suite `{}` lists no test", suite.name);
             programs.insert(suite.name.as_str(), (suite, copy));
         }
         let journal =
             Mutex::new(Journal::open(&place.scratch.join(format!("mutants-{}.jsonl", suites[0].package)))?);
-        let (build, seed) = (format!("{sources} {seed:?}"), seed.map(|seed| seed.to_string()));
-        let mut trials = Self { place, programs, copies, seed, build, journal, baselines: Vec::new() };
+        let seed = seed.map(|seed| seed.to_string());
+        let mut trials = Self { place, programs, copies, seed, journal, baselines: Vec::new() };
         trials.baselines = in_jobs(&tests, jobs, |_, test| trials.baseline(test))?;
         for suite in suites {
             let runs_mutants =
@@ -190,7 +102,7 @@ impl<'a> Trials<'a> {
     }
 
     fn baseline(&self, test: &Test) -> Result<Baseline> {
-        if let Some(baseline) = self.journal().baseline(&self.build, test) {
+        if let Some(baseline) = self.journal().baseline(test) {
             return Ok(baseline);
         }
         let (log, begun) = (tempfile::NamedTempFile::new_in(&self.place.scratch)?, Instant::now());
@@ -209,7 +121,7 @@ impl<'a> Trials<'a> {
             differing: logged("differs "),
             void: logged("void "),
         };
-        self.journal().add(Entry::Baseline { build: self.build.clone(), baseline: baseline.clone() })?;
+        self.journal().add_baseline(baseline.clone())?;
         Ok(baseline)
     }
 
@@ -229,14 +141,11 @@ impl<'a> Trials<'a> {
         !self.baselines.iter().any(|baseline| baseline.void.contains(&mutant.number))
     }
 
-    /// Runs the tests in which a mutant makes a difference, until one fails.
+    /// Runs the tests in which a mutant makes a difference, until one fails. With `seconds`, it runs only as many as take the reference that long.
     ///
     /// Tests without points come last. Of the others, those come first that are quick, have killed mutants nearby, and belong to the
     /// earliest part that needs the code.
-    pub(super) fn fate(&self, mutant: &Mutant) -> Result<Fate> {
-        if let Some(fate) = self.journal().fate(&self.build, mutant) {
-            return Ok(fate);
-        }
+    pub(super) fn fate(&self, mutant: &Mutant, seconds: Option<u16>) -> Result<Fate> {
         let differing = self.baselines.iter().filter(|baseline| baseline.differing.contains(&mutant.number));
         let own_part = differing.clone().next().map(|baseline| &baseline.test.suite);
         let cost = |baseline: &Baseline| {
@@ -246,22 +155,35 @@ impl<'a> Trials<'a> {
         let mut tests: Vec<(f64, &Baseline)> = differing.map(|baseline| (cost(baseline), baseline)).collect();
         tests.sort_by(|a, b| b.1.counts.cmp(&a.1.counts).then(a.0.total_cmp(&b.0)));
         let mut fate = if tests.is_empty() { Fate::Unreached } else { Fate::Survived };
-        for (_, Baseline { test, counts, .. }) in &tests {
-            let record = self.run(test, ("MUTANT", &mutant.number.to_string()))?;
-            if !record.passes() {
-                let (cause, is_free) = (record.cause.unwrap_or_default(), !counts && tests[0].1.counts);
-                fate = Fate::Killed(Kill { test: test.clone(), cause, detector: record.detector, is_free });
-                break;
+        let mut left = seconds.map_or(f64::INFINITY, f64::from);
+        for (_, Baseline { test, counts, seconds, .. }) in &tests {
+            let known = self.journal().result(test, mutant);
+            let failure = match known {
+                Some(failure) => failure,
+                None if left <= 0.0 => {
+                    fate = Fate::Undecided;
+                    continue;
+                }
+                None => {
+                    let record = self.run(test, ("MUTANT", &mutant.number.to_string()))?;
+                    let has_failed = !record.passes();
+                    let failure = has_failed.then(|| Failure {
+                        cause: record.cause.unwrap_or_default(),
+                        detector: record.detector,
+                    });
+                    self.journal().add_result(test, mutant, failure.clone())?;
+                    failure
+                }
+            };
+            left -= seconds;
+            if let Some(failure) = failure {
+                return Ok(Fate::Killed {
+                    test: test.clone(),
+                    failure,
+                    is_free: !counts && tests[0].1.counts,
+                });
             }
         }
-        let Mutant { file, function, name, .. } = mutant.clone();
-        self.journal().add(Entry::Mutant {
-            build: self.build.clone(),
-            file,
-            function,
-            name,
-            fate: fate.clone(),
-        })?;
         Ok(fate)
     }
 }
