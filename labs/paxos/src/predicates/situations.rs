@@ -62,7 +62,7 @@ pub(super) fn observe<N: Node + Inspect>(past: &mut Past, seen: &mut Observation
     }
     past.setback.inspect(|setback| _ = seen.is(setback, true));
 
-    let Some(old) = node.members(past.executed) else { return };
+    let Some(old) = node.members(past.executed.max(1)) else { return };
     let mut later = (next..next.saturating_add(HORIZON)).map_while(|slot| node.members(slot));
     if let Some(new) = later.find(|new| *new != old) {
         seen.is(MemberChange::of(old, new).circumstance(), true)

@@ -160,7 +160,10 @@ fn observe_lease(past: &mut Past, seen: &mut Observation<'_>) {
         seen.turns("wait", if has_promised { "from before its wait" } else { "from before its wait ended" });
     }
     (past.has_lease, past.has_promised) = (has_lease, has_promised);
-    seen.is("with a lease", has_lease).is("during a wait", has_promised);
+    let stands = matches!(past.office.role, Some(Role::Candidate | Role::PreCandidate));
+    seen.is("with a lease", has_lease)
+        .is("during a wait", has_promised)
+        .is("as a candidate during a wait", has_promised && stands);
 }
 
 fn observe_leader<N: Inspect>(

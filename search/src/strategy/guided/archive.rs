@@ -29,10 +29,8 @@ pub(super) enum Level {
     Loss,
     /// The shapes of all nodes, in a state from which the guidance wants to look ahead.
     Danger,
-    /// A circumstance that a node has just entered, or a [situation](super::situations) that it has just met.
+    /// The [circumstances](super::situations) that a node has just entered, with what has brought it there.
     Situation,
-    /// A kind of message that may still reach a node, with the turn that the node has just taken.
-    OldMessage,
 }
 
 /// The measures by which simple states are preferred.
@@ -67,7 +65,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 8],
+    shelves: [BTreeMap<usize, Shelf<T>>; 7],
     cells: usize,
 }
 

@@ -61,6 +61,11 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
     Ok(())
 }
 
+/// Draws whether to begin in an archived situation, if there is one.
+fn prefers_situation(cursor: &mut Cursor<'_, '_>, share: usize) -> bool {
+    cursor.archive.has(Level::Situation) && cursor.walker.random.percent(share)
+}
+
 /// Looks ahead from archived dangerous states, while lookaheads are within their share of the calls.
 fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &mut u64) -> Result<(), End> {
     for _ in 0..TUNING.lookaheads {
@@ -68,14 +73,12 @@ fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &m
         if 100 * *spent > TUNING.lookahead_calls * calls || !cursor.archive.has(Level::Danger) {
             break;
         }
-        let is_old = cursor.archive.has(Level::OldMessage)
-            && cursor.walker.random.percent(TUNING.old_message_lookahead);
-        let level = if is_old { Level::OldMessage } else { Level::Danger };
+        let is_situation = prefers_situation(cursor, TUNING.situation_lookahead);
+        let level = if is_situation { Level::Situation } else { Level::Danger };
         let Some(saved) = cursor.archive.draw(level, &mut cursor.walker.random) else { break };
         cursor.restore(&saved);
-        let Some(suspect) = (if is_old { cursor.last().map(Move::node) } else { cursor.suspect() }) else {
-            continue;
-        };
+        let suspect = cursor.suspect().filter(|node| !is_situation || cursor.is_dangerous(*node));
+        let Some(suspect) = suspect.or(cursor.last().map(Move::node)) else { continue };
         if let Err(Stop::Search(end)) = lookahead::run(cursor, suspect, property) {
             return Err(end);
         }
@@ -96,10 +99,12 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         let lingers = property.stability().is_some() && cursor.walker.random.percent(TUNING.linger);
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
+            let is_situation = prefers_situation(cursor, TUNING.situation_healing);
             let random = &mut cursor.walker.random;
             // A server that is cut off right after a rare step is the likeliest to misbehave.
             let level =
                 if lingers { Level::Step } else { random.pick(&[Level::Step, Level::Pair, Level::Whole]) };
+            let level = if is_situation { Level::Situation } else { level };
             let Some(saved) = cursor.archive.draw(level, random) else { break };
             cursor.restore(&saved);
         }
@@ -126,6 +131,7 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         cursor.enter()?;
         return cursor.wander(TUNING.stagnant_length);
     }
+    let is_situation = prefers_situation(cursor, TUNING.situation_walk);
     let random = &mut cursor.walker.random;
     let (is_large, is_after_loss) =
         (cursor.servers.len() >= TUNING.large_group, random.percent(TUNING.loss_walk));
@@ -136,7 +142,7 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         Level::Loss
     } else if confined {
         Level::Small
-    } else if cursor.archive.has(Level::Situation) && random.percent(TUNING.situation_walk) {
+    } else if is_situation {
         Level::Situation
     } else {
         random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])

@@ -349,16 +349,16 @@ impl<'c, 'p> Cursor<'c, 'p> {
         Ok(())
     }
 
-    /// Shows the observer an event that has just happened, and returns the features of its situations.
-    fn observe(&mut self, step: Move, has_changed: bool) -> Result<Vec<(Level, u64)>, End> {
+    /// Shows the observer an event that has just happened, and returns the feature of its situation.
+    fn observe(&mut self, step: Move, has_changed: bool) -> Option<u64> {
         let node = step.node();
         let is_observed = !self.is_client(node) && self.is_up(node) && self.within_limits().is_ok();
-        let Some(past) = self.shapes.pasts.get(node).filter(|_| is_observed) else { return Ok(Vec::new()) };
+        let past = self.shapes.pasts.get(node).filter(|_| is_observed)?;
         past.count_old(self.walker, step);
         let latest = || self.walker.world.messages().iter().rfind(|message| message.link() == step.link());
         let is_request = self.is_client(step.from()) && latest().is_none_or(|latest| *latest == step);
         if !has_changed && !is_request && step.is_message() {
-            return Ok(Vec::new());
+            return None;
         }
         let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
         past.advance(self.walker, self.guidance, step, is_request)
@@ -368,21 +368,15 @@ impl<'c, 'p> Cursor<'c, 'p> {
     fn follow(&mut self, tried: Option<Move>, effects: &Effects) -> Result<(), End> {
         let step = if effects.is_step { self.last() } else { tried };
         let step = step.filter(|_| effects.happened && !self.shapes.pasts.is_empty());
-        let features = step.map(|step| self.observe(step, effects.changed)).transpose()?.unwrap_or_default();
+        let feature = step.and_then(|step| self.observe(step, effects.changed));
         self.arrive(effects)?;
-        if features.is_empty() {
-            return Ok(());
-        }
+        let Some(feature) = feature.filter(|_| effects.is_step) else { return Ok(()) };
         let Self { walker, archive, in_flight, shapes, .. } = self;
-        let (faults, extent) =
-            (walker.world.has_faults_left(), Extent { depth: walker.world.path.len(), size: 0 });
-        let (mut saved, replaces, mut is_novel) =
-            (None, walker.random.percent(TUNING.replace_situation), false);
-        for (level, feature) in features {
-            is_novel |= archive.visit(level, mix(feature, faults.into()), extent, replaces, || {
-                Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
-            });
-        }
+        let feature = mix(feature, walker.world.has_faults_left().into());
+        let extent = Extent { depth: walker.world.path.len(), size: 0 };
+        let replaces = walker.random.percent(TUNING.replace);
+        let save = || Rc::new(Saved::of(walker, in_flight, shapes));
+        let is_novel = archive.visit(Level::Situation, feature, extent, replaces, save);
         self.limit_archive();
         if is_novel { self.walker.check_invariants() } else { Ok(()) }
     }

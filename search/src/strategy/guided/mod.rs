@@ -106,6 +106,9 @@ impl fmt::Display for Reach {
         if !self.situations.is_empty() {
             writeln!(f, "situations: {}", self.situations.values().map(BTreeMap::len).sum::<usize>())?;
         }
+        if self.situations.contains_key("the observer") {
+            writeln!(f, "the observer of situations has panicked, so some were not counted")?;
+        }
         match self.healed {
             Some(runs) => writeln!(f, "progress after healing: confirmed from {}", counted(runs, "state")),
             None => writeln!(

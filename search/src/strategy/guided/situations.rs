@@ -1,15 +1,13 @@
 //! Follows the situations that the guidance describes: counts them, and names the features under which their states are archived.
 //!
-//! Shapes tell states apart by what the nodes hold, so a rare order of operations competes with thousands of other abstract states. There
-//! are only a few hundred situations, and the least visited are drawn first.
+//! Shapes tell states apart by what the nodes hold, and hide which operations overlap or have failed. A feature is the whole set of a node's
+//! circumstances, so the archive's preference for rare features leads walks, lookaheads and healing runs to unusual combinations.
 
 use framework::testing::{Guidance, Memory, Observation, Sighting};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::archive::Level;
 use crate::strategy::walk::random::mix;
 use crate::strategy::walk::table::Move;
-use crate::strategy::walk::walked::End;
 use crate::strategy::walk::walker::Walker;
 
 /// The observed past of one node.
@@ -53,45 +51,47 @@ impl Past {
         }
     }
 
-    /// Adds an event of this node, and returns the features of the state.
+    /// Adds an event of this node, and returns the feature under which to archive the state, if the event has changed its circumstances.
     pub(super) fn advance(
         &mut self,
         walker: &mut Walker<'_>,
         guidance: &Guidance,
         step: Move,
         is_request: bool,
-    ) -> Result<Vec<(Level, u64)>, End> {
+    ) -> Option<u64> {
         let (world, sender) = (&walker.world, walker.plan.rules.addresses[step.from()]);
         let mut sighting = Sighting::default();
-        walker.ask("the observer of situations", |view| {
+        let observed = walker.ask("the observer of situations", |view| {
             let client = is_request.then(|| view.worker(sender)).flatten();
             let requester = client.filter(|client| client.sent_count() > client.result_count());
             let mut observation = Observation::new(view, &world.table[step].event, requester, &mut sighting);
             guidance.observe(&mut self.memory, &mut observation);
-        })?;
+        });
+        // An observer decides no verdict, so its panic is only reported.
+        if observed.is_err() {
+            walker.walked.survey.meet(0, || ("the observer", "panics".to_owned()));
+            return None;
+        }
 
-        let mut features = Vec::new();
         for occurrence in &sighting.occurrences {
             for circumstance in &self.circumstances {
-                let feature = mix(hash(circumstance), hash(occurrence));
-                walker.walked.survey.meet(feature, || (circumstance, (*occurrence).to_owned()));
-                features.push((Level::Situation, feature));
+                let names = || (*circumstance, (*occurrence).to_owned());
+                walker.walked.survey.meet(mix(hash(circumstance), hash(occurrence)), names);
             }
         }
-        let entered = sighting.circumstances.iter().filter(|new| !self.circumstances.contains(new));
-        features.extend(entered.map(|circumstance| (Level::Situation, hash(circumstance))));
-        self.circumstances = sighting.circumstances;
-
+        let has_turned = !sighting.turns.is_empty();
         for (aspect, circumstance) in sighting.turns.into_iter().filter(|_| !world.rules.links.consume()) {
-            let turn =
-                Turn { aspect, circumstance, hash: hash(circumstance), messages: world.messages().len() };
             self.turns.retain(|earlier| earlier.aspect != aspect);
-            self.turns.push(turn);
-            for message in world.messages().iter().filter(|message| message.node() == step.node()) {
-                let feature = (Level::OldMessage, mix(turn.hash, world.table.kind_hash(*message)));
-                features.extend((!features.contains(&feature)).then_some(feature));
-            }
+            self.turns.push(Turn {
+                aspect,
+                circumstance,
+                hash: hash(circumstance),
+                messages: world.messages().len(),
+            });
         }
-        Ok(features)
+        let before = std::mem::replace(&mut self.circumstances, sighting.circumstances);
+        let sum = |names: &[&str]| names.iter().map(|name| hash(name)).fold(0, u64::wrapping_add);
+        let is_eventful = has_turned || before != self.circumstances;
+        is_eventful.then(|| mix(sum(&self.circumstances), sum(&sighting.occurrences)))
     }
 }

@@ -45,8 +45,6 @@ pub(super) struct Tuning {
     pub(super) tournament: usize,
     /// The share of visits at which a state may replace an archived one of at most its depth. Saving copies the nodes that have changed.
     pub(super) replace: usize,
-    /// The same for situations, which are visited far more often.
-    pub(super) replace_situation: usize,
     /// The chance that a draw passes over a size of states, to the next larger one.
     pub(super) larger: usize,
     /// The same in the small scope.
@@ -114,8 +112,8 @@ pub(super) struct Tuning {
     pub(super) lookahead_calls: u64,
     /// The most lookaheads after one walk.
     pub(super) lookaheads: u32,
-    /// The share of lookaheads that begin where a rare kind of old message may arrive, if the guidance observes situations.
-    pub(super) old_message_lookahead: usize,
+    /// The share of lookaheads that begin in a situation.
+    pub(super) situation_lookahead: usize,
     /// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
     pub(super) cut: usize,
     /// The number of timeouts in a lookahead, for each server of a group.
@@ -140,6 +138,8 @@ pub(super) struct Tuning {
     pub(super) healing_calls: u64,
     /// The most healing runs after one walk.
     pub(super) healings: u32,
+    /// The share of those from the archive that begin in a situation.
+    pub(super) situation_healing: usize,
     /// The share of healing runs that also check stability, which takes several times as many events as progress.
     pub(super) linger: usize,
     /// The number of tries to draw enough connected nodes.
@@ -184,7 +184,7 @@ pub(super) const TUNING: Tuning = Tuning {
     stagnant_walk: 50,
     stagnant_length: 20,
     loss_walk: 15,
-    situation_walk: 30,
+    situation_walk: 20,
     large_group: 5,
     confined_walk: 25,
     large_confined_walk: 50,
@@ -197,7 +197,6 @@ pub(super) const TUNING: Tuning = Tuning {
     depth_slack: 10,
     tournament: 10,
     replace: 40,
-    replace_situation: 10,
     larger: 80,
     larger_small: 30,
     larger_rare: 50,
@@ -234,7 +233,7 @@ pub(super) const TUNING: Tuning = Tuning {
     // Lookaheads
     lookahead_calls: 25,
     lookaheads: 4,
-    old_message_lookahead: 30,
+    situation_lookahead: 25,
     cut: 50,
     cut_timeouts: 3,
     cut_messages: 16,
@@ -247,6 +246,7 @@ pub(super) const TUNING: Tuning = Tuning {
     // Healing runs
     healing_calls: 25,
     healings: 4,
+    situation_healing: 40,
     linger: 30,
     healing_draws: 8,
     last_words: 50,
