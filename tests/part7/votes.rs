@@ -34,11 +34,14 @@ pub(crate) fn setup<D: Design + Default>(
 /// `server1` leads, and `server2` knows it: it has a command of `client1`, which `server3` lacks. No messages are in
 /// the network.
 fn led<D: Design>(script: &mut Script<'_, D::Server>, from: &State) -> Result<State, Failed> {
+    Ok(without_pending(&led_with_messages::<D>(script, from)?))
+}
+
+fn led_with_messages<D: Design>(script: &mut Script<'_, D::Server>, from: &State) -> Result<State, Failed> {
     let leader = script.elect("server1 is leader", S1, &THREE, from)?;
     let knows = has_command::<D::Server>(S2, C1, 1);
     let net = only(&[S1, S2, C1], &[S1, C1]);
-    let led = script.reach("server1 leads, and server2 knows it", net, knows, &leader)?;
-    Ok(without_pending(&led))
+    Ok(script.reach("server1 leads, and server2 knows it", net, knows, &leader)?.state().clone())
 }
 
 /// `server` becomes leader in one of the two terms after the latest one. The timers of all of `among` fire, so that
@@ -72,7 +75,8 @@ pub(crate) fn keeps_term<D: Design + Default>(search: &mut SearchTest) -> Result
 fn terms_kept<D: Design + Default>(search: &mut SearchTest, options: &Options) -> Result<Reached, Failed> {
     let setup = Setup::<D>::with_options(3, options, [appends(&["x"])])?;
     let start = setup.start(search)?;
-    let led = led::<D>(&mut Script::new(search), &start)?;
+    let sent = led_with_messages::<D>(&mut Script::new(search), &start)?;
+    let led = without_pending(&sent);
     let term = latest_term::<D::Server>(&led.view());
     let kept = || no_term_after::<D>(term, "no term changes while a leader is heard by a majority");
     let stage = search.stage("server3 asks for votes").invariant(kept());
@@ -84,6 +88,11 @@ fn terms_kept<D: Design + Default>(search: &mut SearchTest, options: &Options) -
     let all = Script::<D::Server>::new(search).reach("server3 has all entries", net, all, &led)?;
     let stage = search.stage("server3, whose log is complete, asks for votes").invariant(kept());
     stage.delivery(only(&[S1, S2, S3], &[S3])).bounded(100_000).from(&without_pending(&all))?;
+    let early = after_an_early_timer(&sent, &without_pending(&all))?;
+    if !early.is_empty() {
+        let stage = search.stage("server3 asks right after a timer of server2 has fired").invariant(kept());
+        stage.delivery(only(&[S2, S3], &[S3])).bounded(20_000).from(&early[..])?;
+    }
     // The leader is not reachable, and server3 lacks an entry.
     let stands = has_role::<D::Server>(S3, Role::Candidate).not();
     let stands = stands.named("who lacks an entry of those who answer does not stand");
@@ -108,8 +117,18 @@ pub(crate) fn late_answers<D: Design + Default>(search: &mut SearchTest) -> Resu
     let first = script.stage("server1 wins, and server3 hears of it", net, 1).goal(goal).from(&answered)?;
     let term = latest_term::<D::Server>(&first.view());
     let kept = no_term_after::<D>(term, "answers to an earlier question begin no election");
-    let stage = search.stage("the answers arrive now").delivery(only(&THREE, &[])).invariant(kept);
+    let stage = search.stage("the answers arrive now").delivery(only(&THREE, &[])).invariant(kept.clone());
     stage.exhaust().from(&first)?;
+    let mut script = Script::<D::Server>::new(search);
+    let stage = script.stage("server3 asks about the next term", only(&[], &[S3]), term);
+    if let Some(asks) = stage.perhaps(has_role::<D::Server>(S3, Role::PreCandidate)).from(&first)? {
+        let one_way = |delivery: &mut Delivery| {
+            only(&[], &[])(delivery);
+            delivery.link(S1, S3, true).link(S2, S3, true);
+        };
+        let stage = search.stage("only the answers about the earlier term arrive").delivery(one_way);
+        stage.invariant(kept).bounded(20_000).from(&asks)?;
+    }
     // server3 stands for election, and all messages to it arrive again.
     let mut script = Script::<D::Server>::new(search);
     let stands = has_role::<D::Server>(S3, Role::Candidate);

@@ -314,6 +314,10 @@ pub(crate) fn without_the_new_majority<D: Reconfigurable + Default>(
 pub(crate) fn a_dead_server_is_not_a_voter<D: Reconfigurable + Default>(
     test: &mut RunTest,
 ) -> Result<(), Failed> {
+    // A single voter needs no reply to commit.
+    let mut alone = Talk::<D>::new(test, 1, 2, &with_noop(), [])?;
+    alone.run.crash(S2)?;
+    alone.learn(S2)?;
     let mut talk = Talk::<D>::busy(test, 4)?;
     talk.run.crash(S4)?;
     talk.learn(S4)?;

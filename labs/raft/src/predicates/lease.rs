@@ -16,19 +16,22 @@ pub(super) const READER: Address = Address::named("reader");
 
 /// Returns whether a server leads, and would answer a new read in the handler that receives it.
 pub fn reads_alone<D: Design + Default>(server: Address, node: &D::Server) -> bool {
-    node.role() == Role::Leader
-        && with_first_options(|| {
-            let (mut node, mut client) = (node.clone(), D::default().client(&[server]));
-            let (mut asked, mut answered) = (Context::new(READER), Context::new(server));
-            client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut asked);
-            for request in sent_to(server, asked) {
-                node.on_message(READER, request, &mut answered);
-            }
-            for reply in sent_to(READER, answered) {
-                client.on_message(server, reply, &mut Context::new(READER));
-            }
-            client.response().is_some()
-        })
+    node.role() == Role::Leader && would_answer::<D>(server, node)
+}
+
+fn would_answer<D: Design + Default>(server: Address, node: &D::Server) -> bool {
+    with_first_options(|| {
+        let (mut node, mut client) = (node.clone(), D::default().client(&[server]));
+        let (mut asked, mut answered) = (Context::new(READER), Context::new(server));
+        client.send_command(KvCommand::Get { key: "k".to_owned() }, &mut asked);
+        for request in sent_to(server, asked) {
+            node.on_message(READER, request, &mut answered);
+        }
+        for reply in sent_to(READER, answered) {
+            client.on_message(server, reply, &mut Context::new(READER));
+        }
+        client.response().is_some()
+    })
 }
 
 fn sent_to<M, T>(receiver: Address, ctx: Context<M, T>) -> impl Iterator<Item = M> {
@@ -71,6 +74,18 @@ pub fn lease_reads_are_current<D: Design + Default>() -> StepPredicate {
                 return Outcome::fails(reason).blaming(leader, "").blaming(server, "commit_index");
             }
         }
+        // A follower with a lease of its own need not know of every commit, but it needs the entries.
+        let has_lease = |server| view.timers(server).iter().any(|pending| pending.length.is_lease());
+        for (holder, node) in view.nodes::<D::Server>().filter(|(holder, _)| has_lease(*holder)) {
+            let ahead = view.nodes::<D::Server>().find(|(_, other)| other.commit_index() > node.last_index());
+            if let Some((server, other)) = ahead.filter(|_| would_answer::<D>(holder, node)) {
+                let reason = format!(
+                    "{holder} does not lead, and would answer a read now without entry {}, which {server} knows to be committed",
+                    other.commit_index()
+                );
+                return Outcome::fails(reason).blaming(holder, "").blaming(server, "commit_index");
+            }
+        }
         Outcome::holds()
     })
     .while_leases_hold();
@@ -86,7 +101,10 @@ pub fn lease_guidance<D: Design + Default>(group: &Group<D::Server>) -> Guidance
             // A leader has voted for itself.
             let has_lease = node.voted_for().is_some_and(|own| reads_alone::<D>(own, node));
             // A candidate beside a lease is the first step of most violations.
-            describe_log(node, shape.danger(has_lease).fact(node.role() == Role::Candidate));
+            describe_log(
+                node,
+                shape.danger(has_lease).fact(matches!(node.role(), Role::Candidate | Role::PreCandidate)),
+            );
         },
     )
 }
