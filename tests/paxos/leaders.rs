@@ -3,8 +3,9 @@
 use clientserver::appends_linearizable;
 use framework::testing::predicate::{client_done, clients_done};
 use paxos::Design;
-use paxos::predicates::{has_command, has_hole};
+use paxos::predicates::{has_command, has_hole, proposes};
 use paxoskit::{Setup, lead, reach};
+use search::Delivery;
 use storekit::{C1, C2, C3, S1, S2, S3, S4, S5, appends, only};
 use testkit::{Failed, Reached, SearchTest, Starts};
 
@@ -18,6 +19,7 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let x = reach(search, "server2 has x", (&[S1, S2], &[S1]), has_command::<D::Server>(S2, C1, 1), &x)?;
     let last = [S3, S4, S5, C2];
     let y = lead::<D>(search, "server5 leads and has y", (&last, &[S5, C2]), (S5, C2), &x)?;
+    old_acceptance::<D>(search, &y)?;
     let name = "client2 is answered by servers 3 to 5";
     let y = reach(search, name, (&last, &[S5, C2]), client_done(C2), &y)?;
     let net = only(&[S1, S2, S3, S4, S5], &[]);
@@ -32,6 +34,18 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     search.stage("messages of all leaders arrive late").delivery(net).bounded(200_000).from(&z)?;
     let name = "client1 repeats x, which was never chosen";
     reach(search, name, (&[S2, S3, S4, C1], &[S2, C1]), client_done(C1), &z)
+}
+
+/// `server1` leads again and proposes y, which only `server5` has. Then it hears that `server2` has accepted its earlier proposal.
+fn old_acceptance<D: Design + Default>(search: &mut SearchTest, from: &Reached) -> Result<(), Failed> {
+    let stage = search.stage("server1 leads again and has y, perhaps").delivery(only(&[S1, S4, S5], &[S1]));
+    let Some(again) = stage.perhaps(proposes::<D::Server>(S1, C2)).from(from)? else { return Ok(()) };
+    let stage =
+        search.stage("an answer from its first ballot arrives late").delivery(|delivery: &mut Delivery| {
+            only(&[S1, S5], &[])(delivery);
+            delivery.link(S2, S1, true);
+        });
+    stage.bounded(20_000).from(&again).map(drop)
 }
 
 /// `server3` gets the second command of the first leader and not the first one, and then leads.
