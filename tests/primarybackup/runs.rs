@@ -315,6 +315,8 @@ fn t05<D: Design>(test: &mut RunTest) -> Result<(), Failed> {
         "while a client gave {COMMANDS} commands in {time:?}, the view server got {sent} messages; the pings of two servers are half \
          of {allowed}, and nothing else is needed as long as no server fails"
     );
+    let asked = group.talk.run.traffic().between(Address::client(1), VIEW_SERVER).sent;
+    check!(asked <= COMMANDS / 2, "client1 asked the view server {asked} times for {COMMANDS} commands");
     group.talk.run.run_for(2 * CLIENT_RETRY)?;
     let before = group.talk.run.traffic().sent_by(Address::client(1)).sent;
     group.talk.run.run_for(10 * CLIENT_RETRY)?;
