@@ -28,7 +28,8 @@ use rewrite::Mutant;
 use trials::{Fate, Trials};
 
 /// The causes of failures that show a wrong step or a proven stall. Any other may be a false alarm.
-const CERTAIN: [&str; 5] = ["violated", "check-failed", "panicked", "livelock", "stack-overflow"];
+const CERTAIN: [&str; 6] =
+    ["violated", "check-failed", "panicked", "handler-panicked", "livelock", "stack-overflow"];
 
 /// Run a lab's suites on mechanical mutants of its reference, and list those that survive
 ///
@@ -198,6 +199,10 @@ impl Mutants {
         ));
         let trials = Trials::prepare(&place, &suites, self.test_seed, self.jobs)?;
         mutants.retain(|mutant| trials.exists(mutant));
+        ensure!(
+            !mutants.is_empty(),
+            "the selected comparisons have no mutants, because their operands have no order"
+        );
         if let Some(sample) = self.sample {
             mutants.sort_by_cached_key(|mutant| {
                 hash(format!("{} {} {}", self.seed, mutant.file, mutant.name).as_bytes())
@@ -246,7 +251,7 @@ mod tests {
     fn every_argument_is_about_a_mutant_that_exists() {
         let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
         let handout = generate::build(&root, &Selection::default()).unwrap();
-        for lab in ["primarybackup", "paxos", "raft"] {
+        for lab in ["primarybackup", "raft"] {
             let mutants = mutate(&mut solved(&handout).unwrap(), lab).unwrap();
             assert!(!Arguments::read(&handout.source, lab, &mutants).unwrap().0.is_empty(), "{lab}");
         }

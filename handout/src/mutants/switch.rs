@@ -64,7 +64,8 @@ impl<A: PartialOrd<B> + ?Sized, B: ?Sized> Ordered for Pair<'_, A, B> {
     fn equal(&self, first: usize) -> bool {
         let is_concerned = [0, first, first + 1].contains(&*ACTIVE);
         // The order of addresses has no meaning.
-        if is_concerned && std::any::type_name::<A>().contains("Address") {
+        let name = std::any::type_name::<A>();
+        if is_concerned && name.contains("Address") && !name.contains("u64") {
             return Unordered::equal(&self, first);
         }
         match self.0.partial_cmp(self.1) {

@@ -18,10 +18,13 @@ use crate::place::Place;
 use crate::results::Record;
 use crate::suite;
 
+/// The causes of failure that a busy machine may bring about. They are not kept, so the next run tries again.
+const BY_CHANCE: [&str; 5] = ["timed-out", "handler-hung", "out-of-memory", "killed", "not-started"];
+
 /// The result of a mutant.
 #[derive(Clone, Debug)]
 pub(super) enum Fate {
-    /// The first test that it fails. `is_free` if it passes all tests that count, although it makes a difference in some.
+    /// The first test that it fails. `is_free` if it passes all tests that count, and is not of an optional part.
     Killed {
         test: Test,
         failure: Failure,
@@ -155,8 +158,12 @@ impl<'a> Trials<'a> {
         let mut tests: Vec<(f64, &Baseline)> = differing.map(|baseline| (cost(baseline), baseline)).collect();
         tests.sort_by(|a, b| b.1.counts.cmp(&a.1.counts).then(a.0.total_cmp(&b.0)));
         let mut fate = if tests.is_empty() { Fate::Unreached } else { Fate::Survived };
+        let is_graded = tests.iter().any(|(_, it)| !self.programs[&*it.test.suite].0.is_optional);
         let mut left = seconds.map_or(f64::INFINITY, f64::from);
         for (_, Baseline { test, counts, seconds, .. }) in &tests {
+            if !counts && is_graded && matches!(fate, Fate::Undecided) {
+                break;
+            }
             let known = self.journal().result(test, mutant);
             let failure = match known {
                 Some(failure) => failure,
@@ -171,17 +178,15 @@ impl<'a> Trials<'a> {
                         cause: record.cause.unwrap_or_default(),
                         detector: record.detector,
                     });
-                    self.journal().add_result(test, mutant, failure.clone())?;
+                    if !failure.as_ref().is_some_and(|failure| BY_CHANCE.contains(&&*failure.cause)) {
+                        self.journal().add_result(test, mutant, failure.clone())?;
+                    }
                     failure
                 }
             };
             left -= seconds;
             if let Some(failure) = failure {
-                return Ok(Fate::Killed {
-                    test: test.clone(),
-                    failure,
-                    is_free: !counts && tests[0].1.counts,
-                });
+                return Ok(Fate::Killed { test: test.clone(), failure, is_free: !counts && is_graded });
             }
         }
         Ok(fate)
