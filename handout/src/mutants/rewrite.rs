@@ -67,7 +67,7 @@ struct Rewriter<'a> {
     mutable: &'a dyn Fn(usize) -> bool,
     mutants: &'a mut Vec<Mutant>,
     edits: Vec<(Range<usize>, String)>,
-    /// How often each name occurred.
+    /// The number of uses of each name so far.
     uses: BTreeMap<String, usize>,
     /// The present function, if it can call the switch.
     function: Option<String>,
