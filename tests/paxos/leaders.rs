@@ -1,9 +1,10 @@
 //! Searches with several leaders, one after the other: the commands that a new leader finds.
 
 use clientserver::appends_linearizable;
+use framework::testing::Predicate;
 use framework::testing::predicate::{client_done, clients_done};
-use paxos::Design;
-use paxos::predicates::{has_command, has_hole, proposes};
+use paxos::predicates::{has_command, has_hole};
+use paxos::{Design, Inspect};
 use paxoskit::{Setup, lead, reach};
 use search::Delivery;
 use storekit::{C1, C2, C3, S1, S2, S3, S4, S5, appends, only};
@@ -39,7 +40,11 @@ pub(crate) fn changes<D: Design + Default>(search: &mut SearchTest) -> Result<Re
 /// `server1` leads again and proposes y, which only `server5` has. Then it hears that `server2` has accepted its earlier proposal.
 fn old_acceptance<D: Design + Default>(search: &mut SearchTest, from: &Reached) -> Result<(), Failed> {
     let stage = search.stage("server1 leads again and has y, perhaps").delivery(only(&[S1, S4, S5], &[S1]));
-    let Some(again) = stage.perhaps(proposes::<D::Server>(S1, C2)).from(from)? else { return Ok(()) };
+    let leads =
+        Predicate::holds("server1 leads", |view| view.node::<D::Server>(S1).is_some_and(Inspect::leads));
+    let Some(again) = stage.perhaps(leads.and(&has_command::<D::Server>(S1, C2, 1))).from(from)? else {
+        return Ok(());
+    };
     let stage =
         search.stage("an answer from its first ballot arrives late").delivery(|delivery: &mut Delivery| {
             only(&[S1, S5], &[])(delivery);
