@@ -65,7 +65,7 @@ impl fmt::Debug for Observation<'_> {
     }
 }
 
-/// What an observer remembers about one node on one path.
+/// The state that an observer keeps for one node on one path.
 #[doc(hidden)]
 pub trait Memory: Any {
     fn copy(&self) -> Box<dyn Memory>;
