@@ -12,6 +12,7 @@ use raftkit::{
     follows, has, has_learner, has_log_of, is_committed, joint, knows, latest_term, none_has, only, settled,
     snapshot_has, uses, with_noop, without_pending,
 };
+use search::State;
 use testkit::{Failed, Reached, SearchTest};
 
 use super::FAR;
@@ -185,6 +186,7 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
             .from(&**within);
         again?;
     }
+    a_committed_joint_is_no_result(&mut script, (&change, &after), &without_pending(&entered))?;
     let moved = snapshot_has::<D::Server>(S1, &after).and(&client_done(A1));
     let moved = after_compaction(&mut script, "C_new is in a snapshot", &[S1, S2, S4, A1], moved, &entered)?;
     script
@@ -203,6 +205,26 @@ pub(crate) fn configurations_in_snapshots<D: Reconfigurable + Default>(
     let done = script.reach("the new leader executes commands", net, client_done(C1), &next)?;
     script.some("old snapshots and entries arrive late", only(&[S1, S2, S3, S4], &[]), 60_000, &lagging)?;
     Ok(done)
+}
+
+/// `server3` knows from a snapshot that C_old,new is committed, lacks C_new, and becomes leader. The administrator still has to wait.
+fn a_committed_joint_is_no_result<N: Node + Inspect>(
+    script: &mut Script<'_, N>,
+    (change, after): (&Configuration, &Configuration),
+    entered: &State,
+) -> Result<(), Failed> {
+    let (rest, term) = ([S2, S3, S4], latest_term::<N>(&entered.view()));
+    let between = knows::<N>(S3, change).and(&none_has::<N>(&rest, after));
+    let stage =
+        script.stage("server3 knows C_old,new to be committed, perhaps", only(&[S1, S3], &[S1]), term);
+    let Some(between) = stage.max_depth(entered.depth() + 6).perhaps(between).from(entered)? else {
+        return Ok(());
+    };
+    let stage = script.stage("server3 is elected, perhaps", only(&rest, &[S3]), term + 1);
+    let Some(led) = stage.perhaps(leads::<N>(S3)).from(&without_pending(&between))? else { return Ok(()) };
+    let stage = script.stage("the administrator asks server3", only(&[S3, A1], &[A1]), term + 1);
+    let waits = client_done(A1).not().named("a change is not done before C_new is committed");
+    stage.invariant(waits).bounded(1_000).from(&led).map(drop)
 }
 
 /// Reaches a goal that needs a snapshot of `server1`, which leads. A design may wait for further entries before it makes one, so `client2`

@@ -1,10 +1,15 @@
-//! Guided searches of drawn systems. They try every timing that the bound on drift allows, and servers pause for any time.
+//! Searches, mostly guided ones of drawn systems. They try every timing that the bound on drift allows, and servers pause for any time.
 
+use framework::Address;
 use framework::testing::Predicate;
+use framework::testing::predicate::client_done;
 use raft::drawn::{Family, Plan, Threat};
-use raft::predicates::{lease_guidance, lease_reads_are_current, lease_rules, reads_make_no_entries};
-use raft::{CLOCK_DRIFT, Reconfigurable};
+use raft::predicates::{
+    lease_guidance, lease_reads_are_current, lease_rules, reads_alone, reads_make_no_entries, term_above,
+};
+use raft::{CLOCK_DRIFT, Inspect, Options, Reconfigurable};
 use raftkit::guided::{administered, check_everything, drawn, plans};
+use raftkit::{C1, S1, S2, S3, about, appends, follows, only};
 use runner::{Run, Settings};
 use testkit::{Drawn, Failed, Reached, SearchTest};
 
@@ -27,6 +32,39 @@ fn build<D: Reconfigurable + Default>(search: &mut SearchTest, plan: &Plan) -> R
     search.invariant(reads_make_no_entries::<D::Server>()).step_invariant(lease_reads_are_current::<D>());
     let start = search.rules(lease_rules::<D>(&setup.group)).start(&setup.system)?;
     Ok(drawn(plan, start, lease_guidance::<D>(&setup.group)).prune(too_many_timers()))
+}
+
+/// A leader tries to get a lease while `server3` campaigns: from the candidate itself, or from `server2` before it gives its own vote.
+/// Walks seldom fit a whole election into one lease. Designs differ in how far they get, so no stage has to reach its goal.
+pub(crate) fn campaigns<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
+    for (pre_vote, promiser, voter) in [(true, S3, S2), (false, S3, S2), (false, S2, S1)] {
+        let setup = drifting::<D>((3, 3), &Options { pre_vote, ..options() }, vec![appends(&["x"])], &[])?;
+        let mut state = setup.start_changing(search)?;
+        search.rules(lease_rules::<D>(&setup.group));
+        let knows_commit = |server, after: u64| {
+            let name = format!("{server} knows an entry of a term after {after} to be committed");
+            about(server, name, move |node: &D::Server| {
+                node.entry(node.commit_index()).is_some_and(|entry| entry.term > after)
+            })
+        };
+        let campaigns = follows::<D::Server>(S3).not();
+        let beside = about(S1, "server1 has a lease", |node| reads_alone::<D>(S1, node)).and(&campaigns);
+        let stages: [(&str, &[Address], &[Address], Predicate); 5] = [
+            ("server1 leads", &[S1, S3], &[S1], knows_commit(S1, 0)),
+            ("server3 campaigns", &[], &[S3], campaigns),
+            ("server1 gets a lease meanwhile", &[S1, promiser], &[S1], beside),
+            ("server3 wins", &[S3, voter], &[S3], knows_commit(voter, 1)),
+            ("server3 executes a command", &[S2, S3, C1], &[S3], client_done(C1)),
+        ];
+        for (name, nodes, timers, goal) in stages {
+            let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, timers));
+            let stage = stage.prune(term_above::<D::Server>(2)).prune(too_many_timers());
+            let stage = stage.step_invariant(lease_reads_are_current::<D>()).max_depth(state.depth() + 8);
+            let Some(reached) = stage.perhaps(goal).from(&state)? else { break };
+            state = reached.state().clone();
+        }
+    }
+    Ok(())
 }
 
 /// A correct design may set a wait for every request that arrives, and duplicates arrive without end. A search refuses more than 32.
