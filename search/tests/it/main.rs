@@ -23,6 +23,7 @@ mod monitors;
 mod on_disk;
 mod reduced;
 mod resumes;
+mod situations;
 mod specifications;
 mod starts;
 mod stateright_agrees;
