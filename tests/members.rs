@@ -10,6 +10,8 @@ use paxoskit::guided;
 use storekit::{GUIDED_CLAIM, WITHOUT_SCENARIO};
 use testkit::{Part, Test};
 
+#[path = "members/handover.rs"]
+mod handover;
 #[path = "members/runs.rs"]
 mod runs;
 #[path = "members/searches.rs"]
@@ -138,7 +140,7 @@ fn searches<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 12,
                 "next_leader_finishes",
-                "A leader that finds a change in the log completes it",
+                "A change is completed although its leader fails",
                 searches::next_leader_finishes::<D>,
             )
             .points(6),

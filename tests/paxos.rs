@@ -126,7 +126,7 @@ fn runs<D: Design + Default>(part: Part) -> Part {
             Test::run(
                 10,
                 "message_count",
-                "Under a stable leader a command takes few messages, and no client has to ask twice",
+                "The leader stays, a command takes few messages and no retry, and a client that waits retries at a steady rate",
                 runs::message_count::<D>,
             )
             .points(10),

@@ -130,7 +130,16 @@ pub(crate) fn several_changes<D: Reconfigurable + Default>(test: &mut RunTest) -
         talk.append(1, "c")?;
     }
     wait_for::<D>(&mut talk, &[S2, S4, S5])?;
-    talk.expect(2, "abcccccc")
+    talk.expect(2, "abcccccc")?;
+    fixed_group::<D>(test)
+}
+
+/// For a group of part 2, the members' key is a key like any other.
+fn fixed_group<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
+    let mut talk = Setup::<D>::talk(test, 3, 1, Network::reliable)?;
+    talk.ask(1, change(&[S1]))?;
+    talk.cut(&[S1]);
+    (0..10).try_for_each(|_| talk.append(1, "a"))
 }
 
 pub(crate) fn removed_are_quiet<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {

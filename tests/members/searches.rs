@@ -11,20 +11,22 @@ use search::State;
 use storekit::{C1, C2, C3, S1, S2, S3, S4, appends, crash_and_restart, crashes, deliver_all, only};
 use testkit::{Failed, Reached, SearchTest};
 
+use super::handover;
+
 /// A client that changes the members, to each of these in turn.
-fn changes(values: &[&str]) -> KvWorkload {
+pub(crate) fn changes(values: &[&str]) -> KvWorkload {
     let change = |value: &&str| KvCommand::Put { key: MEMBERS.to_owned(), value: (*value).to_owned() };
     Workload::commands(values.iter().map(change).collect::<Vec<_>>())
 }
 
 /// The initial state of the first `members` of `count` servers, whose changes take effect after `alpha` slots.
-fn begin<D: Reconfigurable + Default>(
+pub(crate) fn begin<D: Reconfigurable + Default>(
     search: &mut SearchTest,
     [members, count]: [u16; 2],
     alpha: u64,
     workloads: impl IntoIterator<Item = KvWorkload>,
 ) -> Result<State, Failed> {
-    search.monitor(store_linearizable());
+    search.forget_properties().monitor(store_linearizable());
     Setup::<D>::changing(members, count, alpha, workloads)?.start(search)
 }
 
@@ -86,6 +88,7 @@ pub(crate) fn next_leader_finishes<D: Reconfigurable + Default>(
     let done = reach(search, "they answer client2", rest, client_done(C2), &new)?;
     let net = only(&[S1, S2, S3, C2], &[S1]);
     search.stage("server1 comes back").delivery(net).bounded(200_000).from(&done)?;
+    handover::leaders_fail::<D>(search)?;
     Ok(done)
 }
 
@@ -141,7 +144,9 @@ pub(crate) fn crash_in_between<D: Reconfigurable + Default>(
         .bounded(150_000)
         .from(&start)?;
     let restarted = crash_and_restart(&changed, S1)?;
-    both_are_needed(search, &restarted)
+    let done = both_are_needed(search, &restarted)?;
+    handover::new_members_restart::<D>(search)?;
+    Ok(done)
 }
 
 pub(crate) fn random<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {

@@ -8,10 +8,10 @@ use clientserver::{
 };
 use framework::Address;
 use framework::testing::predicate::results_ok;
-use paxos::{CLIENT_RETRY, Design};
+use paxos::{CLIENT_RETRY, Design, Inspect};
 use paxoskit::{Setup, agree};
 use runner::{Check, Nemesis, Network, Run};
-use storekit::{LONG, Talk, linearizable, without};
+use storekit::{C1, LONG, Talk, linearizable, without};
 use testkit::{Failed, RunTest, check};
 
 const fn secs(secs: u64) -> Duration {
@@ -171,6 +171,41 @@ pub(crate) fn message_count<D: Design + Default>(test: &mut RunTest) -> Result<(
              `CLIENT_RETRY`, {CLIENT_RETRY:?}"
         );
     }
+    leader_stays::<D>(&mut talk)?;
+    steady_retries::<D>(&mut talk)
+}
+
+fn leader_stays<D: Design>(talk: &mut Talk<D::Client>) -> Result<(), Failed> {
+    let (mut last, mut changes) = (None, 0);
+    for _ in 0..200 {
+        talk.pass(Duration::from_millis(100))?;
+        let leader = talk.run.inspect(|view| {
+            view.nodes::<D::Server>().find(|(_, node)| node.leads()).map(|(server, _)| server)
+        });
+        changes += u32::from(leader.is_some() && last.is_some() && leader != last);
+        last = leader.or(last);
+    }
+    check!(
+        changes <= 3,
+        "the leader changed {changes} times in 20 s without a command, although no message was lost; its heartbeats should keep the others from competing"
+    );
+    Ok(())
+}
+
+/// The timers of quick commands are still pending when the next one waits.
+fn steady_retries<D: Design>(talk: &mut Talk<D::Client>) -> Result<(), Failed> {
+    (0..100).try_for_each(|_| talk.append(1, "e"))?;
+    talk.run.network(|network| network.network(false));
+    talk.send(1, KvCommand::Get { key: "k".to_owned() })?;
+    talk.pass(CLIENT_RETRY)?;
+    let (before, time) = (talk.run.traffic().sent_by(C1).sent, 20 * CLIENT_RETRY);
+    talk.pass(time)?;
+    let sent = talk.run.traffic().sent_by(C1).sent - before;
+    check!(
+        sent <= 300,
+        "no message arrived for {time:?}, and client1 sent {sent} requests to five servers, where 100 are enough; it should ignore the timers \
+         of commands that were answered"
+    );
     Ok(())
 }
 

@@ -41,7 +41,7 @@ pub(crate) fn minority<D: Design + Default>(search: &mut SearchTest) -> Result<R
 
 fn two_of<D: Design + Default>(search: &mut SearchTest, count: u16, enough: &str) -> Result<Reached, Failed> {
     let setup = Setup::<D>::new(count, [appends(&["x"])])?;
-    let start = setup.start(search)?;
+    let start = setup.start(search.forget_properties())?;
     let has = lead::<D>(search, "server1 leads", (&[S1, S2, S3, C1], &[S1, C1]), (S1, C1), &start)?;
     for (name, from) in
         [("two servers never choose", start.states()), ("a leader with one other", has.states())]

@@ -251,7 +251,7 @@ mod tests {
     fn every_argument_is_about_a_mutant_that_exists() {
         let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..");
         let handout = generate::build(&root, &Selection::default()).unwrap();
-        for lab in ["primarybackup", "raft"] {
+        for lab in ["primarybackup", "paxos", "raft"] {
             let mutants = mutate(&mut solved(&handout).unwrap(), lab).unwrap();
             assert!(!Arguments::read(&handout.source, lab, &mutants).unwrap().0.is_empty(), "{lab}");
         }

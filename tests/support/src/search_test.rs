@@ -73,6 +73,14 @@ impl SearchTest {
         self
     }
 
+    /// Removes the invariants and monitors that were added so far, before the test continues with another system.
+    pub fn forget_properties(&mut self) -> &mut Self {
+        self.common.invariants.clear();
+        self.common.step_invariants.clear();
+        self.common.monitors.clear();
+        self
+    }
+
     /// Sets the rules that name the first wrong step if a later stage fails. They decide nothing.
     pub fn rules(&mut self, rules: Vec<Rule>) -> &mut Self {
         self.context.rules = rules;

@@ -1,0 +1,90 @@
+//! Searches in which all members are replaced, and the leader fails before the new ones have the store.
+//!
+//! Designs differ in which of these states they have, so only the last stage of a script must reach its goal: rule 8 demands it from any state.
+
+use framework::Address;
+use framework::testing::Predicate;
+use framework::testing::predicate::client_done;
+use paxos::{Inspect, Reconfigurable};
+use paxoskit::{lead, reach};
+use search::State;
+use storekit::{
+    C1, C2, S1, S2, S3, S4, S5, S6, after_a_timer, appends, crash_and_restart, deliver_all, only,
+    without_pending,
+};
+use testkit::{Failed, SearchTest};
+
+use super::searches::{begin, changes};
+
+/// The number of events within which a stage looks for a state that a design may lack.
+const NEAR: u32 = 12;
+
+/// Continues without pending messages from a state in which `holds` is true of a server, or from `from` if none is near.
+fn perhaps<D: Reconfigurable>(
+    search: &mut SearchTest,
+    name: &str,
+    (nodes, server): (&[Address], Address),
+    holds: impl Fn(&D::Server) -> bool + Send + Sync + 'static,
+    from: &State,
+) -> Result<State, Failed> {
+    let goal = Predicate::holds(name, move |view| view.node::<D::Server>(server).is_some_and(&holds));
+    let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, &[server]));
+    let reached = stage.max_depth(from.depth() + NEAR).states(20_000).perhaps(goal).from(from)?;
+    Ok(without_pending(reached.as_deref().unwrap_or(from)))
+}
+
+/// From {1,2,3} to {4,5,6}: the old members have executed the first slot of the new ones, who have only accepted it.
+fn only_the_old_know<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<State, Failed> {
+    let start = begin::<D>(search, [3, 6], 1, [changes(&["4+5+6"]), appends(&["x"])])?;
+    let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
+    let has = lead::<D>(search, "server1 leads a group that will be replaced", net, (S1, C1), &start)?;
+    let changed = reach(search, "the replacement is chosen", net, client_done(C1), &has)?;
+    let change = changed.view().nodes::<D::Server>().map(|(_, node)| node.last_executed()).max().unwrap_or(0);
+    let is_beyond = move |node: &D::Server| node.last_executed() > change;
+    let name = "server1 executes a slot of the new members";
+    let mut state = perhaps::<D>(search, name, (&[S1, S4, S5], S1), is_beyond, &changed)?;
+    for old in [S2, S3] {
+        let name = format!("{old} learns that from server1");
+        state = perhaps::<D>(search, &name, (&[S1, old], old), is_beyond, &state)?;
+    }
+    Ok(state)
+}
+
+/// Each remaining old member has a timeout and one round trip to `server4` and `server5`. It may conclude that it is no longer needed.
+fn hand_over(from: &State) -> Result<State, Failed> {
+    let mut state = from.clone();
+    for old in [S2, S3] {
+        // A server that has left may have no timer.
+        if !state.view().timers(old).is_empty() {
+            state = after_a_timer(&state, old)?.swap_remove(0);
+        }
+        for new in [S4, S5] {
+            state = deliver_all(&deliver_all(&state, old, new)?, new, old)?;
+        }
+    }
+    Ok(without_pending(&state))
+}
+
+fn answer(search: &mut SearchTest, name: &str, new: [Address; 2], from: &State) -> Result<(), Failed> {
+    let nodes = [S2, S3, new[0], new[1], C2];
+    reach(search, name, (&nodes, &nodes), client_done(C2), from).map(drop)
+}
+
+pub(crate) fn leaders_fail<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
+    let known = only_the_old_know::<D>(search)?;
+    answer(search, "servers 2 to 5 answer client2 without server1", [S4, S5], &known)?;
+    let mut state = hand_over(&known)?;
+    for new in [S4, S5] {
+        let name = format!("{new} leads with the promise of server6");
+        state = perhaps::<D>(search, &name, (&[new, S6], new), Inspect::leads, &state)?;
+    }
+    answer(search, "client2 is answered without server1 and server5", [S4, S6], &state)
+}
+
+pub(crate) fn new_members_restart<D: Reconfigurable + Default>(
+    search: &mut SearchTest,
+) -> Result<(), Failed> {
+    let handed = hand_over(&only_the_old_know::<D>(search)?)?;
+    let restarted = crash_and_restart(&crash_and_restart(&handed, S4)?, S5)?;
+    answer(search, "client2 is answered after server4 and server5 have restarted", [S4, S5], &restarted)
+}
