@@ -17,7 +17,10 @@ use testkit::{Failed, SearchTest};
 use super::searches::{begin, changes};
 
 /// The number of events within which a stage looks for a state that a design may lack.
-const NEAR: u32 = 12;
+const NEAR: u32 = 14;
+
+/// The states of each breadth-first search. With this many nodes, the fair run that follows is the quicker way for most designs.
+const STATES: u64 = 20_000;
 
 /// Continues without pending messages from a state in which `holds` is true of a server, or from `from` if none is near.
 fn perhaps<D: Reconfigurable>(
@@ -29,7 +32,7 @@ fn perhaps<D: Reconfigurable>(
 ) -> Result<State, Failed> {
     let goal = Predicate::holds(name, move |view| view.node::<D::Server>(server).is_some_and(&holds));
     let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, &[server]));
-    let reached = stage.max_depth(from.depth() + NEAR).states(20_000).perhaps(goal).from(from)?;
+    let reached = stage.max_depth(from.depth() + NEAR).states(STATES).perhaps(goal).from(from)?;
     Ok(without_pending(reached.as_deref().unwrap_or(from)))
 }
 
@@ -39,13 +42,14 @@ fn only_the_old_know<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     let net: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
     let has = lead::<D>(search, "server1 leads a group that will be replaced", net, (S1, C1), &start)?;
     let changed = reach(search, "the replacement is chosen", net, client_done(C1), &has)?;
-    let change = changed.view().nodes::<D::Server>().map(|(_, node)| node.last_executed()).max().unwrap_or(0);
-    let is_beyond = move |node: &D::Server| node.last_executed() > change;
+    let executed = |state: &State| state.view().node::<D::Server>(S1).map_or(0, Inspect::last_executed);
+    let has_executed = |slot: u64| move |node: &D::Server| node.last_executed() >= slot;
     let name = "server1 executes a slot of the new members";
-    let mut state = perhaps::<D>(search, name, (&[S1, S4, S5], S1), is_beyond, &changed)?;
+    let mut state =
+        perhaps::<D>(search, name, (&[S1, S4, S5], S1), has_executed(executed(&changed) + 1), &changed)?;
     for old in [S2, S3] {
-        let name = format!("{old} learns that from server1");
-        state = perhaps::<D>(search, &name, (&[S1, old], old), is_beyond, &state)?;
+        let name = format!("{old} catches up with server1");
+        state = perhaps::<D>(search, &name, (&[S1, old], old), has_executed(executed(&state)), &state)?;
     }
     Ok(state)
 }
@@ -67,7 +71,8 @@ fn hand_over(from: &State) -> Result<State, Failed> {
 
 fn answer(search: &mut SearchTest, name: &str, new: [Address; 2], from: &State) -> Result<(), Failed> {
     let nodes = [S2, S3, new[0], new[1], C2];
-    reach(search, name, (&nodes, &nodes), client_done(C2), from).map(drop)
+    let stage = search.stage(name).delivery(only(&nodes, &nodes)).states(STATES);
+    stage.goal(client_done(C2)).from(from).map(drop)
 }
 
 pub(crate) fn leaders_fail<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
