@@ -54,10 +54,10 @@ fn only_the_old_know<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     Ok(state)
 }
 
-/// Each remaining old member has a timeout and one round trip to `server4` and `server5`. It may conclude that it is no longer needed.
+/// Each remaining old member has two timeouts, each with a round trip to `server4` and `server5`. It may conclude that it is no longer needed.
 fn hand_over(from: &State) -> Result<State, Failed> {
     let mut state = from.clone();
-    for old in [S2, S3] {
+    for old in [S2, S3, S2, S3] {
         // A server that has left may have no timer.
         if !state.view().timers(old).is_empty() {
             state = after_a_timer(&state, old)?.swap_remove(0);

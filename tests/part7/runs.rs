@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clientserver::{Appends, append_same_key_workload};
+use clientserver::{Appends, KvCommand, append_same_key_workload};
 use framework::{Address, Node};
 use raft::{AdminCommand, AdminResponse, Design, Inspect, Options, Reconfigurable, server_addresses};
 use raftkit::{Elected, LONG, Setup, Talk, leaders, logs_agree, without};
@@ -237,6 +237,18 @@ pub(crate) fn transfer_aborts<D: Reconfigurable + Default>(test: &mut RunTest) -
     );
     talk.expect(1, &whole)?;
     talk.run.wait_for(&logs_agree::<D::Server>(&all), LONG)?;
+
+    // The new leader loses its majority while the administrator and a client keep it busy.
+    let leader = talk.elect(&all, 0)?.leader;
+    let others = without(&all, &[leader]);
+    talk.run.network(|network| network.split([&others[..], &[leader, ADMIN, Address::client(1)]]));
+    talk.run.send(&admin, AdminCommand::TransferLeadership(others[0]))?;
+    talk.send(1, KvCommand::Get { key: "k".to_owned() })?;
+    talk.pass(Duration::from_secs(5))?;
+    check!(
+        talk.run.inspect(leaders::<D::Server>).iter().all(|found| found.leader != leader),
+        "no other server has answered {leader} for 5s, in which it was asked to transfer its leadership, and it is still leader"
+    );
     Ok(())
 }
 
