@@ -49,17 +49,18 @@ pub(crate) fn campaigns<D: Reconfigurable + Default>(search: &mut SearchTest) ->
         };
         let campaigns = follows::<D::Server>(S3).not();
         let beside = about(S1, "server1 has a lease", |node| reads_alone::<D>(S1, node)).and(&campaigns);
-        let stages: [(&str, &[Address], &[Address], Predicate); 5] = [
-            ("server1 leads", &[S1, S3], &[S1], knows_commit(S1, 0)),
-            ("server3 campaigns", &[], &[S3], campaigns),
-            ("server1 gets a lease meanwhile", &[S1, promiser], &[S1], beside),
-            ("server3 wins", &[S3, voter], &[S3], knows_commit(voter, 1)),
-            ("server3 executes a command", &[S2, S3, C1], &[S3], client_done(C1)),
+        let stages: [(&str, &[Address], &[Address], Predicate, u32); 5] = [
+            ("server1 leads", &[S1, S3], &[S1], knows_commit(S1, 0), 40),
+            ("server3 campaigns", &[], &[S3], campaigns, 40),
+            ("server1 gets a lease meanwhile", &[S1, promiser], &[S1], beside, 8),
+            ("server3 wins", &[S3, voter], &[S3], knows_commit(voter, 1), 8),
+            ("server3 executes a command", &[S2, S3, C1], &[S3], client_done(C1), 8),
         ];
-        for (name, nodes, timers, goal) in stages {
+        for (name, nodes, timers, goal, events) in stages {
             let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, timers));
             let stage = stage.prune(term_above::<D::Server>(2)).prune(too_many_timers());
-            let stage = stage.step_invariant(lease_reads_are_current::<D>()).max_depth(state.depth() + 8);
+            let stage =
+                stage.step_invariant(lease_reads_are_current::<D>()).max_depth(state.depth() + events);
             let Some(reached) = stage.perhaps(goal).from(&state)? else { break };
             state = reached.state().clone();
         }
