@@ -1,6 +1,6 @@
 //! Searches in which all members are replaced, and the leader fails before the new ones have the store.
 //!
-//! Designs differ in which of these states they have, so only the last stage of a script must reach its goal: rule 8 demands it from any state.
+//! Designs differ in which of these states they have, so a script goes on without those that it misses. Rule 8 demands progress from any state.
 
 use framework::Address;
 use framework::testing::Predicate;
@@ -21,6 +21,9 @@ const NEAR: u32 = 14;
 
 /// The states of each breadth-first search. With this many nodes, the fair run that follows is the quicker way for most designs.
 const STATES: u64 = 20_000;
+
+/// The number of timers after which a server is taken to send nothing.
+const TICKS_MAX: usize = 20;
 
 /// Continues without pending messages from a state in which `holds` is true of a server, or from `from` if none is near.
 fn perhaps<D: Reconfigurable>(
@@ -54,19 +57,24 @@ fn only_the_old_know<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     Ok(state)
 }
 
-/// Each remaining old member has two timeouts, each with a round trip to `server4` and `server5`. It may conclude that it is no longer needed.
+/// Each remaining old member has two round trips to `server4` and `server5`. It may conclude that it is no longer needed.
 fn hand_over(from: &State) -> Result<State, Failed> {
     let mut state = from.clone();
     for old in [S2, S3, S2, S3] {
-        // A server that has left may have no timer.
-        if !state.view().timers(old).is_empty() {
-            state = after_a_timer(&state, old)?.swap_remove(0);
+        // A server that has left may have no timer, and one that counts ticks needs several.
+        for tick in 0..TICKS_MAX {
+            if state.view().timers(old).is_empty() || state.view().any_envelope(|sent| sent.from == old) {
+                break;
+            }
+            let mut fired = after_a_timer(&state, old)?;
+            state = fired.swap_remove(tick % fired.len());
         }
         for new in [S4, S5] {
             state = deliver_all(&deliver_all(&state, old, new)?, new, old)?;
         }
+        state = without_pending(&state);
     }
-    Ok(without_pending(&state))
+    Ok(state)
 }
 
 fn answer(search: &mut SearchTest, name: &str, new: [Address; 2], from: &State) -> Result<(), Failed> {

@@ -183,7 +183,21 @@ pub(crate) fn come_and_go<D: Reconfigurable + Default>(test: &mut RunTest) -> Re
         talk.pass(Duration::from_secs(3))?;
     }
     talk.run.wait_for_clients(LONG)?;
-    wait_for::<D>(&mut talk, &[S1, S2, S3])
+    wait_for::<D>(&mut talk, &[S1, S2, S3])?;
+    missed_a_change::<D>(test)
+}
+
+/// `server3` is down while the others are replaced. Their successors have the store, but not the slots that it lacks.
+fn missed_a_change<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
+    let (mut talk, new) = (talk::<D>(test, [3, 5], 2, 1)?, [S3, S4, S5]);
+    talk.crash(S3)?;
+    talk.ask(1, change(&new))?;
+    for _ in 0..5 {
+        talk.pass(Duration::from_secs(1))?;
+        talk.append(1, "a")?;
+    }
+    talk.restart(S3)?;
+    agree::<D>(&mut talk, &new, 1)
 }
 
 pub(crate) fn one_after_the_other<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {

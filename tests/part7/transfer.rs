@@ -59,6 +59,9 @@ pub(crate) fn completes<D: Reconfigurable + Default>(search: &mut SearchTest) ->
     let told = script.reach("the administrator gets its answer", net(), client_done(ADMIN), &leads3)?;
     let asked = deliver_all(&x, ADMIN, S1)?;
     let stage =
+        script.stage("the leader hands over without another request", only(&[S1, S3], &[S1]), term + 1);
+    stage.goal(leads_after::<D::Server>(S3, term)).from(&asked)?;
+    let stage =
         script.stage("any messages, with another client", only(&[S1, S2, S3, C2, ADMIN], &[]), term + 1);
     stage.invariant(complete_first::<D>(S3)).bounded(200_000).from(&asked)?;
     let net = only(&[S2, S3, C2], &[S3, C2]);

@@ -290,5 +290,26 @@ pub(crate) fn a_transfer_in_between<D: Reconfigurable + Default>(
     let meanwhile = script.reach("C_old,new is committed during a transfer", net, committed, &asked)?;
     let net = only(&OLD, &[S1]);
     script.reach("the change continues after it", net, is_committed::<D::Server>(S2, &after), &meanwhile)?;
+    a_successor_is_demoted::<D>(search.forget_properties())?;
     Ok(done)
+}
+
+/// The request to take over reaches `server2` only after the transfer has failed, and `server2` has become a learner.
+fn a_successor_is_demoted<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
+    let setup = Setup::<D>::changing(2, 2, &with_noop(), [], &[&["RETAIN:1"], &["TRANSFER:2"]])?;
+    setup.changes(search);
+    let start = setup.start_changing(search)?;
+    let mut script = Script::<D::Server>::new(search);
+    let led = script.elect("server1 leads a group of two", S1, &[S1, S2], &start)?;
+    let ready = about(S1, "server1 has committed an entry", |node: &D::Server| node.commit_index() > 0);
+    let ready = script.reach("server2 is up to date", only(&[S1, S2], &[S1]), ready, &led)?;
+    let (asked, term) = (deliver_all(&ready, A2, S1)?, latest_term::<D::Server>(&ready.view()));
+    // A leader may step down as soon as it hands over.
+    let stage =
+        script.stage("server2 becomes a learner instead, perhaps", only(&[S1, S2, A1], &[S1, A1]), term);
+    let Some(demoted) = stage.perhaps(knows::<D::Server>(S2, &settled(&[S1]))).from(&asked)? else {
+        return Ok(());
+    };
+    let stage = script.stage("all messages to server2 arrive", only(&[S1, S2], &[]), term + 1);
+    stage.bounded(5_000).from(&demoted).map(drop)
 }

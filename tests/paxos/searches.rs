@@ -2,13 +2,15 @@
 
 use clientserver::{KvWorkload, append_same_key_workload, appends_linearizable, put_append_get_workload};
 use framework::Address;
+use framework::testing::Predicate;
 use framework::testing::predicate::{
     client_done, client_has_results, clients_done, none_decided, results_ok,
 };
-use paxos::Design;
 use paxos::predicates::{chosen_somewhere, knows_chosen};
+use paxos::{Design, Inspect};
 use paxoskit::{EVENTS, Setup, lead, reach};
-use storekit::{C1, C2, S1, S2, S3, S4, S5, appends, only, without_pending};
+use search::State;
+use storekit::{C1, C2, S1, S2, S3, S4, S5, appends, deliver_all, only, without_pending};
 use testkit::{Failed, Reached, SearchTest, Starts};
 
 pub(crate) fn simple_operations<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
@@ -74,7 +76,24 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
     // Messages of the first leader meet those of the second.
     let net = only(&[S1, S2, S3, C1, C2], &[S2]);
     search.stage("all messages arrive again").delivery(net).bounded(200_000).from(&done)?;
+    old_answers::<D>(search, &start)?;
     Ok(done)
+}
+
+/// Answers from before the first command reach a leader that has forgotten it, while `server3` lacks the second one.
+fn old_answers<D: Design>(search: &mut SearchTest, start: &State) -> Result<(), Failed> {
+    let all: (&[Address], &[Address]) = (&[S1, S2, S3, C1], &[S1, C1]);
+    let x = lead::<D>(search, "server1 leads all servers", all, (S1, C1), start)?;
+    let x = reach(search, "client1 is answered", all, client_done(C1), &deliver_all(&x, S1, S2)?)?;
+    let has_cleared = Predicate::holds("server1 has forgotten a slot", |view| {
+        view.node::<D::Server>(S1).is_some_and(|node| node.first_non_cleared() > 1)
+    });
+    let stage = search.stage("server1 forgets the command, perhaps").delivery(only(&[S1, S2, S3], &[S1]));
+    let Some(cleared) = stage.max_depth(x.depth() + 12).perhaps(has_cleared).from(&x)? else { return Ok(()) };
+    let two: (&[Address], &[Address]) = (&[S1, S2, C2], &[S1, C2]);
+    let y = reach(search, "client2 is answered without server3", two, client_done(C2), &cleared)?;
+    let stage = search.stage("old answers of server2 arrive").delivery(only(&[S1, S2], &[S1]));
+    stage.bounded(10_000).from(&y).map(drop)
 }
 
 /// Random paths with all checks.

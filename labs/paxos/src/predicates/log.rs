@@ -28,6 +28,9 @@ pub fn markers_in_order<N: Node + Inspect>() -> Predicate {
         if first > 1 && node.status(first - 1) != SlotStatus::Cleared {
             return wrong(first - 1, &format!("first_non_cleared is {first}"));
         }
+        if first - 1 > node.last_executed() {
+            return wrong(first - 1, &format!("last_executed is {}", node.last_executed()));
+        }
         if last >= first && node.status(last) == SlotStatus::Empty {
             return wrong(last, "last_non_empty says that it is not empty");
         }

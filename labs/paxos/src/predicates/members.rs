@@ -69,12 +69,17 @@ pub fn one_set_of_members_a_slot<N: Node + Inspect>(alpha: u64) -> Predicate {
     )
 }
 
-/// A server has accepted something only in slots whose members could be known: all slots up to `alpha` earlier are chosen.
+/// A server has accepted something only in slots whose members could be known: all slots up to `alpha` earlier are chosen. A leader knows some members.
 ///
 /// That some server has executed them would be too much to ask, since the leader may have forgotten that in a crash.
 pub fn nothing_runs_ahead<N: Node + Inspect>(group: &Group<N>, alpha: u64) -> Predicate {
     let group = group.clone();
     Predicate::new("nothing is proposed before its members are known", move |view| {
+        let is_blind = |node: &N| node.leads() && node.members(node.last_executed() + 1).is_none();
+        if let Some((server, _)) = view.nodes::<N>().find(|(_, node)| is_blind(node)) {
+            return Outcome::fails(format!("{server} leads, but knows no members for its next slot"))
+                .blaming(server, "");
+        }
         let last = view.nodes::<N>().map(|(server, node)| (node.last_non_empty(), server)).max();
         let Some((last, server)) = last.filter(|(last, _)| *last > alpha) else { return Outcome::holds() };
         let all = group.look_at_all(view);
