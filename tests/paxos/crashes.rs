@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use clientserver::{append_different_key_workload, appends_linearizable};
+use framework::testing::Predicate;
 use framework::testing::predicate::{client_done, results_ok};
-use paxos::Design;
 use paxos::predicates::knows_chosen;
+use paxos::{Design, Inspect};
 use paxoskit::{EVENTS, Setup, lead, reach};
 use runner::{Check, Nemesis, Network};
-use storekit::{C1, C2, LONG, S1, S2, S3, appends, crash_and_restart, crashes, only};
+use search::State;
+use storekit::{C1, C2, LONG, S1, S2, S3, appends, crash_and_restart, crashes, only, without_pending};
 use testkit::{Failed, Reached, RunTest, SearchTest};
 
 /// The first leader's request to accept x is still on its way when `server2` promises `server3` to ignore it.
@@ -53,9 +55,23 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
     let knows =
         search.stage("server2 knows it, perhaps").delivery(only(net.0, net.1)).max_depth(x.depth() + EVENTS);
     let x = knows.perhaps(knows_chosen::<D::Server>(S2, C1, 1)).from(&x)?.unwrap_or(x);
+    executed_last::<D>(search, &x)?;
     let restarted = crash_and_restart(&x, S2)?;
     let name = "client2 is answered by server2 and server3";
     reach(search, name, (&[S2, S3, C2], &[S3, C2]), client_done(C2), &restarted)
+}
+
+/// `server3` leads, and is the last to execute x. It crashes when it has told another server to forget x.
+fn executed_last<D: Design>(search: &mut SearchTest, x: &State) -> Result<(), Failed> {
+    let has_cleared = Predicate::holds("server2 has forgotten a slot", |view| {
+        view.node::<D::Server>(S2).is_some_and(|node| node.first_non_cleared() > 1)
+    });
+    let stage =
+        search.stage("server3 leads, and server2 forgets x, perhaps").delivery(only(&[S1, S2, S3], &[S3]));
+    let stage = stage.max_depth(x.depth() + 13).perhaps(has_cleared).keep(200);
+    let Some(cleared) = stage.from(&without_pending(x))? else { return Ok(()) };
+    let stage = search.stage("server3 crashes then").delivery(only(&[], &[])).settings(crashes(&[S3], 1));
+    stage.bounded(1_000).from(&cleared).map(drop)
 }
 
 pub(crate) fn repeated<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
