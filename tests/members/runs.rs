@@ -7,10 +7,10 @@ use framework::Address;
 use framework::testing::Predicate;
 use framework::testing::predicate::results_ok;
 use paxos::predicates::decide_next;
-use paxos::{CLIENT_RETRY, MEMBERS, Reconfigurable};
+use paxos::{CLIENT_RETRY, Inspect, MEMBERS, Reconfigurable};
 use paxoskit::{Setup, agree};
 use runner::{Check, Nemesis, Network};
-use storekit::{LONG, S1, S2, S3, S4, S5, S6, Talk};
+use storekit::{C1, LONG, S1, S2, S3, S4, S5, S6, Talk};
 use testkit::{Failed, RunTest, check};
 
 /// A run of the first `members` of `count` servers, with `clients` clients that the test controls.
@@ -161,7 +161,22 @@ pub(crate) fn removed_are_quiet<D: Reconfigurable + Default>(test: &mut RunTest)
              `CLIENT_RETRY`, {CLIENT_RETRY:?}"
         );
     }
-    Ok(())
+    late_ballots::<D>(test)
+}
+
+/// `server2` has tried to lead for long, and then meets `server5`, which has missed the change too. Then the leader fails.
+fn late_ballots<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
+    let mut talk = talk::<D>(test, [3, 6], 2, 1)?;
+    talk.run.network(|network| network.split([&[S2][..], &[S5], &[S1, S3, S4, S6, C1]]));
+    talk.ask(1, change(&[S4, S5, S6]))?;
+    talk.pass(Duration::from_secs(30))?;
+    talk.append(1, "a")?;
+    talk.run.network(|network| network.split([&[S1, S2, S5][..], &[S3, S4, S6, C1]]));
+    talk.pass(Duration::from_secs(3))?;
+    let fourth_leads = talk.run.inspect(|view| view.node::<D::Server>(S4).is_some_and(Inspect::leads));
+    talk.crash(if fourth_leads { S4 } else { S6 })?;
+    talk.heal();
+    talk.append(1, "b")
 }
 
 pub(crate) fn come_and_go<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {

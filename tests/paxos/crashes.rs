@@ -71,7 +71,7 @@ fn executed_last<D: Design>(search: &mut SearchTest, x: &State) -> Result<(), Fa
     let stage = stage.max_depth(x.depth() + 13).perhaps(has_cleared).keep(200);
     let Some(cleared) = stage.from(&without_pending(x))? else { return Ok(()) };
     let stage = search.stage("server3 crashes then").delivery(only(&[], &[])).settings(crashes(&[S3], 1));
-    stage.bounded(1_000).from(&cleared).map(drop)
+    stage.bounded(1_000).from(cleared.all()).map(drop)
 }
 
 pub(crate) fn repeated<D: Design + Default>(test: &mut RunTest) -> Result<(), Failed> {
