@@ -1,6 +1,6 @@
 //! Searches in which all members are replaced, and the leader fails before the new ones have the store.
 //!
-//! Designs differ in which of these states they have, so a script goes on without those that it misses. Rule 8 demands progress from any state.
+//! Designs differ in which of these states they have, so a script continues without those that it misses. Rule 8 demands progress from any state.
 
 use framework::Address;
 use framework::testing::Predicate;
