@@ -49,7 +49,7 @@ pub(crate) fn campaigns<D: Reconfigurable + Default>(search: &mut SearchTest) ->
         };
         let campaigns = follows::<D::Server>(S3).not();
         let beside = about(S1, "server1 has a lease", |node| reads_alone::<D>(S1, node)).and(&campaigns);
-        let stages: [(&str, &[Address], &[Address], Predicate, u32); 5] = [
+        let stages: [(_, &[Address], &[Address], _, _); 5] = [
             ("server1 leads", &[S1, S3], &[S1], knows_commit(S1, 0), 40),
             ("server3 campaigns", &[], &[S3], campaigns, 40),
             ("server1 gets a lease meanwhile", &[S1, promiser], &[S1], beside, 8),
