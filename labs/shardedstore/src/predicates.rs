@@ -5,6 +5,7 @@
 
 mod progress;
 mod rules;
+mod situations;
 
 use std::collections::{BTreeMap, BTreeSet};
 

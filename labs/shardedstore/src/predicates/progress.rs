@@ -8,6 +8,7 @@ use shardgroup::StoreCommand;
 use shardmaster::{MasterCommand, MasterResponse, SHARDS};
 
 use super::list;
+use super::situations::{observe, served};
 use crate::design::{Design, Layout, OPERATOR, group_servers, master};
 use crate::drawn;
 use crate::inspect::Inspect;
@@ -29,8 +30,8 @@ pub fn guidance<S: Node + Inspect>(servers: u16) -> Guidance {
     let can_heal = servers == 1 || !crate::IS_IDEAL;
     let guidance = if can_heal { Guidance::default().with_healing(healing) } else { Guidance::default() };
     let keys = drawn::SHARDS.map(|shard| (shard, drawn::key(shard)));
-    guidance.abstracting(move |node: &S, shape| {
-        let served = (1..=SHARDS).fold(0, |bits: u64, shard| bits << 1 | u64::from(node.serves(shard)));
+    guidance.observing(observe::<S>).abstracting(move |node: &S, shape| {
+        let served = served(node);
         shape.fact(node.configuration()).fact(served);
         // In replicated groups, most of these changes are those of followers. There the search looks ahead when a leader proposes.
         let is_watched = servers == 1;

@@ -34,6 +34,8 @@ fn main() -> ExitCode {
     designs::main(&[
         Case::table("docs/shardedstore.md", movement::part::<Handout>),
         Case::table("docs/transactions.md", transactions::part::<Handout>),
+        Case::situations("situations::shardedstore", movement::part::<Handout>),
+        Case::situations("situations::transactions", transactions::part::<Handout>),
         Case::right("talkative::shardedstore", movement::part::<Talkative>),
         Case::right("talkative::transactions", transactions::part::<Talkative>),
         Case::right("patient::shardedstore", movement::part::<Patient>),
