@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use clientserver::{append_different_key_workload, appends_linearizable};
-use framework::testing::Predicate;
 use framework::testing::predicate::{client_done, results_ok};
+use paxos::Design;
 use paxos::predicates::knows_chosen;
-use paxos::{Design, Inspect};
 use paxoskit::{EVENTS, Setup, lead, reach};
 use runner::{Check, Nemesis, Network};
 use search::State;
 use storekit::{C1, C2, LONG, S1, S2, S3, appends, crash_and_restart, crashes, only, without_pending};
 use testkit::{Failed, Reached, RunTest, SearchTest};
+
+use super::searches::has_cleared;
 
 /// The first leader's request to accept x is still on its way when `server2` promises `server3` to ignore it.
 pub(crate) fn promises<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
@@ -63,12 +64,9 @@ pub(crate) fn accepted<D: Design + Default>(search: &mut SearchTest) -> Result<R
 
 /// `server3` leads, and is the last to execute x. It crashes when it has told another server to forget x.
 fn executed_last<D: Design>(search: &mut SearchTest, x: &State) -> Result<(), Failed> {
-    let has_cleared = Predicate::holds("server2 has forgotten a slot", |view| {
-        view.node::<D::Server>(S2).is_some_and(|node| node.first_non_cleared() > 1)
-    });
     let stage =
         search.stage("server3 leads, and server2 forgets x, perhaps").delivery(only(&[S1, S2, S3], &[S3]));
-    let stage = stage.max_depth(x.depth() + 13).perhaps(has_cleared).keep(200);
+    let stage = stage.max_depth(x.depth() + 13).perhaps(has_cleared::<D>(S2)).keep(200);
     let Some(cleared) = stage.from(&without_pending(x))? else { return Ok(()) };
     let stage = search.stage("server3 crashes then").delivery(only(&[], &[])).settings(crashes(&[S3], 1));
     stage.bounded(1_000).from(cleared.all()).map(drop)

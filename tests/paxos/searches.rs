@@ -80,16 +80,21 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
     Ok(done)
 }
 
+pub(crate) fn has_cleared<D: Design>(server: Address) -> Predicate {
+    Predicate::holds(format!("{server} has forgotten a slot"), move |view| {
+        view.node::<D::Server>(server).is_some_and(|node| node.first_non_cleared() > 1)
+    })
+}
+
 /// Answers from before the first command reach a leader that has forgotten it, while `server3` lacks the second one.
 fn old_answers<D: Design>(search: &mut SearchTest, start: &State) -> Result<(), Failed> {
     let all: (&[Address], &[Address]) = (&[S1, S2, S3, C1], &[S1, C1]);
     let x = lead::<D>(search, "server1 leads all servers", all, (S1, C1), start)?;
     let x = reach(search, "client1 is answered", all, client_done(C1), &deliver_all(&x, S1, S2)?)?;
-    let has_cleared = Predicate::holds("server1 has forgotten a slot", |view| {
-        view.node::<D::Server>(S1).is_some_and(|node| node.first_non_cleared() > 1)
-    });
     let stage = search.stage("server1 forgets the command, perhaps").delivery(only(&[S1, S2, S3], &[S1]));
-    let Some(cleared) = stage.max_depth(x.depth() + 12).perhaps(has_cleared).from(&x)? else { return Ok(()) };
+    let Some(cleared) = stage.max_depth(x.depth() + 12).perhaps(has_cleared::<D>(S1)).from(&x)? else {
+        return Ok(());
+    };
     let two: (&[Address], &[Address]) = (&[S1, S2, C2], &[S1, C2]);
     let y = reach(search, "client2 is answered without server3", two, client_done(C2), &cleared)?;
     let stage = search.stage("old answers of server2 arrive").delivery(only(&[S1, S2], &[S1]));
