@@ -175,9 +175,7 @@ pub fn entries_are_made_by_leaders<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::for_each("entries are made by leaders", |server, before: &N, after: &N, event| {
         // All servers have the label `server`; every other sender is a client.
         let from_server = matches!(event, Event::Deliver(e) if e.from.label() == server.label());
-        // A server may hold the messages of others back until a wait or a lease ends. (Part 9)
-        let is_timed = matches!(event, Event::Fire { timer, .. } if timer.length.timed().is_some());
-        if from_server || is_timed {
+        if from_server || may_release_events(event) {
             return Outcome::holds();
         }
         let led = |node: &N| (node.role() == Role::Leader).then(|| node.current_term());
@@ -206,6 +204,11 @@ pub fn entries_are_made_by_leaders<N: Node + Inspect>() -> StepPredicate {
     })
 }
 
+/// Returns whether a wait or a lease ends. A server may hold messages and timers back until then, and handle them in one step. (Part 9)
+fn may_release_events(event: &Event) -> bool {
+    matches!(event, Event::Fire { timer, .. } if timer.length.timed().is_some())
+}
+
 /// `last_applied` never decreases while a server is up: no entry is applied again. (The result of the applied entries is
 /// checked by [`store_matches_log`](crate::predicates::store_matches_log).)
 pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
@@ -225,7 +228,8 @@ pub fn last_applied_never_decreases<N: Node + Inspect>() -> StepPredicate {
 pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::for_each("asking for pre-votes keeps the term", |server, before: &N, after: &N, event| {
         let (old, new) = (before.current_term(), after.current_term());
-        if new == old || after.role() != Role::PreCandidate || !matches!(event, Event::Fire { .. }) {
+        let is_timeout = matches!(event, Event::Fire { .. }) && !may_release_events(event);
+        if new == old || after.role() != Role::PreCandidate || !is_timeout {
             return Outcome::holds();
         }
         Outcome::fails(format!("{server} only asks for pre-votes, but went from term {old} to term {new}"))
