@@ -77,8 +77,9 @@ fn order_matters<N: Node + Inspect>(
             }
             continue;
         };
-        // Other slots may be filled with waiting requests, in any order.
-        let is_reported = |slot: &u64| rivals.iter().all(|(_, its)| its.status(*slot) != SlotStatus::Empty);
+        // Other slots may be filled with waiting requests, in any order, or be reported only as chosen and fetched later.
+        let is_reported =
+            |slot: &u64| rivals.iter().all(|(_, its)| its.status(*slot) == SlotStatus::Accepted);
         let (slot, [(a, _), (b, _)]) = (contested(&one, &other).filter(is_reported)?, rivals);
         let reason = format!(
             "if {own} now tried to lead, and got the promises of {a} and then {b}, it would have {} in slot {slot}; in the other order, {}",
