@@ -81,7 +81,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 6,
                 "several_changes",
-                "Changes within a few slots of each other take effect in order, and an invalid value changes nothing",
+                "Changes within a few slots take effect in order; invalid values and fixed groups change nothing",
                 runs::several_changes::<D>,
             )
             .points(6),
@@ -90,7 +90,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 7,
                 "removed_servers_are_quiet",
-                "Servers that left while they were cut off do not disrupt the others for long",
+                "Servers that missed a change while they were cut off do not disrupt the others for long",
                 runs::removed_are_quiet::<D>,
             )
             .points(4),

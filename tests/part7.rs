@@ -76,7 +76,7 @@ fn runs<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::run(
                 5,
                 "transfer_aborts",
-                "An unreachable server cannot be made leader, and clients do not wait for it",
+                "A transfer to an unreachable server ends, and a leader without a majority steps down during one",
                 runs::transfer_aborts::<D>,
             )
             .points(5),
@@ -131,7 +131,7 @@ fn votes<D: Reconfigurable + Default>(part: Part) -> Part {
             Test::search(
                 10,
                 "vote_refused",
-                "A server that hears from a leader neither votes nor moves to a later term",
+                "A server that hears from a leader ignores candidates, but only with check-quorum",
                 votes::refused::<D>,
             )
             .points(4)
