@@ -1,16 +1,17 @@
 //! Runs the graded tests on mutants, in a promising order.
 
-use std::collections::BTreeMap;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
+use std::{env, fs};
 
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 
 use crate::bugs::in_jobs;
+use crate::console::note;
 use crate::manifest::Suite;
 use crate::mutants::journal::{Baseline, Failure, Journal, Test};
 use crate::mutants::rewrite::Mutant;
@@ -18,8 +19,11 @@ use crate::place::Place;
 use crate::results::Record;
 use crate::suite;
 
-/// The causes of failure that a busy machine may bring about. They are not kept, so the next run tries again.
-const BY_CHANCE: [&str; 5] = ["timed-out", "handler-hung", "out-of-memory", "killed", "not-started"];
+/// The causes of failure that a busy machine may bring about. They kill nothing and are not kept, so the next run tries again.
+const BY_CHANCE: [&str; 4] = ["timed-out", "out-of-memory", "killed", "not-started"];
+
+/// The cause that an infinite loop has in every test. It counts as a kill that someone should read, and is not kept either.
+const HUNG: &str = "handler-hung";
 
 /// The result of a mutant.
 #[derive(Clone, Debug)]
@@ -33,7 +37,7 @@ pub(super) enum Fate {
     Survived,
     /// It makes no difference in any test.
     Unreached,
-    /// It has passed the tests for which there was time.
+    /// It has passed the tests for which there was time, apart from those that ended without a verdict.
     Undecided,
 }
 
@@ -47,6 +51,12 @@ pub(super) struct Trials<'a> {
     seed: Option<String>,
     journal: Mutex<Journal>,
     baselines: Vec<Baseline>,
+}
+
+/// Returns the harness's variables that the tests inherit. Some change their results, as `TESTKIT_SEED` does.
+fn inherited_options() -> String {
+    let all = env::vars_os().map(|(name, value)| format!(" {}={}", name.display(), value.display()));
+    BTreeSet::from_iter(all.filter(|option| option.starts_with(" TESTKIT_"))).into_iter().collect()
 }
 
 impl<'a> Trials<'a> {
@@ -72,7 +82,7 @@ impl<'a> Trials<'a> {
             // Another command may build in this workspace during the hours that follow.
             let copy = copies.path().join(&suite.name);
             fs::copy(program, &copy)?;
-            let build = format!("{:.16} {seed:?}", format::hash(&fs::read(&copy)?));
+            let build = format!("{:.16} {seed:?}{}", format::hash(&fs::read(&copy)?), inherited_options());
             let before = tests.len();
             tests.extend(names.map(|name| Test {
                 suite: suite.name.clone(),
@@ -178,7 +188,16 @@ impl<'a> Trials<'a> {
                         cause: record.cause.unwrap_or_default(),
                         detector: record.detector,
                     });
-                    if !failure.as_ref().is_some_and(|failure| BY_CHANCE.contains(&&*failure.cause)) {
+                    let cause = failure.as_ref().map_or("", |failure| &failure.cause);
+                    if BY_CHANCE.contains(&cause) {
+                        note(format!(
+                            "{}: `{}` of `{}` has no verdict: {cause}",
+                            mutant.name, test.name, test.suite
+                        ));
+                        fate = Fate::Undecided;
+                        continue;
+                    }
+                    if cause != HUNG {
                         self.journal().add_result(test, mutant, failure.clone())?;
                     }
                     failure
