@@ -9,6 +9,9 @@ use crate::inspect::{EntryKind, Inspect, Role};
 use crate::predicates::quorum::{configurations, is_quorum};
 use crate::predicates::{Group, has_entry, term_at};
 
+/// The number of equal configurations in a row that shows a leader in a loop. A few may answer repeated requests, or begin new terms.
+const REPEATS_MAX: usize = 50;
+
 /// A server uses the newest configuration in its log, committed or not, or else that of its snapshot. (Section 6, "a server
 /// always uses the latest configuration in its log")
 pub fn newest_configuration_is_used<N: Node + Inspect>() -> Predicate {
@@ -63,7 +66,7 @@ pub fn earlier_configurations_are_committed<N: Node + Inspect>(group: &Group<N>)
 }
 
 /// Configurations are well-formed: they have voters, a change of voters leads from C<sub>old</sub> by C<sub>old,new</sub> to
-/// C<sub>new</sub>, and learners are not voters.
+/// C<sub>new</sub> and ends there, and learners are not voters.
 pub fn configurations_are_well_formed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
     Predicate::for_each("voters change by joint consensus", move |server: Address, node: &N| {
@@ -71,6 +74,16 @@ pub fn configurations_are_well_formed<N: Node + Inspect>(group: &Group<N>) -> Pr
             return Outcome::holds();
         }
         let all: Vec<(u64, &Configuration)> = configurations(node).collect();
+        // A single voter needs only one event for each repeated request.
+        if let Some([(index, newest), earlier @ ..]) = all.get(..REPEATS_MAX)
+            && newest.voters.len() > 1
+            && earlier.iter().all(|(_, other)| other == newest)
+        {
+            let reason = format!(
+                "{server} has the configuration {newest} {REPEATS_MAX} times in a row, up to index {index}"
+            );
+            return Outcome::fails(format!("{reason}: the change never ends")).blaming(server, "log");
+        }
         for (position, (index, configuration)) in all.iter().enumerate() {
             let before = match all.get(position + 1) {
                 Some((_, before)) => Some(*before),
