@@ -156,8 +156,8 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
     failure.lines = extent(results);
     if is_spent {
         failure.say(format!(
-            "A fair run and walks of up to {} did not reach the goal either. It may be impossible, or there may be too many states \
-             on the way to it; `cargo lab doctor {}` shows what multiplies them.",
+            "A fair run and walks of up to {} found no allowed path to the goal either. It may be impossible, or there may be too \
+             many states on the way to it; `cargo lab doctor {}` shows what multiplies them.",
             counted(WALK_STEPS, "step"),
             stage.context.lab
         ));

@@ -6,7 +6,7 @@ use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Predicate, StepPredicate};
 use search::{
-    Budget, CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
+    CanFinish, Delivery, FinishAnswer, Liveness, Query, QueryError, Report, Results, Settings, State,
     Strategy,
 };
 
@@ -82,7 +82,7 @@ impl<'a> Stage<'a, Aimless> {
     }
 
     /// Makes the stage look for a state that satisfies the goal, where correct designs differ in whether there is one.
-    /// It searches as [`goal`](Stage::goal) does, and also passes without one. If the budget ended, the test's result says so.
+    /// It searches as [`goal`](Stage::goal) does, and also passes without one. If a budget or the depth limit ended it, the test's result says so.
     pub fn perhaps(mut self, goal: Predicate) -> Stage<'a, Perhaps> {
         self.settings.goals.push(goal);
         self.settings.explain_missed = false;
@@ -342,7 +342,7 @@ impl Stage<'_, Perhaps> {
             search::Verdict::GoalFound { goal } => {
                 Some(Reached { goal, states: results.goal_states, stats: results.stats })
             }
-            search::Verdict::BudgetSpent(Budget::States | Budget::Memory) => {
+            search::Verdict::BudgetSpent(_) => {
                 let goals = self.settings.goals.iter().map(Predicate::name);
                 goals.for_each(|goal| self.test.context.note_undecided(goal, "possible"));
                 None

@@ -70,6 +70,16 @@ fn record(number: u32) -> &'static TestRecord {
     whole().records.iter().find(|record| record.number == Some(number)).unwrap()
 }
 
+#[test]
+fn a_pass_names_the_optional_goals_that_a_limit_left_open() {
+    let printed = text(&suite(folder().path(), &["t35"]).output().unwrap());
+    let printed = Vec::from_iter(printed.split_whitespace()).join(" ");
+    for count in [2, 11] {
+        let note = format!("not decided: whether `client1 has {count} results` is possible");
+        assert!(printed.contains(&note), "{printed}");
+    }
+}
+
 /// Masks the parts of a text that differ from run to run: times, and the number of a thread.
 fn masked(text: &str) -> String {
     let mut masked = String::new();
