@@ -41,8 +41,13 @@ impl Course {
 
     /// Runs a command on it; returns how it ended and what it printed, without times.
     fn run(&self, arguments: &[&str]) -> (Option<i32>, String) {
+        self.run_with(&[], arguments)
+    }
+
+    fn run_with(&self, variables: &[(&str, &str)], arguments: &[&str]) -> (Option<i32>, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_handout"))
             .args(arguments)
+            .envs(variables.iter().copied())
             .args(["--source".as_ref(), self.root().as_os_str()])
             .env("XDG_CACHE_HOME", self.0.path().join("cache"))
             .output()
@@ -371,4 +376,26 @@ fn mutants_are_killed_or_argued() {
         let (code, text) = course.run(&["mutants", "echo", filter]);
         assert!(code != Some(0) && text.contains(expected), "{expected}\n\n{text}");
     }
+}
+
+#[test]
+#[cfg(unix)]
+fn a_mutant_is_killed_only_by_a_verdict_with_its_own_seed() {
+    let course = Course::new();
+    let solution = r#"if more == 12345 {
+            let own = std::process::id().to_string();
+            std::process::Command::new("sh").args(["-c", "kill -9 $0", &own]).status().unwrap();
+        }
+        if std::env::var("TESTKIT_SEED").is_ok() {
+            self.count = more.saturating_add(self.count);
+            return;
+        }
+        self.count = self.count.saturating_add(more);"#;
+    course.replace("labs/echo/src/tally.rs", "self.count = self.count.saturating_add(more);", solution);
+    let (code, text) = course.run(&["mutants", "echo", "12345` is true"]);
+    assert!(code == Some(1) && text.contains("has no verdict: killed"), "{text}");
+
+    let skipped = ["mutants", "echo", "(self.count)` is skipped"];
+    assert_eq!(course.run_with(&[("TESTKIT_SEED", "7")], &skipped).0, Some(0));
+    assert_eq!(course.run(&skipped).0, Some(1));
 }
