@@ -384,7 +384,8 @@ fn a_mutant_is_killed_only_by_a_verdict_with_its_own_seed() {
     let course = Course::new();
     let solution = r#"if more == 12345 {
             let own = std::process::id().to_string();
-            std::process::Command::new("sh").args(["-c", "kill -9 $0", &own]).status().unwrap();
+            let script = "[ -d \"$MARK\" ] || { mkdir \"$MARK\"; kill -9 $0; }";
+            std::process::Command::new("sh").args(["-c", script, &own]).output().unwrap();
         }
         if std::env::var("TESTKIT_SEED").is_ok() {
             self.count = more.saturating_add(self.count);
@@ -393,7 +394,12 @@ fn a_mutant_is_killed_only_by_a_verdict_with_its_own_seed() {
         self.count = self.count.saturating_add(more);"#;
     course.replace("labs/echo/src/tally.rs", "self.count = self.count.saturating_add(more);", solution);
     let (code, text) = course.run(&["mutants", "echo", "12345` is true"]);
-    assert!(code == Some(1) && text.contains("has no verdict: killed"), "{text}");
+    assert!(code != Some(0) && text.contains("twice had no verdict"), "{text}");
+    // With a mark, the process is killed only once.
+    let mark = course.0.path().join("mark");
+    let (code, text) =
+        course.run_with(&[("MARK", mark.to_str().unwrap())], &["mutants", "echo", "12345` is true"]);
+    assert!(mark.exists() && code == Some(1) && text.contains("1 NOT KILLED"), "{text}");
 
     let skipped = ["mutants", "echo", "(self.count)` is skipped"];
     assert_eq!(course.run_with(&[("TESTKIT_SEED", "7")], &skipped).0, Some(0));

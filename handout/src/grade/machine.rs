@@ -37,7 +37,7 @@ pub(super) fn concern<'a>(tests: impl Iterator<Item = (&'a str, &'a Record)>) ->
     (!suspects.is_empty()).then(|| format!("the machine may have caused a failure: {suspects}"))
 }
 
-fn is_suspect(record: &Record, cause: &str) -> bool {
+pub(crate) fn is_suspect(record: &Record, cause: &str) -> bool {
     let says = |words: &str| record.message.as_ref().is_some_and(|message| message.contains(words));
     match cause {
         // The process died once, and not when it was started again.

@@ -51,6 +51,8 @@ use crate::console::{count, listed, note, say};
 use crate::sandbox::Backend;
 use crate::sandbox::jail;
 
+pub(crate) use machine::is_suspect;
+
 use class::Class;
 use earlier::Earlier;
 use exam::Exam;

@@ -131,7 +131,7 @@ impl Verdict {
             Self::Killed => "killed",
             Self::Argued => "argued to be correct",
             Self::Untried => "argued to be correct, and run on only some tests",
-            Self::Undecided => "NOT KILLED by the tests that came to a verdict",
+            Self::Undecided => "NOT KILLED in the time given",
             Self::Unused => "in code that no test is meant to run",
             Self::MissedGoal => "killed by a missed goal or a limit, which may be a false alarm",
             Self::Free => "killed only by a test without points or of an optional part",

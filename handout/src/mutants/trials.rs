@@ -11,7 +11,7 @@ use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 
 use crate::bugs::in_jobs;
-use crate::console::note;
+use crate::grade::is_suspect;
 use crate::manifest::Suite;
 use crate::mutants::journal::{Baseline, Failure, Journal, Test};
 use crate::mutants::rewrite::Mutant;
@@ -19,11 +19,9 @@ use crate::place::Place;
 use crate::results::Record;
 use crate::suite;
 
-/// The causes of failure that a busy machine may bring about. They kill nothing and are not kept, so the next run tries again.
-const BY_CHANCE: [&str; 4] = ["timed-out", "out-of-memory", "killed", "not-started"];
-
-/// The cause that an infinite loop has in every test. It counts as a kill that someone should read, and is not kept either.
-const HUNG: &str = "handler-hung";
+/// The causes that a mutant itself may have, although a busy machine has them too.
+const LIMITS: [&str; 6] =
+    ["timed-out", "handler-hung", "too-many-events", "budget-time", "budget-memory", "out-of-memory"];
 
 /// The result of a mutant.
 #[derive(Clone, Debug)]
@@ -37,7 +35,7 @@ pub(super) enum Fate {
     Survived,
     /// It makes no difference in any test.
     Unreached,
-    /// It has passed the tests for which there was time, apart from those that ended without a verdict.
+    /// It has passed the tests for which there was time.
     Undecided,
 }
 
@@ -149,6 +147,30 @@ impl<'a> Trials<'a> {
         record.with_context(|| format!("`{}` of `{}` did not run", test.name, test.suite))
     }
 
+    /// Runs a test on a mutant, and returns its failure. One that the machine may have caused counts only if it repeats, and is not kept.
+    fn trial(&self, test: &Test, mutant: &Mutant) -> Result<Option<Failure>> {
+        let run = || self.run(test, ("MUTANT", &mutant.number.to_string()));
+        let is_doubtful =
+            |record: &Record| record.cause.as_ref().is_some_and(|cause| is_suspect(record, cause));
+        let mut record = run()?;
+        if is_doubtful(&record) {
+            record = run()?;
+        }
+        let cause = record.cause.clone().unwrap_or_default();
+        ensure!(
+            !is_doubtful(&record) || LIMITS.contains(&&*cause),
+            "`{}` of `{}` twice had no verdict for \"{}\" ({cause}); run the command again to continue",
+            test.name,
+            test.suite,
+            mutant.name
+        );
+        let failure = (!record.passes()).then(|| Failure { cause, detector: record.detector.clone() });
+        if !is_doubtful(&record) {
+            self.journal().add_result(test, mutant, failure.clone())?;
+        }
+        Ok(failure)
+    }
+
     /// Returns whether a mutant differs from the reference at all.
     pub(super) fn exists(&self, mutant: &Mutant) -> bool {
         !self.baselines.iter().any(|baseline| baseline.void.contains(&mutant.number))
@@ -181,27 +203,7 @@ impl<'a> Trials<'a> {
                     fate = Fate::Undecided;
                     continue;
                 }
-                None => {
-                    let record = self.run(test, ("MUTANT", &mutant.number.to_string()))?;
-                    let has_failed = !record.passes();
-                    let failure = has_failed.then(|| Failure {
-                        cause: record.cause.unwrap_or_default(),
-                        detector: record.detector,
-                    });
-                    let cause = failure.as_ref().map_or("", |failure| &failure.cause);
-                    if BY_CHANCE.contains(&cause) {
-                        note(format!(
-                            "{}: `{}` of `{}` has no verdict: {cause}",
-                            mutant.name, test.name, test.suite
-                        ));
-                        fate = Fate::Undecided;
-                        continue;
-                    }
-                    if cause != HUNG {
-                        self.journal().add_result(test, mutant, failure.clone())?;
-                    }
-                    failure
-                }
+                None => self.trial(test, mutant)?,
             };
             left -= seconds;
             if let Some(failure) = failure {
