@@ -87,7 +87,7 @@ fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> 
         seed: request.seed,
         given_seed: request.seed_was_given.then_some(request.seed),
         states: test.states,
-        // The search reaches its limit, with a verdict, before the process reaches its own.
+        // The search usually reaches its limit, with a verdict, before the process reaches its own.
         search_memory: (request.memory_mib << 20) / 4 * 3,
         threads: request.threads,
         handler_time: HANDLER_TIME.mul_f64(request.time),

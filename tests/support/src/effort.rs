@@ -37,6 +37,12 @@ pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
     settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
 }
 
+/// Returns the memory for a search that may end at this budget without costing points. The limit of the process is on its address space, of
+/// which growing tables take up to four times their size, so with the whole budget the process might die first.
+pub(crate) fn modest_memory(settings: &Settings) -> Option<u64> {
+    settings.max_memory.map(|bytes| bytes / 3)
+}
+
 /// Searches. The result depends on no clock.
 pub(crate) fn search(starts: &[State], settings: &Settings, need: Need) -> Result<Report, QueryError> {
     let search = |settings: Settings, reduce, calls| {

@@ -58,7 +58,7 @@ pub(crate) fn covering_stage(stage: &StageContext<'_>, results: &Results, aim: C
         Verdict::Exhausted => true,
         Verdict::BudgetSpent(budget) => match aim {
             Covering::All => false,
-            Covering::States(_) => matches!(budget, Budget::States | Budget::Depth),
+            Covering::States(_) => matches!(budget, Budget::States | Budget::Depth | Budget::Memory),
             Covering::Depth(_) => *budget == Budget::Depth,
             Covering::Probes(_) => *budget == Budget::Probes,
         },
@@ -69,7 +69,7 @@ pub(crate) fn covering_stage(stage: &StageContext<'_>, results: &Results, aim: C
 }
 
 /// Judges a stage with a goal that must always be possible. It passes when every state was visited and the goal is
-/// possible from each, or when the budget of states is spent, if that is `enough`.
+/// possible from each, or when the budget of states or memory is spent, if that is `enough`.
 pub(crate) fn possible_stage(
     stage: &StageContext<'_>,
     found: &CanFinish,
@@ -79,7 +79,8 @@ pub(crate) fn possible_stage(
     match &found.answer {
         FinishAnswer::Always { .. } => None,
         FinishAnswer::NotDecided { .. }
-            if enough && found.search.verdict == Verdict::BudgetSpent(Budget::States) =>
+            if enough
+                && matches!(found.search.verdict, Verdict::BudgetSpent(Budget::States | Budget::Memory)) =>
         {
             None
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use search::{Omission, Report, Settings};
+use search::{Budget, Omission, Report, Settings, Verdict};
 
 /// The omissions of a test's stages. Its scenario decides which links, timers and crashes it has, so those are not listed.
 #[derive(Debug, Default)]
@@ -30,6 +30,10 @@ impl LeftOut {
             _ => omission.is_suspicious() || settings.goals.is_empty(),
         };
         self.omissions.extend(report.omissions.iter().filter(is_relevant).cloned());
+        // The engine establishes nothing at a memory limit, but a bounded stage passes there.
+        if report.results.verdict == Verdict::BudgetSpent(Budget::Memory) && settings.goals.is_empty() {
+            self.omissions.insert(Omission::States(report.results.stats.states));
+        }
         let applied = report.obligations.iter().filter(|it| !it.vacuous && !it.lazy_clients);
         self.applied.extend(applied.map(|it| it.name.clone()));
     }

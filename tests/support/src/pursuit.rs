@@ -30,7 +30,8 @@ pub(crate) fn seek(
     shallow: Option<u32>,
 ) -> Result<Report, QueryError> {
     let max_depth = settings.max_depth.into_iter().chain(shallow).min();
-    let mut report = effort::search(starts, &Settings { max_depth, ..settings.clone() }, need)?;
+    let max_memory = effort::modest_memory(settings);
+    let mut report = effort::search(starts, &Settings { max_depth, max_memory, ..settings.clone() }, need)?;
     let is_cut = match report.results.verdict {
         Verdict::BudgetSpent(Budget::States | Budget::Memory) => true,
         Verdict::BudgetSpent(Budget::Depth) => max_depth != settings.max_depth,

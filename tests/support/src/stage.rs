@@ -106,9 +106,11 @@ impl<'a> Stage<'a, Aimless> {
 
     /// Makes the stage pass when this many states, in breadth-first order, violate nothing, or there are no more within
     /// [`max_depth`](Stage::max_depth). It also passes after three handler calls for each of these states, but at least
-    /// 500,000: in a narrow, deep space, calls grow with the square of the states.
+    /// 500,000: in a narrow, deep space, calls grow with the square of the states. And it passes when it has used a
+    /// quarter of the test's memory.
     pub fn bounded(mut self, states: u64) -> Stage<'a, Covering> {
         self.settings.max_states = Some(states);
+        self.settings.max_memory = effort::modest_memory(&self.settings);
         self.aim(Covering::States(states))
     }
 
@@ -358,6 +360,7 @@ impl Stage<'_, StillPossible> {
     /// [lent timers](SearchTest::lend_timers) lead from a state to the goal, or if the budget ends before that is known.
     pub fn or_states(mut self, states: u64) -> Self {
         self.settings.max_states = Some(states);
+        self.settings.max_memory = effort::modest_memory(&self.settings);
         self.aim.enough = Some(states);
         self
     }

@@ -71,9 +71,10 @@ fn record(number: u32) -> &'static TestRecord {
 }
 
 #[test]
-fn a_pass_names_the_optional_goals_that_a_limit_left_open() {
+fn a_pass_names_what_its_limits_left_open() {
     let printed = text(&suite(folder().path(), &["t35"]).output().unwrap());
     let printed = Vec::from_iter(printed.split_whitespace()).join(" ");
+    assert!(printed.contains("... ok") && printed.contains("left out: all but the first"), "{printed}");
     for count in [2, 11] {
         let note = format!("not decided: whether `client1 has {count} results` is possible");
         assert!(printed.contains(&note), "{printed}");
