@@ -23,7 +23,8 @@ const TRACE_LINES: usize = 30;
 pub(crate) fn goal_stage(stage: &StageContext<'_>, results: &Results) -> Option<Failure> {
     match &results.verdict {
         Verdict::GoalFound { .. } => None,
-        Verdict::Exhausted | Verdict::BudgetSpent(Budget::States | Budget::Depth | Budget::Probes) => {
+        Verdict::Exhausted
+        | Verdict::BudgetSpent(Budget::States | Budget::Depth | Budget::Probes | Budget::Memory) => {
             Some(goal_missed(stage, results))
         }
         Verdict::BudgetSpent(_) | Verdict::Canceled => Some(inconclusive(stage, results)),
