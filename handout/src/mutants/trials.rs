@@ -20,8 +20,15 @@ use crate::results::Record;
 use crate::suite;
 
 /// The causes that a mutant itself may have, although a busy machine has them too.
-const LIMITS: [&str; 6] =
-    ["timed-out", "handler-hung", "too-many-events", "budget-time", "budget-memory", "out-of-memory"];
+const LIMITS: [&str; 7] = [
+    "timed-out",
+    "time-up",
+    "handler-hung",
+    "too-many-events",
+    "budget-time",
+    "budget-memory",
+    "out-of-memory",
+];
 
 /// The result of a mutant.
 #[derive(Clone, Debug)]
