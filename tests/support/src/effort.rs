@@ -37,7 +37,7 @@ pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
     settings.max_states.unwrap_or(u64::MAX).saturating_mul(CALLS_PER_STATE).max(least)
 }
 
-/// Returns the memory for a search after which the stage passes, or goes on in another way. The limit of the process is on its address space, of
+/// Returns the memory for a search after which the stage passes, or continues in another way. The limit of the process is on its address space, of
 /// which growing tables take up to four times their size, so with the whole budget the process might die first.
 pub(crate) fn modest_memory(settings: &Settings) -> Option<u64> {
     settings.max_memory.map(|bytes| bytes / 3)
