@@ -83,7 +83,6 @@ pub(crate) fn install_then_append<D: Design + Default>(search: &mut SearchTest) 
     let done = script.reach("client2 is answered by server1 and server3", net(), client_done(C2), &entry)?;
     let everybody = || only(&[S1, S2, S3, C1, C2], &[S1, C2]);
     script.some("any messages after the snapshot was made", everybody(), 150_000, &compacted)?;
-    // With twice as many states, a design that answers every message needs more memory than Gradescope has.
     script.some("any messages after the next entry", everybody(), 50_000, &entry)?;
     Ok(done)
 }

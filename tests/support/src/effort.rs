@@ -3,6 +3,7 @@
 //! The reduction only decides what the plain search would leave open, or proves sooner that it would find nothing. So goal
 //! states and shortest counterexamples stay those of the plain search.
 
+use rustix::process::{Resource, getrlimit};
 use search::{Budget, Query, QueryError, Report, Settings, State, Verdict};
 
 /// The result that a stage needs.
@@ -40,7 +41,13 @@ pub(crate) fn handler_calls(settings: &Settings, need: Need) -> u64 {
 /// Returns the memory for a search after which the stage passes, or continues in another way. The limit of the process is on its address space, of
 /// which growing tables take up to four times their size, so with the whole budget the process might die first.
 pub(crate) fn modest_memory(settings: &Settings) -> Option<u64> {
-    settings.max_memory.map(|bytes| bytes / 3)
+    let granted = granted_memory().unwrap_or(u64::MAX);
+    settings.max_memory.map(|bytes| (bytes / 3).min(granted / 4))
+}
+
+/// Returns the limit on the address space that this process has inherited, as from a grader.
+pub(crate) fn granted_memory() -> Option<u64> {
+    getrlimit(Resource::As).maximum
 }
 
 /// Searches. The result depends on no clock.

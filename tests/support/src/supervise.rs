@@ -17,6 +17,7 @@ use supervisor::{Cause, Death, Output, Supervisor};
 use crate::channel;
 use crate::console::ProgressLine;
 use crate::context::HANDLER_TIME;
+use crate::effort::granted_memory;
 use crate::failed::Failure;
 use crate::live;
 use crate::request::{Answer, LiveStage, Request};
@@ -145,7 +146,12 @@ fn died(death: &Death, memory_mib: u64) -> Failure {
     let what = problem.strip_prefix("it ").unwrap_or(&problem);
     let mut failure = Failure::fail(cause, format!("{who} {what}"));
     if death.cause == Cause::OutOfMemory {
-        failure.lines.push(format!("The test may use {memory_mib} MiB."));
+        failure.lines.push(match granted_memory().map(|bytes| bytes >> 20).filter(|mib| *mib < memory_mib) {
+            Some(mib) => format!(
+                "The test may use {memory_mib} MiB, but is granted only {mib} here, which may be too little for a correct solution."
+            ),
+            None => format!("The test may use {memory_mib} MiB."),
+        });
     }
     failure.detector = death.at.as_ref().map(|_| who);
     failure

@@ -81,6 +81,17 @@ fn a_pass_names_what_its_limits_left_open() {
     }
 }
 
+#[test]
+#[cfg(target_os = "linux")]
+fn a_test_without_memory_names_an_inherited_limit() {
+    let root = folder();
+    let mut command = Command::new("sh");
+    command.args(["-c", "ulimit -v 245760; exec $0 t09", env!("CARGO_BIN_EXE_testkit-fixture")]);
+    command.env_remove("CARGO_MANIFEST_DIR").current_dir(root.path().join("labs/fixture"));
+    let printed = text(&command.output().unwrap());
+    assert!(printed.contains("may use 256 MiB, but is granted only 240"), "{printed}");
+}
+
 /// Masks the parts of a text that differ from run to run: times, and the number of a thread.
 fn masked(text: &str) -> String {
     let mut masked = String::new();
