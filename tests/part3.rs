@@ -154,7 +154,7 @@ fn searches<D: Design + Default>(part: Part) -> Part {
                 searches::group_of_one::<D>,
             )
             .points(4)
-            .credit("the only server is leader", 1)
+            .credit("the client is done", 1)
             .states(100_000),
         )
         .test(
