@@ -150,11 +150,11 @@ fn searches<D: Design + Default>(part: Part) -> Part {
             Test::search(
                 13,
                 "group_of_one",
-                "A single-server group has a majority",
+                "A single-server group has a majority, and one server of two has none",
                 searches::group_of_one::<D>,
             )
             .points(4)
-            .credit("the client is done", 1)
+            .credit("the only server is leader", 1)
             .states(100_000),
         )
         .test(

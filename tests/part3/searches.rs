@@ -18,6 +18,16 @@ use testkit::{Failed, Reached, SearchTest, Stage};
 
 /// Messages to oneself, and a majority of one: three commands in six steps after the election.
 pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
+    // A server that never asks the others would pass the rest.
+    let pair = Setup::<D>::new(2, [put_get_workload()])?;
+    pair.everything(search);
+    let start = pair.start(search)?;
+    let waits = client_has_results(C1, 1).not().named("one of two is not a majority");
+    let mut script = Script::<D::Server>::new(search);
+    let stage = script.stage("one server of two is alone", only(&[S1, C1], &[S1, C1]), 2);
+    stage.invariant(waits).bounded(1_000).from(&start)?;
+
+    search.forget_properties();
     let setup = Setup::<D>::new(1, [put_append_get_workload()])?;
     setup.everything(search);
     search.invariant(results_ok());
