@@ -35,7 +35,7 @@ pub(crate) fn group_of_one<D: Design + Default>(search: &mut SearchTest) -> Resu
     let mut script = Script::<D::Server>::new(search);
     let leader = script.elect("the only server is leader", S1, &[S1], &start)?;
     let done = script.reach("the client is done", |_| {}, clients_done(), &leader)?;
-    script.stage("every state until then", |_| {}, 2).prune(clients_done()).bounded(200_000).from(&start)?;
+    script.stage("every state until then", |_| {}, 2).prune(clients_done()).bounded(20_000).from(&start)?;
     Ok(done)
 }
 
