@@ -42,6 +42,7 @@ pub(crate) fn is_suspect(record: &Record, cause: &str) -> bool {
     match cause {
         // The process died once, and not when it was started again.
         "nondeterministic" => record.trace.is_none(),
+        "goal-not-found" | "handler-died" | "predicate-died" if says("ran out of memory") => true,
         "time-up" => record.test.ends_with("real_time"),
         _ => CAUSES.contains(&cause) || BUSY.into_iter().any(says),
     }
@@ -56,6 +57,9 @@ mod tests {
         for (test, cause, message, is_listed) in [
             ("t01_run", "violated", "two leaders", false),
             ("t01_run", "time-up", "", false),
+            ("t01_search", "goal-not-found", "goal not found before the budget ended", false),
+            ("t01_search", "goal-not-found", "goal not found before the search ran out of memory", true),
+            ("t01_search", "handler-died", "it ran out of memory; look for a collection", true),
             ("t01_run", "panicked", "not yet implemented", false),
             ("t01_run", "panicked", "failed to spawn thread: Resource temporarily unavailable", true),
             ("t01_run", "not-started", "", true),

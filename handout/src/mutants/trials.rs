@@ -20,7 +20,9 @@ use crate::results::Record;
 use crate::suite;
 
 /// The causes that a mutant itself may have, although a busy machine has them too.
-const LIMITS: [&str; 7] = [
+const LIMITS: [&str; 9] = [
+    "goal-not-found",
+    "handler-died",
     "timed-out",
     "time-up",
     "handler-hung",

@@ -146,7 +146,9 @@ fn goal_missed(stage: &StageContext<'_>, results: &Results) -> Failure {
     let is_at_max_depth = results.verdict == Verdict::BudgetSpent(Budget::Depth)
         && stage.settings.max_depth.is_some_and(|max| max <= results.stats.depth);
     let is_spent = results.verdict != Verdict::Exhausted && !is_at_max_depth;
-    let message = if is_spent {
+    let message = if results.verdict == Verdict::BudgetSpent(Budget::Memory) {
+        format!("goal not found before the search ran out of memory: `{goals}`")
+    } else if is_spent {
         format!("goal not found before the budget ended: `{goals}`")
     } else if is_at_max_depth {
         format!("goal not found: no state up to depth {} satisfies `{goals}`", results.stats.depth)
