@@ -341,7 +341,7 @@ impl Payload {
     }
 
     /// The name by which reports call the value: the innermost variant of an enum (`AppendEntries`, also within `Server {
-    /// term, rpc: AppendEntries { .. } }`), else the type. What counts as a wrapper is decided in `value/kind.rs`.
+    /// term, rpc: AppendEntries { .. } }` and within a struct that has no other enum), else the type. What counts as a wrapper is decided in `value/kind.rs`.
     pub fn kind(&self) -> String {
         self.0.kind().to_owned()
     }

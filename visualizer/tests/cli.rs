@@ -48,10 +48,11 @@ fn masked(out: &str) -> String {
 }
 
 #[test]
-fn the_demo_finds_the_mistake_in_forty_lines() {
+fn the_demo_explains_the_mistake_within_one_screen() {
     let (code, out, err) = lab("demo", &["demo"]);
     assert_eq!((code, err.as_str()), (0, ""));
-    assert!(out.lines().count() <= 40, "{} lines:\n{out}", out.lines().count());
+    let explanation = out.lines().skip_while(|line| !line.starts_with("error: "));
+    assert!((1..24).contains(&explanation.count()), "{out}");
     for line in out.lines() {
         assert!(line.chars().count() <= 100 || line.starts_with("violated"), "{line}");
     }
@@ -90,9 +91,11 @@ fn a_trace_of_a_lab_that_does_not_compile_can_still_be_shown() {
     let here = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("replay");
     // Makes the workspace.
     lab_with("replay", library, "fn main() {}", &["list"]);
-    let trace =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/trace/src/file/v1.json"))
-            .unwrap();
+    let trace = std::fs::read_to_string(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../framework/tracefile/src/file/v1.json"
+    ))
+    .unwrap();
     let of_toy = trace.replacen("\"lab\": \"register\"", "\"lab\": \"toy\"", 1);
     std::fs::write(here.join("toy.json"), of_toy).unwrap();
     let (code, out, err) = lab_with("replay", library, "fn main() {}", &["replay", "toy.json"]);
@@ -128,7 +131,7 @@ fn errors_go_to_the_error_stream() {
 fn the_readme_shows_what_the_demo_prints() {
     let readme = include_str!("../../README.md");
     let shown = readme.split("```text\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
-    let demo = include_str!("snapshots/cli__the_demo_finds_the_mistake_in_forty_lines.snap");
+    let demo = include_str!("snapshots/cli__the_demo_explains_the_mistake_within_one_screen.snap");
     // The numbers differ from run to run, and dots replace the first events.
     for line in shown.lines().filter(|line| !line.contains("states/s") && !line.contains('…')) {
         assert!(demo.lines().any(|printed| printed == line), "the demo does not print `{line}`");

@@ -69,7 +69,8 @@ fn keys_links_and_the_mouse_move_the_step() {
     let model = Model::new(trace.clone());
     let file = written(&page, &trace);
     page.open(&file, "");
-    assert_eq!(step(&mut page), model.first_violation());
+    assert_eq!((step(&mut page), model.first_violation()), (9, 18), "it opens at the wrong step");
+    page.open(&file, "#step=18");
     let mut moves = |keys: &str| {
         page.press(keys);
         step(&mut page)
@@ -395,7 +396,10 @@ fn hostile(value: &mut Value) {
                 }
             }
             Value::String(text)
-                if ["name", "reason", "text", "lab", "command", "field", "type"].contains(&key) =>
+                if [
+                    "name", "reason", "text", "lab", "command", "field", "type", "rule", "function", "file",
+                ]
+                .contains(&key) =>
             {
                 *text = format!("{}{next}", TEXTS[*next % TEXTS.len()]);
                 *next += 1;
@@ -416,6 +420,7 @@ fn nothing_in_a_trace_acts() {
     let mut page = page!("hostile");
     let mut json = serde_json::to_value(demo(&page)).unwrap();
     hostile(&mut json);
+    json["wrong"]["reason"] = json!("<b>it broke</b>");
     let trace = TraceFile::parse("t".as_ref(), json.to_string().as_bytes()).unwrap();
     let mut huge = trace.clone();
     huge.verdict.reason = "<b>".repeat(400_000);

@@ -68,15 +68,15 @@ impl Tmux {
 
     /// Opens the sample trace, and waits for the first frame.
     fn open(&self, environment: &str, options: &str) {
-        let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/trace/src/file/v1.json");
+        let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
         let lab = env!("CARGO_BIN_EXE_viewer");
-        self.type_in(&format!("{environment} LAB_SHOW_TITLE=1 {lab} show {trace} {options}"));
+        self.type_in(&format!("{environment} {lab} show {trace} {options}"));
         self.press("Enter");
-        self.until("#{pane_title}", |title| title.starts_with("ready step=5 "));
+        self.step(5);
     }
 
     fn step(&self, step: usize) {
-        self.until("#{pane_title}", |title| title.starts_with(&format!("ready step={step} ")));
+        self.until_screen(&format!(" step {step}/"));
     }
 
     fn screen(&self) -> String {
@@ -167,16 +167,6 @@ fn gives_the_terminal_back_after_sigterm() {
 }
 
 #[test]
-fn gives_the_terminal_back_after_a_panic() {
-    let tmux = terminal!("panic", 80, 24);
-    tmux.open("LAB_SHOW_PANIC=1", "");
-    tmux.press("C-l");
-    tmux.until("#{alternate_on}", |on| on == "0");
-    tmux.is_given_back();
-    assert!(tmux.screen().contains("LAB_SHOW_PANIC is set"), "{}", tmux.screen());
-}
-
-#[test]
 fn gives_the_terminal_back_for_a_while() {
     let tmux = terminal!("suspend", 80, 24);
     tmux.type_in("set -m");
@@ -213,7 +203,7 @@ fn explores_branches_and_quits() {
     let tmux = terminal!("explore", 80, 24);
     let (lab, driver) = (env!("CARGO_BIN_EXE_viewer"), programs::hostile_lab());
     let driver = driver.display();
-    tmux.type_in(&format!("LAB_SHOW_TITLE=1 LAB_DRIVER={driver} {lab} explore hostile --deed hang"));
+    tmux.type_in(&format!("LAB_DRIVER={driver} {lab} explore hostile --deed hang"));
     tmux.press("Enter");
     tmux.step(0);
     tmux.press("3 e");
@@ -242,7 +232,7 @@ fn explores_branches_and_quits() {
 #[test]
 fn plain_text_fits() {
     let tmux = terminal!("fits", 48, 60);
-    let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/trace/src/file/v1.json");
+    let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
     tmux.type_in(&format!(
         "clear; {} show {trace} < /dev/null; echo the-$((1 + 1))nd",
         env!("CARGO_BIN_EXE_viewer")
@@ -261,7 +251,7 @@ fn plain_text_fits() {
 /// The output to a pipe contains no control sequences.
 #[test]
 fn a_pipe_gets_text() {
-    let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/trace/src/file/v1.json");
+    let trace = concat!(env!("CARGO_MANIFEST_DIR"), "/../framework/tracefile/src/file/v1.json");
     let output = Command::new(env!("CARGO_BIN_EXE_viewer")).args(["show", trace]).output().unwrap();
     assert!(output.status.success());
     assert!(!output.stdout.contains(&0x1b) && output.stderr.is_empty());

@@ -62,7 +62,10 @@ impl Watching {
             .args(["watch", "1"])
             .current_dir(&here)
             .env("CARGO", here.join("cargo"))
-            .env("TRACE", Path::new(env!("CARGO_MANIFEST_DIR")).join("../framework/trace/src/file/v1.json"))
+            .env(
+                "TRACE",
+                Path::new(env!("CARGO_MANIFEST_DIR")).join("../framework/tracefile/src/file/v1.json"),
+            )
             .env("SLEEP", sleep)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -108,6 +108,14 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     escaped.into()
 }
 
+/// The beginning of the panic of a `todo!`, which has no other mark.
+pub const TODO: &str = "not yet implemented";
+
+/// Returns the rest of a text that reports the panic of a `todo!`.
+pub fn after_todo(text: &str) -> Option<&str> {
+    Some(text.split_once(TODO)?.1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

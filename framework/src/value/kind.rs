@@ -13,9 +13,11 @@ use serde::ser::{self, Impossible, Serialize, Serializer};
 /// - a variant without fields, which is a value such as a role or an answer: `Vote { ballot: Election }` is a `Vote`;
 /// - options, lists and maps.
 ///
+/// A message that is itself a struct has the name of its one enum, if it has exactly one: all messages would have the same name otherwise.
+///
 /// Only the names are read, so the kind of a large message is cheap.
 pub(crate) fn kind<T: Serialize + ?Sized>(value: &T) -> Option<&'static str> {
-    match value.serialize(Name) {
+    match value.serialize(Name { is_outermost: true }) {
         Ok(variant) => Some(variant.name),
         Err(NoVariant(name)) => name,
     }
@@ -47,21 +49,33 @@ impl ser::Error for NoVariant {
 }
 
 /// Serializes into the name.
-struct Name;
+struct Name {
+    is_outermost: bool,
+}
 
-/// The fields of a variant: the variants among them.
+/// The fields of a variant or of the outermost struct: the variants among them.
 struct Fields {
     name: &'static str,
+    is_of_struct: bool,
     within: Vec<&'static str>,
 }
 
 impl Fields {
     fn of(name: &'static str) -> Self {
-        Self { name, within: Vec::new() }
+        Self { name, is_of_struct: false, within: Vec::new() }
+    }
+
+    fn of_struct(name: &'static str, place: &Name) -> Result<Self, NoVariant> {
+        if place.is_outermost {
+            Ok(Self { is_of_struct: true, ..Self::of(name) })
+        } else {
+            Err(NoVariant(Some(name)))
+        }
     }
 
     fn see<T: Serialize + ?Sized>(&mut self, value: &T) {
-        let variant = value.serialize(Name).ok().filter(|variant| variant.has_fields);
+        let variant = value.serialize(Name { is_outermost: false }).ok();
+        let variant = variant.filter(|variant| variant.has_fields || self.is_of_struct);
         self.within.extend(variant.map(|variant| variant.name));
     }
 
@@ -87,10 +101,10 @@ impl Serializer for Name {
     type Error = NoVariant;
     type SerializeSeq = Impossible<Variant, NoVariant>;
     type SerializeTuple = Impossible<Variant, NoVariant>;
-    type SerializeTupleStruct = Impossible<Variant, NoVariant>;
+    type SerializeTupleStruct = Fields;
     type SerializeTupleVariant = Fields;
     type SerializeMap = Impossible<Variant, NoVariant>;
-    type SerializeStruct = Impossible<Variant, NoVariant>;
+    type SerializeStruct = Fields;
     type SerializeStructVariant = Fields;
 
     no_variants!(
@@ -131,9 +145,11 @@ impl Serializer for Name {
     fn serialize_newtype_struct<T: Serialize + ?Sized>(
         self,
         name: &'static str,
-        _: &T,
+        value: &T,
     ) -> Result<Variant, NoVariant> {
-        Err(NoVariant(Some(name)))
+        let mut fields = Fields::of_struct(name, &self)?;
+        fields.see(value);
+        Ok(fields.finish())
     }
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
         self,
@@ -157,7 +173,7 @@ impl Serializer for Name {
         name: &'static str,
         _: usize,
     ) -> Result<Self::SerializeTupleStruct, NoVariant> {
-        Err(NoVariant(Some(name)))
+        Fields::of_struct(name, &self)
     }
     fn serialize_tuple_variant(
         self,
@@ -172,7 +188,7 @@ impl Serializer for Name {
         Err(NoVariant(None))
     }
     fn serialize_struct(self, name: &'static str, _: usize) -> Result<Self::SerializeStruct, NoVariant> {
-        Err(NoVariant(Some(name)))
+        Fields::of_struct(name, &self)
     }
     fn serialize_struct_variant(
         self,
@@ -185,33 +201,28 @@ impl Serializer for Name {
     }
 }
 
-impl ser::SerializeTupleVariant for Fields {
-    type Ok = Variant;
-    type Error = NoVariant;
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), NoVariant> {
-        self.see(value);
-        Ok(())
-    }
-    fn end(self) -> Result<Variant, NoVariant> {
-        Ok(self.finish())
-    }
+macro_rules! fields {
+    ($($kind:ident($($name:ty)?)),*) => {
+        $(impl ser::$kind for Fields {
+            type Ok = Variant;
+            type Error = NoVariant;
+            fn serialize_field<T: Serialize + ?Sized>(&mut self, $(_: $name,)? value: &T) -> Result<(), NoVariant> {
+                self.see(value);
+                Ok(())
+            }
+            fn end(self) -> Result<Variant, NoVariant> {
+                Ok(self.finish())
+            }
+        })*
+    };
 }
 
-impl ser::SerializeStructVariant for Fields {
-    type Ok = Variant;
-    type Error = NoVariant;
-    fn serialize_field<T: Serialize + ?Sized>(
-        &mut self,
-        _: &'static str,
-        value: &T,
-    ) -> Result<(), NoVariant> {
-        self.see(value);
-        Ok(())
-    }
-    fn end(self) -> Result<Variant, NoVariant> {
-        Ok(self.finish())
-    }
-}
+fields!(
+    SerializeTupleVariant(),
+    SerializeTupleStruct(),
+    SerializeStructVariant(&'static str),
+    SerializeStruct(&'static str)
+);
 
 #[cfg(test)]
 mod tests {
@@ -282,9 +293,25 @@ mod tests {
     }
 
     #[test]
-    fn other_values_have_the_name_of_their_struct_or_none() {
-        let command = AmoCommand { client: Address::client(1), command: Command::Put { key: String::new() } };
-        assert_eq!(kind(&command), Some("AmoCommand"));
+    fn a_struct_around_one_enum_has_the_name_of_its_variant() {
+        #[derive(Serialize)]
+        struct Envelope<A, B> {
+            ballot: A,
+            rpc: B,
+        }
+        #[derive(Serialize)]
+        struct Wrapper(Rpc);
+
+        let vote = || Rpc::RequestVote { last_log_index: 0 };
+        assert_eq!(kind(&Envelope { ballot: (1, Address::server(1)), rpc: vote() }), Some("RequestVote"));
+        assert_eq!(kind(&Envelope { ballot: Address::server(1), rpc: Rpc::TimeoutNow }), Some("TimeoutNow"));
+        assert_eq!(kind(&Wrapper(vote())), Some("RequestVote"));
+        assert_eq!(kind(&Envelope { ballot: Ballot::Election, rpc: vote() }), Some("Envelope"));
+        assert_eq!(kind(&Envelope { ballot: 1, rpc: Some(vote()) }), Some("Envelope"));
+    }
+
+    #[test]
+    fn other_values_have_no_name() {
         assert_eq!(kind(&(1, 2)), None);
         assert_eq!(kind(&Some(Rpc::TimeoutNow)), None);
     }

@@ -24,13 +24,10 @@
 //! - [`question`]: the questions of a viewer to a process that has the lab's code.
 
 pub mod code;
-pub mod file;
 pub mod model;
-pub mod numbers;
 pub mod question;
 pub mod sample;
 pub mod text;
-pub mod values;
 
-pub use file::{TraceFile, TraceFileError};
 pub use model::Model;
+pub use tracefile::{TraceFile, TraceFileError, file, numbers, values};

@@ -36,10 +36,13 @@ pub fn unevaluated() -> TraceFile {
 
 /// The trace of [`violated`] with times: a client's wait outlasts the server's lease.
 pub fn timed() -> TraceFile {
-    let span =
-        |node, kind: &str, length_ns| Span { node, kind: kind.to_owned(), length_ns, ..Span::default() };
-    let lease = Span { is_lease: true, overdue: Some(5), ..span(0, "Expire", 900_000_000) };
-    let wait = Span { set: 1, ended: Some(5), ..span(1, "Promise", 1_005_000_000) };
+    let span = |node, kind: &str, length_ns| {
+        let mut span = Span::default();
+        (span.node, span.kind, span.length_ns) = (node, kind.to_owned(), length_ns);
+        span
+    };
+    let (mut lease, mut wait) = (span(0, "Expire", 900_000_000), span(1, "Promise", 1_005_000_000));
+    (lease.is_lease, lease.overdue, wait.set, wait.ended) = (true, Some(5), 1, Some(5));
     let (mut file, times) = (violated(), vec![0, 0, 0, 0, 0, 1_000_000_000]);
     file.set_clocks(Some(&Clocks::new(Drift::percent(1), Drift::ppm(5_000), times, vec![lease, wait])));
     file
@@ -55,10 +58,12 @@ pub fn explained() -> TraceFile {
         let cells = (1..).zip(&own).map(|(index, step)| Cell::at(index, step).hue(index).ticked(index == 1));
         Column::all_of(&Row::new().text("steps", own.len()).cells("log", cells))
     };
-    let pictures = |first: usize, last: usize| Pictures {
-        legend: "[2] step 2".to_owned(),
-        start: (0..model.nodes()).map(|node| row(node, first)).collect(),
-        steps: (first + 1..=last).filter_map(|step| Some(row(model.acting(step)?, step))).collect(),
+    let pictures = |first: usize, last: usize| {
+        let mut pictures = Pictures::default();
+        "[2] step 2".clone_into(&mut pictures.legend);
+        pictures.start = (0..model.nodes()).map(|node| row(node, first)).collect();
+        pictures.steps = (first + 1..=last).filter_map(|step| Some(row(model.acting(step)?, step))).collect();
+        pictures
     };
     let steps: Vec<_> = file.steps.drain(..3).collect();
     let sent = file.start.network.iter().chain(steps.iter().flat_map(|step| &step.sent));

@@ -1,4 +1,4 @@
-//! Replaces the inferred source locations in a submission's feedback by the lines that ran.
+//! Adds the lines that ran to the source locations in a submission's feedback.
 //!
 //! This compiles a suite once more, with coverage counters, so it comes after all points are known and has no effect on them. It uses
 //! only the public suites: nothing of a hidden test reaches the author.
@@ -17,8 +17,11 @@ use crate::grade::time::Budget;
 use crate::grade::{cluster, traces};
 use crate::results::Record;
 
-/// The largest number of lines that three locations take.
-const LINES_MAX: usize = 12;
+/// The largest number of lines that a handler and three locations take.
+const LINES_MAX: usize = 15;
+/// The beginnings of the first of those lines, and of the others.
+const FIRST: [&str; 2] = ["handler of event ", "--> "];
+const LATER: [&str; 2] = ["--> ", "or "];
 
 /// Finds the executed lines of the failures that the feedback on a suite explains: one for each cause.
 pub(super) fn add(
@@ -31,7 +34,7 @@ pub(super) fn add(
     let public = || grade.tests.iter().filter(|record| !grader.grading.is_hidden(&grade.suite, &record.test));
     let wanted: BTreeSet<String> = public()
         .filter(|record| {
-            is_inferred(record) && cluster::explained_by(&grade.suite, record, public()).is_none()
+            lacks_lines(record) && cluster::explained_by(&grade.suite, record, public()).is_none()
         })
         .map(|record| record.test.clone())
         .collect();
@@ -50,8 +53,7 @@ pub(super) fn add(
             _ => None,
         };
         let Some((trace, said)) = located else {
-            let remark =
-                "    the locations are inferred from the source text; run the test for the lines that ran";
+            let remark = "    the lines that ran are not known; run the test to get them";
             record.block.insert(old.end, remark.to_owned());
             continue;
         };
@@ -63,20 +65,21 @@ pub(super) fn add(
     Ok(())
 }
 
-/// Whether a failure has locations that may be wrong. That of a handler's own fault is exact.
-fn is_inferred(record: &Record) -> bool {
+/// Whether the lines that ran would add to a failure. The location of a handler's own fault is exact.
+fn lacks_lines(record: &Record) -> bool {
     let is_exact = |cause: &str| cause.starts_with("handler-") || cause == "nondeterministic";
     record.trace.is_some()
         && !record.cause.as_deref().is_some_and(is_exact)
         && locations(&record.block).is_some()
 }
 
-/// The lines of a block that show source locations: from the arrow to the end of the last frame.
+/// The lines of a block that show source locations: from the handler to the end of the last frame.
 fn locations(block: &[String]) -> Option<Range<usize>> {
-    let first = block.iter().position(|line| line.trim_start().starts_with("--> "))?;
+    let first =
+        block.iter().position(|line| FIRST.iter().any(|start| line.trim_start().starts_with(start)))?;
     let belongs = |line: &&String| {
         let line = line.trim_start();
-        line.starts_with("or ")
+        LATER.iter().any(|start| line.starts_with(start))
             || line.trim_start_matches(|c: char| c.is_ascii_digit() || c == ' ').starts_with('|')
     };
     Some(first..first + 1 + block[first + 1..].iter().take_while(belongs).count())
@@ -93,5 +96,14 @@ mod tests {
         let block: Vec<String> = block.lines().map(str::to_owned).collect();
         assert_eq!(locations(&block), Some(2..8));
         assert_eq!(locations(&block[..2]), None);
+        let block = [
+            "event 3: a timer",
+            "handler of event 3: a.rs:5, in on_timer",
+            "--> a.rs:7",
+            "7 | x",
+            "--> a.rs:8",
+            "before event 3",
+        ];
+        assert_eq!(locations(&block.map(str::to_owned)), Some(1..5));
     }
 }

@@ -42,7 +42,8 @@ pub(crate) fn is_suspect(record: &Record, cause: &str) -> bool {
     match cause {
         // The process died once, and not when it was started again.
         "nondeterministic" => record.trace.is_none(),
-        "goal-not-found" | "handler-died" | "predicate-died" if says("ran out of memory") => true,
+        "goal-not-found" => record.stages.last().is_some_and(|stage| stage.ended == "budget-memory"),
+        "handler-died" | "predicate-died" if says("ran out of memory") => true,
         "time-up" => record.test.ends_with("real_time"),
         _ => CAUSES.contains(&cause) || BUSY.into_iter().any(says),
     }
@@ -57,8 +58,7 @@ mod tests {
         for (test, cause, message, is_listed) in [
             ("t01_run", "violated", "two leaders", false),
             ("t01_run", "time-up", "", false),
-            ("t01_search", "goal-not-found", "goal not found before the budget ended", false),
-            ("t01_search", "goal-not-found", "goal not found before the search ran out of memory", true),
+            ("t01_search", "goal-not-found", "`the server ran out of memory` is not reached", false),
             ("t01_search", "handler-died", "it ran out of memory; look for a collection", true),
             ("t01_run", "panicked", "not yet implemented", false),
             ("t01_run", "panicked", "failed to spawn thread: Resource temporarily unavailable", true),
@@ -71,6 +71,19 @@ mod tests {
             assert_eq!(concern([("echo", &record)].into_iter()).is_some(), is_listed, "{record:?}");
             record.waived = Some("it passes here".to_owned());
             assert_eq!(concern([("echo", &record)].into_iter()), None);
+        }
+    }
+
+    #[test]
+    fn a_missed_goal_needs_a_person_if_its_stage_ran_out_of_memory() {
+        for (ended, is_listed) in [("budget-states", false), ("budget-memory", true)] {
+            let (name, ended, verdict) = (String::new(), ended.to_owned(), format::Judgement::Fail);
+            let stage =
+                format::StageRecord { name, verdict, ended, goal: false, states: 1, depth: 1, seconds: 0.0 };
+            assert_eq!(
+                is_suspect(&Record { stages: vec![stage], ..Record::default() }, "goal-not-found"),
+                is_listed
+            );
         }
     }
 }

@@ -8,6 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use framework::testing::picture::{Picture, Row};
+use framework::testing::predicate::{Breach, Rule};
 use framework::testing::{Outcome, Predicate, System};
 use framework::{Address, Context, Node};
 use serde::{Deserialize, Serialize};
@@ -85,6 +87,36 @@ pub fn agreement() -> Predicate {
             _ => Outcome::holds(),
         },
     )
+}
+
+/// Explaining rule: an acceptor accepts no number below its promise.
+pub fn promises_are_kept() -> Rule {
+    Rule::new("promises are kept", |path, event| {
+        let acceptor = path.event(event).node();
+        let (before, after) = (
+            path.after(event - 1).node::<Acceptor>(acceptor)?,
+            path.after(event).node::<Acceptor>(acceptor)?,
+        );
+        let (promised, number) = (before.prepared?, after.accepted.as_ref()?.number);
+        let reason = format!(
+            "{acceptor} accepted number {number} after it promised to ignore numbers below {promised}"
+        );
+        (after.accepted != before.accepted && number < promised).then(|| Breach::at(event, reason))
+    })
+}
+
+fn picture() -> Picture {
+    let proposal = |number: u32, value: &str| format!("{value} with number {number}");
+    let of_proposer = move |node: &Proposer| {
+        Row::new()
+            .text("proposes", proposal(node.number, &node.value))
+            .text("decided", node.decision.as_deref().unwrap_or("-"))
+    };
+    Picture::of(of_proposer).and(move |node: &Acceptor| {
+        let promised = node.prepared.map_or("-".to_owned(), |number| number.to_string());
+        let accepted = node.accepted.as_ref().map_or("-".to_owned(), |it| proposal(it.number, &it.value));
+        Row::new().text("promised", promised).text("accepted", accepted)
+    })
 }
 
 /// Invariant: every decided value is one of `values`.
@@ -296,9 +328,7 @@ impl Node for Acceptor {
 pub fn demo() -> (&'static str, System, [Predicate; 3]) {
     let introduction = "Paxos with 2 proposers (they want A and B), 3 acceptors and one bug: an acceptor accepts lower numbers than \
                         it promised. Searched: all orders of events in which no proposer tries twice.";
-    (
-        introduction,
-        buggy_system(&["A", "B"], 3, Mistake::ForgetsPromise),
-        [agreement(), second_try(), decided()],
-    )
+    let mut system = buggy_system(&["A", "B"], 3, Mistake::ForgetsPromise);
+    system.set_picture(picture());
+    (introduction, system, [agreement(), second_try(), decided()])
 }

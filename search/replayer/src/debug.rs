@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 use std::{env, fs, process};
 
+use serde::de::DeserializeOwned;
 use trace::question::{Counting, DEBUG, Job};
 
 use super::ground::{Ground, failure};
@@ -10,19 +11,22 @@ use super::resolve::Resolver;
 
 /// Returns the job of this process, if `cargo lab debug` started it. Exits if the job cannot be read.
 pub fn debug_job() -> Option<Job> {
+    argument(0)
+}
+
+/// Reads one of the files that are named after [`DEBUG`].
+fn argument<T: DeserializeOwned>(place: usize) -> Option<T> {
     let mut args = env::args_os().skip(1);
-    let path = args.next().filter(|option| option == DEBUG).and(args.next())?;
-    let job = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
-    Some(job.unwrap_or_else(|error| exit(Err(format!("cannot read `{}`: {error}", path.display())))))
+    let path = args.next().filter(|option| option == DEBUG).and(args.nth(place))?;
+    let value = fs::read(&path).and_then(|json| Ok(serde_json::from_slice(&json)?));
+    Some(value.unwrap_or_else(|error| exit(Err(format!("cannot read `{}`: {error}", path.display())))))
 }
 
 /// Repeats the events of a job, passes the [breakpoint](trace::question::BREAKPOINT) before the last one, and exits.
 /// `silence` hides the output of earlier handlers until it is dropped.
 pub fn debug(ground: Result<Ground, String>, job: &Job, silence: Option<supervisor::Capture>) -> ! {
-    if let Ok(request) = env::var(Counting::VARIABLE) {
-        let counting =
-            serde_json::from_str(&request).map_err(|error| format!("`{}`: {error}", Counting::VARIABLE));
-        exit(ground.and_then(|ground| super::count::count(&ground, job, &counting?)));
+    if let Some(counting) = argument::<Counting>(1) {
+        exit(ground.and_then(|ground| super::count::count(&ground, job, &counting)));
     }
     exit(ground.and_then(move |ground| {
         let mut before = job.clone();

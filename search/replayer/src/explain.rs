@@ -1,15 +1,16 @@
 //! Applies a lab's explaining rules to a counterexample, or to the states around a missed goal, and finds the first wrong step.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::env;
 use std::ops::RangeInclusive;
 
 use framework::testing::predicate::{Execution, Rule};
 use framework::testing::{Envelope, Event, guard};
 use search::record::{new_messages, system_of};
-use search::{Delivery, Settings, State, Trace};
+use search::{Delivery, Query, Report, Settings, State, Trace};
 use supervisor::{Activity, Supervision};
 use trace::TraceFile;
-use trace::file::WrongStep;
+use trace::file::{Origin, WrongStep};
 
 /// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
 const FIRST_EVENTS: usize = 4_000;
@@ -21,8 +22,38 @@ const EXPLORED_MAX: usize = 3_000;
 /// The description of the rules for a supervisor.
 const RULES: &str = "the explaining rules";
 
-/// Records in `file` the first event of `trace` that breaks a rule, if any. The events of earlier stages count, too.
+/// Adds to the `file` of a `trace` what only the process with the nodes can know: the handlers as they were compiled, and the first event
+/// that breaks a rule, if any. The events of earlier stages count, too.
 pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
+    add_handlers(file);
+    judge(file, trace, rules, supervision);
+}
+
+/// Records and [explains](explain) the way to a wrong step near a missed goal, or else to the nearest state, or into a trap.
+pub fn record_missed(query: &Query, report: &Report, origin: Origin, rules: &[Rule]) -> Option<TraceFile> {
+    let mut report = report.clone();
+    let near = report.missed.as_mut().and_then(|missed| missed.goals.first_mut());
+    let way = near.map(|near| {
+        if let Some(wrong) = way_to_wrong_step(&near.trace, &query.settings, rules) {
+            near.trace = wrong;
+        }
+        near.trace.clone()
+    });
+    let mut file = query.record_missed(&report, origin)?;
+    add_handlers(&mut file);
+    way.inspect(|way| judge(&mut file, way, rules, query.settings.supervision));
+    Some(file)
+}
+
+/// Finds the handlers in the workspace around the current folder, to which the compiler's paths are relative.
+pub(super) fn add_handlers(file: &mut TraceFile) {
+    let here = env::current_dir().unwrap_or_default();
+    let root = here.ancestors().find(|dir| dir.join("Cargo.toml").is_file() && dir.join("labs").is_dir());
+    let root = root.or_else(|| here.ancestors().find(|dir| dir.join("Cargo.lock").is_file()));
+    trace::code::complete(file, root.unwrap_or(&here));
+}
+
+pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
     if !can_judge(rules, supervision) {
         return;
     }

@@ -8,7 +8,7 @@
 //! | `perform.rs`, `seek.rs`, `orders.rs` | the answers |
 //! | `debug.rs` | runs one handler for a debugger |
 //! | `count.rs` | saves the effects and the coverage counters of each event |
-//! | `explain.rs` | finds the first step that breaks an explaining rule |
+//! | `explain.rs` | adds the handlers to a recorded trace, and the first step that breaks an explaining rule |
 
 mod count;
 mod debug;
@@ -20,6 +20,6 @@ mod resolve;
 mod seek;
 
 pub use debug::{debug, debug_job};
-pub use explain::{explain, first_wrong_step, way_to_wrong_step};
+pub use explain::{explain, first_wrong_step, record_missed, way_to_wrong_step};
 pub use ground::{Ground, delivery_of};
-pub use perform::perform;
+pub use perform::{perform, perform_with_rules};

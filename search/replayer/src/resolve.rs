@@ -8,6 +8,7 @@ use search::State;
 use search::record::new_messages;
 use trace::file::{Happening, Message, MessageId, Timer, TraceFile};
 use trace::model::label;
+use trace::values::ValueId;
 
 /// The largest number of other messages named in an error.
 const NAMED_MAX: usize = 3;
@@ -17,7 +18,8 @@ const TEXT_MAX: usize = 120;
 /// Finds events, and remembers the messages that it has compared.
 pub(super) struct Resolver<'a> {
     file: &'a TraceFile,
-    numbers: BTreeMap<&'a Message, MessageId>,
+    /// By sender, receiver and value. The kind is left out, because older traces name some messages differently.
+    numbers: BTreeMap<(&'a str, &'a str, ValueId), MessageId>,
     /// For each envelope the corresponding message of the file, if any.
     seen: BTreeMap<Envelope, Option<MessageId>>,
     /// The reverse of `seen`.
@@ -30,7 +32,7 @@ impl<'a> Resolver<'a> {
     pub(super) fn new(file: &'a TraceFile) -> Self {
         let mut numbers = BTreeMap::new();
         for (id, message) in (0..).zip(&file.messages) {
-            numbers.entry(message).or_insert(id);
+            numbers.entry(key(message)).or_insert(id);
         }
         Self { file, numbers, seen: BTreeMap::new(), found: BTreeMap::new(), compared: BTreeMap::new() }
     }
@@ -125,7 +127,7 @@ impl<'a> Resolver<'a> {
     /// The number by which a message is looked up: a file may contain it twice.
     fn first(&self, id: MessageId) -> MessageId {
         let message = self.file.messages.get(id as usize);
-        message.and_then(|message| self.numbers.get(message)).copied().unwrap_or(id)
+        message.and_then(|message| self.numbers.get(&key(message))).copied().unwrap_or(id)
     }
 
     fn number(&mut self, envelope: &Envelope) -> Option<MessageId> {
@@ -133,19 +135,16 @@ impl<'a> Resolver<'a> {
             return *known;
         }
         let value = self.file.pool.find(&envelope.message.value());
-        let number = value.and_then(|value| {
-            let message = Message {
-                from: envelope.from.to_string(),
-                to: envelope.to.to_string(),
-                value,
-                kind: envelope.message.kind(),
-            };
-            self.numbers.get(&message).copied()
-        });
+        let (from, to) = (envelope.from.to_string(), envelope.to.to_string());
+        let number = value.and_then(|value| self.numbers.get(&(&*from, &*to, value)).copied());
         self.seen.insert(envelope.clone(), number);
         self.found.extend(number.map(|id| (id, envelope.clone())));
         number
     }
+}
+
+fn key(message: &Message) -> (&str, &str, ValueId) {
+    (&message.from, &message.to, message.value)
 }
 
 fn address(word: &str) -> Result<Address, String> {

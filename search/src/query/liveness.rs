@@ -1,6 +1,6 @@
 //! Runs the liveness checks of a query, and settles their obligations.
 
-use trace::numbers::counted;
+use tracefile::numbers::counted;
 
 use super::ledger::{Entry, Key, kind_of};
 use super::obligation::{ObligationKind as Kind, Status};

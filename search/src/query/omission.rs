@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use framework::Address;
 use framework::testing::{Delivery, Local};
-use trace::numbers::counted;
+use tracefile::numbers::counted;
 
 use super::{Query, budgets};
 use crate::model::state::State;

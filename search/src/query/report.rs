@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use trace::TraceFile;
-use trace::file::{Finding, Origin};
-use trace::numbers::counted;
+use tracefile::TraceFile;
+use tracefile::file::{Finding, Origin};
+use tracefile::numbers::counted;
 
 use super::allocation::Turn;
 use super::ledger::Ledger;

@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use trace::numbers::{counted, grouped, rough, seconds};
-use trace::text::one_line;
+use tracefile::numbers::{counted, grouped, rough, seconds};
+use tracefile::one_line;
 
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;

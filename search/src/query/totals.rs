@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use trace::numbers::counted;
+use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
 use super::omission::Omission;

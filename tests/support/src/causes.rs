@@ -1,5 +1,7 @@
 //! Groups the failures of a run by cause, and explains each cause once, from the failure that shows it best.
 
+use std::cmp::Reverse;
+
 use format::TestRecord;
 use trace::model::line::{Line, Role};
 use trace::numbers::counted;
@@ -10,12 +12,24 @@ use crate::diagnosis::{Diagnosis, short_name};
 /// A test that did not pass.
 pub(crate) type Failing<'a> = (&'a TestRecord, &'a Diagnosis);
 
-/// The explanation of each cause, the clearest first. `has_events` says whether the events of the failures were printed.
+/// The explanation of each cause: those with a wrong step first, and among them the one that loses most points.
+/// `has_events` says whether the events of the failures were printed.
 pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> Vec<Line> {
     let mut best = failing.to_vec();
     best.sort_by_key(|failing| rank(*failing));
     let mut known = std::collections::BTreeSet::new();
     best.retain(|(_, diagnosis)| known.insert(&diagnosis.cause));
+    let of_cause = |diagnosis: &Diagnosis| -> Vec<&TestRecord> {
+        failing
+            .iter()
+            .filter(|(_, other)| other.cause == diagnosis.cause)
+            .map(|(record, _)| *record)
+            .collect()
+    };
+    best.sort_by_key(|(record, diagnosis)| {
+        let same = of_cause(diagnosis);
+        (!diagnosis.is_named, record.steps.is_none(), Reverse((lost(&same), same.len())))
+    });
     let mut lines = Vec::new();
     for (record, diagnosis) in &best {
         let mut details = Vec::new();
@@ -27,13 +41,14 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
         if !diagnosis.is_named {
             details.extend(diagnosis.facts.iter().cloned());
         }
-        let same = failing.iter().filter(|(_, other)| other.cause == diagnosis.cause);
-        details.extend(wrapped(&fails(&Vec::from_iter(same.map(|(record, _)| *record))), width));
+        details.extend(wrapped(&fails(&of_cause(diagnosis)), width));
         lines.extend(diagnosis.explanation.iter().cloned());
         lines.extend(details.iter().map(|line| Line::plain(format!("  {line}"))));
         let command = |name: &str, command: &str| Line::of(Role::Strong, name).with(Role::Plain, command);
         if let Some(trace) = &diagnosis.trace {
             lines.push(command("  next: ", &format!("cargo lab show {trace}")));
+            let locate = command("  all lines that ran: ", &format!("cargo lab locate {trace}"));
+            lines.extend(diagnosis.has_lines.then_some(locate));
             lines.extend(has_events.then(|| command("  debug: ", &format!("cargo lab debug {trace}"))));
         }
         if !has_events {
@@ -72,12 +87,16 @@ pub(crate) fn clarity(record: &TestRecord) -> Clarity {
     (says_little, record.test.contains("_guided"), record.steps.unwrap_or(usize::MAX), record.number)
 }
 
+fn lost(records: &[&TestRecord]) -> u32 {
+    records.iter().map(|record| record.points.saturating_sub(record.earned)).sum()
+}
+
 /// `fails t08, t11 and t19: 15 points`.
 fn fails(records: &[&TestRecord]) -> String {
     let mut names: Vec<&str> = records.iter().map(|record| short_name(record)).collect();
     let last = names.pop().unwrap_or_default();
     let names = if names.is_empty() { last.to_owned() } else { format!("{} and {last}", names.join(", ")) };
-    match records.iter().map(|record| record.points.saturating_sub(record.earned)).sum::<u32>() {
+    match lost(records) {
         0 => format!("fails {names}"),
         lost => format!("fails {names}: {}", counted(lost.into(), "point")),
     }

@@ -200,7 +200,7 @@ impl Console {
 
 /// The `todo!` at which a test stopped: `file:line: text`.
 fn todo_of(record: &TestRecord) -> Option<String> {
-    let (_, rest) = record.message.as_ref()?.split_once("not yet implemented")?;
+    let rest = portable::after_todo(record.message.as_ref()?)?;
     let (text, place) = rest.rsplit_once(", at ")?;
     let mut place = place.split(':');
     let (file, line) = (place.next()?, place.next()?);

@@ -2,11 +2,12 @@
 
 use std::path::Path;
 
+use explainer::Build;
 use format::TestRecord;
+use trace::TraceFile;
 use trace::file::SiteKind;
 use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded};
-use trace::{Model, TraceFile};
 
 use crate::causes::clarity;
 use crate::context::command;
@@ -27,8 +28,10 @@ pub(crate) struct Diagnosis {
     pub(crate) cause: String,
     /// Whether a rule names the wrong step.
     pub(crate) is_named: bool,
-    /// Whether the locations are lines that ran.
+    /// Whether the locations are ranked.
     pub(crate) is_located: bool,
+    /// Whether `cargo lab locate` can list the lines that ran.
+    pub(crate) has_lines: bool,
     /// The claim of the test, and the stage in which it failed.
     pub(crate) head: Vec<String>,
     pub(crate) explanation: Vec<Line>,
@@ -61,30 +64,27 @@ impl Diagnoser<'_> {
         locating: impl FnOnce(),
     ) -> Diagnosis {
         let trace = failure.trace.as_deref().map(|name| self.places.trace_shown(name));
-        let load = || {
-            // Tested code may have replaced the file, even by a pipe.
-            let path = Some(self.places.root.join(trace.as_ref()?)).filter(|path| path.is_file())?;
-            let model = Model::whole(TraceFile::load(&path).ok()?);
-            Some((Explanation::of(&model)?, model))
-        };
-        let mut loaded = load();
-        let cause = cause(&failure, loaded.as_ref().map(|(explanation, _)| explanation));
-        // The location of a handler's own fault is exact.
-        let is_inferred = loaded.as_ref().is_some_and(|(explanation, _)| !explanation.places.is_empty())
-            && !failure.cause.starts_with("handler-")
-            && failure.cause != "nondeterministic";
-        let mut remark = None;
-        if let (Some(locator), Some(trace), true) = (self.locator, &trace, is_inferred) {
-            locating();
-            remark = locator.refine(trace, &cause, clarity(record)).err();
-            loaded = remark.is_none().then(load).flatten().or(loaded);
+        let root = &self.places.root;
+        // Tested code may have replaced the file, even by a pipe.
+        let path = trace.as_ref().map(|trace| root.join(trace)).filter(|path| path.is_file());
+        let file = path.as_ref().and_then(|path| TraceFile::load(path).ok());
+        let explain = |build| Some(explainer::explain(file.clone()?, path.as_deref(), root, &build));
+        let mut explained = explain(Build::Never);
+        let cause = cause(&failure, explained.as_ref().and_then(|it| it.explanation.as_ref()));
+        let lacks_lines =
+            file.as_ref().is_some_and(explainer::lacks_lines) && failure.cause != "nondeterministic";
+        if let Some(locator) = self.locator.filter(|_| lacks_lines) {
+            locator.if_clearest(&cause, clarity(record), || {
+                locating();
+                explained = explain(Build::Local);
+                explained.as_ref().is_some_and(|it| it.problem.is_none())
+            });
         }
-        let (explanation, model) = loaded.unzip();
-        let mut explanation = explanation.unwrap_or_default().with_source(&self.places.root);
+        let (explanation, model) = explained.and_then(|it| Some((it.explanation?, it.model))).unzip();
+        let mut explanation = explanation.unwrap_or_default();
         if explanation.rule.is_none() {
             explanation.sentence = failure.message.chars().take(MESSAGE_MAX).collect();
         }
-        explanation.remarks.extend(remark);
         let (head, mut facts) = (head(record, &failure), failure.lines);
         if failure.trace.is_none() && !output.is_empty() {
             facts.push("The end of its output:".to_owned());
@@ -98,6 +98,7 @@ impl Diagnoser<'_> {
             head,
             is_named: explanation.rule.is_some(),
             is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
+            has_lines: lacks_lines,
             explanation: explanation.lines(model.as_ref(), WIDTH.min(self.width)),
             facts: fold(facts),
             events: fold(failure.events),

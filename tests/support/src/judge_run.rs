@@ -168,15 +168,16 @@ pub(crate) fn settings(test: &RunTest) -> Settings {
 
 /// The events of the run without those that the failure does not need, and the failure at their end. `None` for a run that is too long.
 fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verdict) -> Option<Shown> {
-    if run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX {
+    let settings = settings(test);
+    let until_result = until_wrong_result(test, run, &verdict, &settings);
+    if until_result.is_none() && (run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX) {
         return None;
     }
-    let mut trace = repeatable(test, run)?;
+    let mut trace = until_result.or_else(|| repeatable(test, run))?;
     if test.avoided.get().is_some() {
         // Shortening would run the fatal handler.
         return Some(Shown { verdict, trace, repeated: None });
     }
-    let settings = settings(test);
     if let Some(end) = first_violation(&trace, &mut verdict, &settings) {
         trace.events.truncate(end);
     }
@@ -193,6 +194,40 @@ fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verdict) -> Opt
     });
     let (verdict, trace) = search::shorten(verdict, trace, &settings);
     Some(Shown { verdict, trace, repeated: None })
+}
+
+/// The events of a run up to the last result that a verdict blames, if the test has judged the results only afterwards.
+fn until_wrong_result(
+    test: &RunTest,
+    run: &runner::Failure,
+    verdict: &Verdict,
+    settings: &Settings,
+) -> Option<Trace> {
+    let Verdict::Violated { invariant, outcome } = verdict else { return None };
+    let index = |field: &str| field.strip_prefix("results[")?.strip_suffix(']')?.parse::<usize>().ok();
+    let results: Vec<_> =
+        outcome.blame().iter().map(|it| Some((it.node, index(&it.field)?))).collect::<Option<_>>()?;
+    if results.is_empty() || settings.invariants.iter().any(|known| known.name() == invariant) {
+        return None;
+    }
+    let start = State::supervised(&run.trace().system, test.context.supervision).ok()?;
+    let (mut state, mut events) = (start.clone(), Vec::new());
+    for TimedEvent { event, .. } in run.trace().events().take(REPEATED_MAX) {
+        // A client that restarts numbers its results anew.
+        if matches!(event, Event::Crash { node, .. } if results.iter().any(|(client, _)| client == node)) {
+            return None;
+        }
+        state = state.step(event, &settings.delivery).ok()?;
+        events.push(event.clone());
+        let view = state.view();
+        let has = |(client, index): &(Address, usize)| {
+            view.workers().any(|it| it.address() == *client && it.result_count() > *index)
+        };
+        if results.iter().all(has) {
+            return Some(Trace { start, events, found_len: run.trace().len() });
+        }
+    }
+    None
 }
 
 /// Looks for a cause that is already explained in a trace so long that shortening it would take seconds; see [`Shown::repeated`].

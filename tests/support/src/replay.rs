@@ -39,9 +39,12 @@ impl Replay {
             origin: self.job.way.origin.clone(),
         });
         match &self.cancel {
-            Some(cancel) => {
-                reply(context, &ground.and_then(|ground| replayer::perform(&ground, &self.job, cancel)))
-            }
+            Some(cancel) => reply(
+                context,
+                &ground.and_then(|ground| {
+                    replayer::perform_with_rules(&ground, &context.rules, &self.job, cancel)
+                }),
+            ),
             None => {
                 let silence = self.silence.lock().unwrap_or_else(PoisonError::into_inner).take();
                 replayer::debug(ground, &self.job, silence)

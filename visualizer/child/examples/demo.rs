@@ -10,5 +10,6 @@ use serde as _;
 
 fn main() -> std::process::ExitCode {
     let next = &["cargo lab search pingpong --clients 2 --pings 2"];
-    child::Demo::of_paxos("cargo lab demo", next, paxos::demo()).main()
+    child::Demo::of_paxos("cargo lab demo", next, paxos::demo())
+        .main_with_rules(&[paxos::promises_are_kept()])
 }

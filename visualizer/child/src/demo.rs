@@ -4,6 +4,8 @@ use std::path::PathBuf;
 use std::process::ExitCode as ProcessExitCode;
 use std::{env, io};
 
+use explainer::Build;
+use framework::testing::predicate::Rule;
 use framework::testing::{Predicate, System};
 use search::{Query, Results, Settings, State, Verdict};
 use shell::{Console, ExitCode, Workspace};
@@ -13,8 +15,8 @@ use trace::text::{self, Layout};
 
 use crate::{Process, answer, supervised, unsupervised};
 
-/// The largest number of lines that a demo prints.
-const LINES_MAX: usize = 40;
+/// The number of lines for the events of a demo.
+const EVENT_LINES: usize = 40;
 
 /// A search that finds something. The argument of its driver is the path for the trace, if it is not the default one.
 #[derive(Clone, Debug)]
@@ -48,10 +50,15 @@ impl Demo {
 
     /// The `main` of the demo's driver.
     pub fn main(self) -> ProcessExitCode {
+        self.main_with_rules(&[])
+    }
+
+    /// As [`main`](Self::main), with rules that name the first wrong step.
+    pub fn main_with_rules(self, rules: &[Rule]) -> ProcessExitCode {
         supervised(|child| {
             answer(child, |process, console| {
                 let path = env::args_os().nth(1).map(PathBuf::from);
-                self.run(path, process, console)
+                self.run(path, rules, process, console)
             })
         })
         .unwrap_or_else(unsupervised)
@@ -61,7 +68,7 @@ impl Demo {
     pub fn print(self, path: Option<PathBuf>, console: &mut Console<'_>) -> ExitCode {
         let process =
             Process { cancel: self.settings.cancel.clone(), supervision: self.settings.supervision };
-        self.run(path, &process, console)
+        self.run(path, &[], &process, console)
     }
 
     /// Searches and records the trace.
@@ -81,31 +88,40 @@ impl Demo {
         Ok((results, trace))
     }
 
-    fn run(mut self, path: Option<PathBuf>, process: &Process, console: &mut Console<'_>) -> ExitCode {
+    fn run(
+        mut self,
+        path: Option<PathBuf>,
+        rules: &[Rule],
+        process: &Process,
+        console: &mut Console<'_>,
+    ) -> ExitCode {
         self.settings.cancel = process.cancel.clone();
         self.settings.supervision = process.supervision;
-        let (results, trace) = match self.find() {
+        let (results, mut trace) = match self.find() {
             Ok(found) => found,
             Err(error) => {
                 console.error(&error);
                 return ExitCode::Internal;
             }
         };
+        if let Some((file, found)) = trace.as_mut().zip(results.trace.as_ref()) {
+            replayer::explain(file, found, rules, process.supervision);
+        }
         let saved = trace.as_ref().and_then(|trace| save(trace, path, console));
         let found = matches!(results.verdict, Verdict::Violated { .. }) && trace.is_some();
         let code = if found { ExitCode::Success } else { ExitCode::Internal };
-        let written = console.print(&self.lines(&results, trace.as_ref(), saved.as_deref(), console.width));
+        let written = console.print(&self.lines(&results, trace, saved.as_deref(), console));
         console.written(written, code)
     }
 
     fn lines(
         &self,
         results: &Results,
-        trace: Option<&TraceFile>,
+        trace: Option<TraceFile>,
         saved: Option<&str>,
-        width: usize,
+        console: &Console<'_>,
     ) -> Vec<String> {
-        let width = Layout::default().width.min(width);
+        let width = Layout::default().width.min(console.width);
         let mut lines = text::wrapped(self.introduction, width);
         lines.push(String::new());
         lines.push(results.verdict.to_string());
@@ -113,9 +129,13 @@ impl Demo {
         if let Some(trace) = trace {
             let show = saved.map(|path| format!("{} show {}", shell::program(), shell::quoted(path)));
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
-            let layout = Layout { max_lines: LINES_MAX - lines.len(), width, next };
-            // One screen has no room for source lines and a picture; the viewer shows them.
-            lines.extend(text::account(trace, &layout));
+            let layout = Layout { max_lines: EVENT_LINES, width, next: Vec::new() };
+            lines.extend(text::account(&trace, &layout));
+            let root =
+                Workspace::find(&console.here).map_or_else(|_| console.here.clone(), |found| found.root);
+            lines.extend(
+                explainer::explain(trace, None, &root, &Build::Never).conclusion(&Layout { next, ..layout }),
+            );
         }
         lines
     }

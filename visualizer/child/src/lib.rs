@@ -8,7 +8,8 @@ use std::env;
 use std::io::{self, Write};
 use std::process::ExitCode as ProcessExitCode;
 
-use shell::{Answer, Console, ExitCode};
+use explainer::{Answer, Found};
+use shell::{Console, ExitCode};
 use supervisor::{CancelToken, Child, Supervision};
 use trace::text::columns;
 
@@ -29,14 +30,28 @@ pub struct Process {
 ///
 /// When the supervisor is gone.
 pub fn answer(child: Child, run: impl FnOnce(&Process, &mut Console<'_>) -> ExitCode) -> io::Result<()> {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
+    answer_with_traces(child, |process, console, _| run(process, console))
+}
+
+/// As [`answer`], for a command that also collects traces for the supervisor to explain.
+///
+/// # Errors
+///
+/// When the supervisor is gone.
+pub fn answer_with_traces(
+    child: Child,
+    run: impl FnOnce(&Process, &mut Console<'_>, &mut Vec<Found>) -> ExitCode,
+) -> io::Result<()> {
+    let (mut out, mut err, mut found) = (Vec::new(), Vec::new(), Vec::new());
     let process = Process { cancel: child.cancel.clone(), supervision: child.supervision };
     let here = env::current_dir().unwrap_or_default();
     // The process that prints the answer sets the variable if it does so on a terminal.
     let width = columns(false);
-    let code = run(&process, &mut Console { width, ..Console::buffered(&mut out, &mut err, here) });
+    let code =
+        run(&process, &mut Console { width, ..Console::buffered(&mut out, &mut err, here) }, &mut found);
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let answer = Answer { code: code.number(), out: text(out), err: text(err) };
+    let answer =
+        Answer { rest: shell::Answer { code: code.number(), out: text(out), err: text(err) }, found };
     child.finish(&serde_json::to_vec(&answer).map_err(io::Error::other)?)
 }
 

@@ -8,6 +8,7 @@ mod output;
 use std::ffi::OsString;
 
 use child::Process;
+use explainer::Found;
 use framework::testing::Lab;
 use search::{CancelToken, Strategy};
 use shell::{Console, ExitCode};
@@ -34,12 +35,13 @@ impl Verb {
     }
 }
 
-/// Runs the command in the arguments, and prints to the console.
+/// Runs the command in the arguments, and prints to the console. A report that needs an explanation goes to `found` instead.
 pub(crate) fn run(
     lab: &dyn Lab,
     args: &[OsString],
     process: &Process,
     console: &mut Console<'_>,
+    found: &mut Vec<Found>,
 ) -> ExitCode {
     let word = args.split_first().and_then(|(word, rest)| Some((word.to_str()?, rest)));
     let (verb, args) = match word {
@@ -72,8 +74,10 @@ pub(crate) fn run(
     drop(noted);
     match job {
         Ok(job) => match verb {
-            Verb::Search if job.query.strategy == Strategy::Auto => auto::run(lab, &job, process, console),
-            Verb::Search => job.run(&options::without_output_options(args), console),
+            Verb::Search if job.query.strategy == Strategy::Auto => {
+                auto::run(lab, &job, process, console, found)
+            }
+            Verb::Search => job.run(&options::without_output_options(args), console, found),
             Verb::Doctor => job.examine(lab, console),
         },
         Err(problem) => without_system(&problem, lab, verb, console),
@@ -134,7 +138,11 @@ mod tests {
         let mut console = Console::buffered(&mut out, &mut err, here.to_owned());
         let process = Process { cancel: CancelToken::default(), supervision: Supervision::none() };
         let args: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
-        let code = super::run(lab, &args, &process, &mut console);
+        let (mut rest, mut found) = (Vec::new(), Vec::new());
+        let mut driver = Console::buffered(&mut rest, console.err, here.to_owned());
+        let code = super::run(lab, &args, &process, &mut driver, &mut found);
+        found.into_iter().for_each(|found| found.print(false, &mut console).unwrap());
+        out.extend(rest);
         (code.number(), String::from_utf8(out).unwrap(), String::from_utf8(err).unwrap())
     }
 

@@ -4,7 +4,7 @@
 //! [supervised](supervisor); so a lab that does not compile breaks only itself, and a handler that ends its process is
 //! reported like any other mistake.
 //!
-//! A supervised driver does *not* print: it sends its [answer](shell::Answer) to the process that started it. Only the commands that
+//! A supervised driver does *not* print: it sends its [answer](explainer::Answer) to the process that started it. Only the commands that
 //! run nodes as [processes](deploy) use the terminal themselves.
 //!
 //! # The smallest example
@@ -52,7 +52,7 @@ use std::ffi::OsString;
 use std::io;
 use std::process::ExitCode as ProcessExitCode;
 
-use child::{answer, supervised, unsupervised};
+use child::{answer_with_traces, supervised, unsupervised};
 use deploy::Gateway;
 use framework::testing::Lab;
 use trace::question::Job;
@@ -83,7 +83,8 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
     }
     if let Some(job) = replayer::debug_job() {
         let silence = supervisor::Capture::start().ok();
-        replayer::debug(live::ground(lab, &job, supervisor::Supervision::none()), &job, silence);
+        let ground = live::ground(lab, &job, supervisor::Supervision::none());
+        replayer::debug(ground.map(|(ground, _)| ground), &job, silence);
     }
     let args: Vec<OsString> = env::args_os().skip(1).collect();
     if args.first().is_some_and(|word| word == together::JOIN) {
@@ -94,7 +95,9 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
     }
     supervised(|child| {
         if child.request.is_empty() {
-            answer(child, |process, console| command::run(lab, &args, process, console))
+            answer_with_traces(child, |process, console, found| {
+                command::run(lab, &args, process, console, found)
+            })
         } else {
             let reply = match serde_json::from_str::<Job>(&child.request) {
                 Ok(job) => perform(lab, &job, &child.cancel, child.supervision),

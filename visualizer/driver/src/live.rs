@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use framework::Address;
+use framework::testing::predicate::Rule;
 use framework::testing::{Envelope, Lab, Local, Scenario};
 use replayer::{Ground, delivery_of};
 use search::record::Asked;
@@ -20,14 +21,16 @@ pub fn perform(
     cancel: &CancelToken,
     supervision: &'static Supervision,
 ) -> Result<Reply, String> {
-    replayer::perform(&ground(lab, job, supervision)?, job, cancel)
+    let (ground, rules) = ground(lab, job, supervision)?;
+    replayer::perform_with_rules(&ground, &rules, job, cancel)
 }
 
+/// Returns the system of a job, and its explaining rules.
 pub(crate) fn ground(
     lab: &dyn Lab,
     Job { setup, way, .. }: &Job,
     supervision: &'static Supervision,
-) -> Result<Ground, String> {
+) -> Result<(Ground, Vec<Rule>), String> {
     let _noted = supervision.note_text(Activity::SetUp, "the set-up of the lab");
     let (options, command, switches, network) = match setup {
         Setup::Arguments(args) => {
@@ -70,6 +73,7 @@ pub(crate) fn ground(
         goals: scenario.goals.clone(),
         prunes: Vec::new(),
     };
+    let rules = lab.rules(&options, &scenario.system);
     let options = Options {
         servers: options.servers,
         clients: options.clients,
@@ -78,7 +82,7 @@ pub(crate) fn ground(
         own: options.own,
     };
     let origin = Origin { lab: lab.name().to_owned(), command, options };
-    Ok(Ground { asked, delivery, faults, start, origin })
+    Ok((Ground { asked, delivery, faults, start, origin }, rules))
 }
 
 /// Builds a state in the middle of a recorded run from its bytes.

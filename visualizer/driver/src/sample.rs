@@ -164,7 +164,9 @@ fn the_samples_are_current() {
         ("random", random(7, 200)),
         ("demo", demo()),
     ];
-    for (name, today) in samples {
+    for (name, mut today) in samples {
+        // They would change with every edit of the models.
+        today.set_sites(&[]);
         if std::env::var_os("UPDATE_SAMPLES").is_some() {
             let folder = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../framework/trace/samples"));
             today.save(&folder.join(format!("{name}.json"))).unwrap();

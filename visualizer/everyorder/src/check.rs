@@ -322,7 +322,7 @@ impl Check {
             drift,
         });
         let start = foreign.as_ref().map_or(self.model.system() as &dyn Start, |foreign| foreign);
-        let own = (&query, &self.origin);
+        let own = (&query, &self.origin, &self.model.rules[..]);
         if query.strategy != Strategy::Auto {
             return Ok(Report::new(query.run(start)?, own, &[], name));
         }
@@ -336,7 +336,7 @@ impl Check {
                 error => Unsearched::Error(error.into()),
             })?;
             if answer.failures().next().is_some() {
-                finders.push((turn, query, check.origin, variation));
+                finders.push((turn, query, check.origin, check.model.rules, variation));
             }
             Ok(answer)
         })?;
@@ -345,7 +345,7 @@ impl Check {
             .extend(finders.iter().map(|(.., variation)| format!("found in the system with {variation}")));
         let finder = |found_in: &Option<Turn>| {
             let finder = finders.iter().find(|(turn, ..)| Some(*turn) == *found_in);
-            finder.map_or(own, |(_, query, origin, _)| (query, origin))
+            finder.map_or(own, |(_, query, origin, rules, _)| (query, origin, &rules[..]))
         };
         let finders: Vec<_> = answer.details.found_in.iter().map(finder).collect();
         Ok(Report::new(answer, own, &finders, name))

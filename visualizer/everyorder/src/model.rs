@@ -3,6 +3,7 @@
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::picture::Picture;
+use framework::testing::predicate::Rule;
 use framework::testing::{
     Action, Guidance, Lab, LabOptions, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System,
     SystemError, Workload,
@@ -18,6 +19,7 @@ pub struct Model {
     pub(crate) scenario: Scenario,
     pub(crate) guidance: Guidance,
     pub(crate) requirements: Requirements,
+    pub(crate) rules: Vec<Rule>,
 }
 
 impl Model {
@@ -36,7 +38,8 @@ impl Model {
             scenario.system.set_drift(drift.parse()?);
         }
         let guidance = protocol.guidance(options, &scenario.system);
-        Ok(Self { scenario, guidance, requirements: protocol.requirements(options) })
+        let rules = protocol.rules(options, &scenario.system);
+        Ok(Self { scenario, guidance, requirements: protocol.requirements(options), rules })
     }
 
     /// Adds a node.
@@ -174,6 +177,11 @@ impl From<System> for Model {
     fn from(system: System) -> Self {
         let scenario =
             Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] };
-        Self { scenario, guidance: Guidance::default(), requirements: Requirements::default() }
+        Self {
+            scenario,
+            guidance: Guidance::default(),
+            requirements: Requirements::default(),
+            rules: Vec::new(),
+        }
     }
 }

@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, coverage, debug, help, locate, search, supervise};
+use crate::{cluster, coverage, debug, help, locate, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -87,7 +87,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
                 return match driver.and_then(|driver| launch::connector(rest, console).map(|()| driver)) {
                     Ok(driver) => {
                         let args: Vec<_> = std::iter::once(word).chain(rest).cloned().collect();
-                        search::run(&driver, &args, console)
+                        supervise::run(&driver, &args, console)
                     }
                     Err(code) => code,
                 };

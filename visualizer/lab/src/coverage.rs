@@ -7,10 +7,9 @@ use std::process::Stdio;
 use std::{fs, process};
 
 use clap::{Arg, ArgMatches, Command, value_parser};
-use shell::{Console, ExitCode, Workspace};
+use explainer::counters::{self, FOLDER, Region, SLOWER, Scratch, internal};
+use shell::{Console, ExitCode, Problem, Workspace};
 use trace::{code, text};
-
-use crate::instrument::{self, FOLDER, Problem, Region, SLOWER, Scratch, internal};
 
 /// The count of each line that has code, by file.
 type Counts = BTreeMap<String, BTreeMap<usize, u64>>;
@@ -57,7 +56,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
 
 /// Runs a suite and adds the counts of its lab. Returns whether all tests passed.
 fn measure(root: &Path, suite: &str, tests: &[&String], counts: &mut Counts) -> Result<bool, Problem> {
-    let (program, package) = instrument::build(root, ("test", suite), false)?;
+    let (program, package) = counters::build(root, ("test", suite), false)?;
     let scratch = Scratch::within(&root.join(FOLDER))?;
     let mut command = process::Command::new(&program);
     command.args(tests).current_dir(&package).stdin(Stdio::null()).stdout(Stdio::null());
@@ -69,7 +68,7 @@ fn measure(root: &Path, suite: &str, tests: &[&String], counts: &mut Counts) -> 
     let profiles: Vec<PathBuf> =
         files.filter(|path| path.extension().is_some_and(|end| end == "profraw")).collect();
     let lab: PathBuf = package.strip_prefix(root).unwrap_or(&package).iter().take(2).collect();
-    let mut regions = instrument::read(root, &instrument::reader(root)?, "sum", &program, &profiles)?;
+    let mut regions = counters::read(root, &counters::reader(root)?, "sum", &program, &profiles)?;
     let files: BTreeSet<String> = regions.iter().map(|region| region.file.clone()).collect();
     let own = code::students_files(root, files.into_iter().filter(|file| Path::new(file).starts_with(&lab)));
     regions.retain(|region| own.contains(&region.file));

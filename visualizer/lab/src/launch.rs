@@ -5,14 +5,13 @@ mod packages;
 
 use std::env;
 use std::ffi::OsString;
-use std::io::BufReader;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
+use shell::cargo::{self, Diagnostics};
 use shell::{Console, ExitCode, Standalone, Workspace};
 
-use crate::built::built_program;
 use crate::help;
 use packages::{LabProgram, Packages};
 
@@ -173,7 +172,6 @@ pub(crate) fn build(
     program: Program<'_>,
     console: &mut Console<'_>,
 ) -> Result<PathBuf, ExitCode> {
-    let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let (kind, folder, name, profile) = match program {
         Program::Binary(name) => ("--bin", "", name, PROFILE),
         Program::Example(name) => ("--example", "examples", name, PROFILE),
@@ -185,7 +183,7 @@ pub(crate) fn build(
     // Cargo is silent if the program was compiled before; the first time it shows its progress.
     let built = if profile.is_empty() { "debug" } else { "release" };
     let compiled = workspace.root.join("target").join(built).join(folder).join(name).exists();
-    let mut command = Command::new(&cargo);
+    let mut command = cargo::command(&console.here);
     // Of no package: so all of the workspace decides on features, as when tests are built, and nothing is compiled twice.
     command.arg("build").args(compiled.then_some("--quiet")).args(profile);
     let package = match program {
@@ -194,20 +192,12 @@ pub(crate) fn build(
         _ => None,
     };
     command.args(package.into_iter().flat_map(|package| ["--package", package]));
-    command.args(["--message-format", "json-render-diagnostics", "--manifest-path"]);
-    command.arg(workspace.root.join("Cargo.toml")).args([kind, name]);
-    let mut fail = |problem: std::io::Error| {
-        console.error(format_args!("cannot start `{}`: {problem}", cargo.to_string_lossy()));
-        ExitCode::Internal
-    };
-    let mut process = command.stdout(Stdio::piped()).spawn().map_err(&mut fail)?;
-    let program = process.stdout.take().and_then(|out| built_program(BufReader::new(out), name));
-    match (process.wait().map_err(&mut fail)?.success(), program) {
-        (true, Some((program, _))) => Ok(program),
-        (true, None) => {
-            console.error(format_args!("`cargo build` made no program for `{name}`"));
-            Err(ExitCode::Internal)
+    command.arg("--manifest-path").arg(workspace.root.join("Cargo.toml")).args([kind, name]);
+    let built = cargo::build(&mut command, name, Diagnostics::Shown);
+    built.map(|(program, _)| program).map_err(|(code, problem)| {
+        if code != ExitCode::DoesNotCompile {
+            console.error(problem);
         }
-        (false, _) => Err(ExitCode::DoesNotCompile),
-    }
+        code
+    })
 }

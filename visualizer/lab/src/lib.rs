@@ -12,22 +12,19 @@
 //!
 //! `command.rs` lists all commands, `launch.rs` builds programs of the workspace, `supervise.rs` runs them.
 
-mod built;
 mod cluster;
 mod command;
 mod coverage;
 mod debug;
 mod help;
-mod instrument;
 mod launch;
 mod locate;
 mod origin;
 mod progress;
-mod search;
 mod supervise;
 
-pub use built::built_program;
 pub use command::{Viewer, about, command, run};
 pub use launch::{driver_of, viewer};
 pub use origin::program_of;
+pub use shell::cargo::built_program;
 pub use supervise::run as supervise;

@@ -1,14 +1,12 @@
 //! Builds the program that can run the events of a trace: the suite that saved it, or else the driver of its lab.
 
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::{env, fs};
+use std::env;
+use std::path::PathBuf;
 
+use shell::cargo::{self, Diagnostics};
 use shell::{Console, ExitCode, Workspace};
 use trace::TraceFile;
-use trace::file::TestOrigin;
 
-use crate::built::built_program;
 use crate::launch;
 
 /// Builds the program of a trace and returns its path. `otherwise` says what can be done if it does not compile.
@@ -45,48 +43,18 @@ pub(crate) fn build(
         code
     };
     let root = found.map_err(|error| fail(error.to_string(), ExitCode::Usage))?.root;
-    let (kind, name) = target(trace).map_err(|(code, problem)| fail(problem, code))?;
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo
-        .current_dir(&root)
-        .args(["build", "--message-format=json-render-diagnostics"])
-        .arg(format!("--{kind}={name}"));
+    let (kind, name) = explainer::target(trace).map_err(|(code, problem)| fail(problem, code))?;
+    let mut cargo = cargo::command(&root);
     // That lab is not among the default members.
-    cargo.args((lab == "etcd").then_some("--workspace"));
+    cargo.arg("build").arg(format!("--{kind}={name}")).args((lab == "etcd").then_some("--workspace"));
     if debug {
-        for package in packages(&root.join("labs"), 2) {
+        for package in explainer::packages(&root.join("labs"), 2) {
             cargo.args(
                 ["debug=2", "opt-level=0"]
                     .map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
             );
         }
     }
-    let output = cargo.stderr(Stdio::inherit()).output();
-    let output = output.map_err(|error| fail(format!("cannot start cargo: {error}"), ExitCode::Internal))?;
-    let program = built_program(&output.stdout[..], &name).map(|(program, _)| program);
-    program.ok_or_else(|| {
-        fail(format!("`{name}` does not compile; see above{otherwise}"), ExitCode::DoesNotCompile)
-    })
-}
-
-/// The kind and the name of the cargo target that saved a trace.
-pub(crate) fn target(trace: &TraceFile) -> Result<(&'static str, String), (ExitCode, String)> {
-    let (kind, name) = match trace.test() {
-        Some(test) if TestOrigin::is_own(&test.suite) => ("example", test.suite),
-        Some(test) => ("test", test.suite),
-        None => ("bin", format!("{}-driver", trace.origin.lab)),
-    };
-    // Cargo would expand a pattern.
-    if !name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '-' | '_')) {
-        return Err((ExitCode::BadFile, format!("`{name}` is not the name of a suite")));
-    }
-    Ok((kind, name))
-}
-
-/// The names of the packages at most `depth` folders below one.
-pub(crate) fn packages(folder: &Path, depth: usize) -> Vec<String> {
-    let manifest = fs::read_to_string(folder.join("Cargo.toml")).unwrap_or_default();
-    let name = manifest.lines().find_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
-    let below = fs::read_dir(folder).into_iter().flatten().flatten().filter(|_| depth > 0);
-    below.flat_map(|entry| packages(&entry.path(), depth - 1)).chain(name.map(str::to_owned)).collect()
+    let built = cargo::build(&mut cargo, &name, Diagnostics::Shown);
+    Ok(built.map_err(|(code, problem)| fail(problem + otherwise, code))?.0)
 }

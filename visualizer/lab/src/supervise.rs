@@ -1,14 +1,17 @@
 //! Runs a driver under a supervisor, and prints its answer, or reports how the driver died.
 
+use std::env;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::Command;
 
-use shell::{Answer, Console, ExitCode};
+use explainer::Answer;
+use shell::{Console, ExitCode};
 use supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Supervisor};
 use trace::numbers::counted;
 use trace::text;
 
+use crate::launch;
 use crate::progress::LiveLine;
 
 /// The largest number of shown lines that nodes printed.
@@ -17,13 +20,10 @@ const PRINTED_MAX: usize = 5;
 /// The width of a line.
 const WIDTH: usize = 100;
 
-/// Starts a driver and prints its answer.
+/// Starts a driver, and prints its answer with the explanation of each trace.
 pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
-    run_command(Command::new(driver).args(args), console)
-}
-
-/// As [`run`], for a command that has its arguments.
-pub(crate) fn run_command(command: &mut Command, console: &mut Console<'_>) -> ExitCode {
+    let mut command = Command::new(driver);
+    command.args(args);
     let cancel = CancelToken::default();
     listen_for_interrupts(&cancel);
     let line = console.progress.then(LiveLine::start);
@@ -35,12 +35,12 @@ pub(crate) fn run_command(command: &mut Command, console: &mut Console<'_>) -> E
     if console.width != text::UNCUT {
         command.env("COLUMNS", console.width.to_string());
     }
-    let supervised = supervisor.run(command);
+    let supervised = supervisor.run(&mut command);
     drop(line);
     match supervised {
         Ok(supervised) => show(&supervised, &cancel, console),
         Err(error) => {
-            console.error(format_args!("cannot start `{}`: {error}", command.get_program().display()));
+            console.error(format_args!("cannot start `{}`: {error}", driver.display()));
             ExitCode::Internal
         }
     }
@@ -71,7 +71,7 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
             return code;
         }
     };
-    let answer = match answer {
+    let Answer { rest: answer, found } = match answer {
         Ok(answer) => answer,
         Err(error) => {
             console.error(format_args!("the process that searches handed over something else: {error}"));
@@ -79,7 +79,12 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
         }
     };
     let code = ExitCode::from_number(answer.code).unwrap_or(ExitCode::Internal);
-    let written = console.out.write_all(answer.out.as_bytes()).and_then(|()| console.out.flush());
+    let is_wanted = env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
+    let may_build = is_wanted && found.len() == 1 && !launch::is_driver_given();
+    let written = found.into_iter().try_for_each(|found| found.print(may_build, console));
+    let written = written
+        .and_then(|()| console.out.write_all(answer.out.as_bytes()))
+        .and_then(|()| console.out.flush());
     let code = console.written(written, code);
     let _nobody_reads = console.err.write_all(answer.err.as_bytes());
     if supervised.stdout.lines + supervised.stderr.lines > 0 && code == ExitCode::Success {

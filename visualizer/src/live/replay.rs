@@ -3,7 +3,7 @@
 use trace::file::EXPLORED;
 use trace::file::{Finding, Happening, MessageId, NodeState, Step, TraceFile, Truth};
 use trace::model::Model;
-use trace::model::diff::{FieldChange, changes, timer_changes};
+use trace::model::diff::{FieldChange, Sign, changes, timer_changes};
 use trace::question::Stuck;
 
 use super::splice::Splice;
@@ -90,6 +90,9 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
         };
     }
     today.verdict = now;
+    said.extend(
+        today.wrong_step().map(|wrong| format!("the first wrong step is {}: {}", wrong.event, wrong.reason)),
+    );
     today.view = old.view.clone();
     today.search = old.search.clone();
     today.origin = old.origin.clone();
@@ -157,6 +160,12 @@ fn differences(file: &TraceFile, from: &[NodeState], to: &[NodeState]) -> Vec<St
 fn now_and_then(model: &Model, change: &FieldChange) -> String {
     let or_nothing = |text: &str| if text.is_empty() { "nothing".to_owned() } else { text.to_owned() };
     let name = model.field_name(&change.field);
+    if let Some(item) = change.item() {
+        return format!(
+            "  {name} {} {item} now",
+            if change.sign == Sign::Added { "lacks" } else { "also has" }
+        );
+    }
     format!("  {name} is {} now, and was {}", or_nothing(&change.before), or_nothing(&change.after))
 }
 

@@ -11,7 +11,9 @@ pub(crate) struct Splice<'a> {
     into: &'a mut TraceFile,
     values: BTreeMap<ValueId, ValueId>,
     messages: BTreeMap<MessageId, MessageId>,
-    known: BTreeMap<Message, MessageId>,
+    /// The messages and the kinds of timers in `into`, by content. Older traces have other kinds for some of them.
+    known: BTreeMap<(String, String, ValueId), MessageId>,
+    timer_kinds: BTreeMap<ValueId, String>,
 }
 
 impl<'a> Splice<'a> {
@@ -19,9 +21,12 @@ impl<'a> Splice<'a> {
     pub(crate) fn new(from: &'a TraceFile, into: &'a mut TraceFile) -> Self {
         let mut known = BTreeMap::new();
         for (id, message) in (0..).zip(&into.messages) {
-            known.entry(message.clone()).or_insert(id);
+            known.entry(content(message)).or_insert(id);
         }
-        Self { from, into, values: BTreeMap::new(), messages: BTreeMap::new(), known }
+        let states = into.start.nodes.iter().chain(into.steps.iter().filter_map(|step| step.after.as_ref()));
+        let timer_kinds =
+            states.flat_map(|state| &state.timers).map(|timer| (timer.value, timer.kind.clone())).collect();
+        Self { from, into, values: BTreeMap::new(), messages: BTreeMap::new(), known, timer_kinds }
     }
 
     pub(crate) fn step(&mut self, step: &Step) -> Step {
@@ -69,7 +74,7 @@ impl<'a> Splice<'a> {
         let message = &self.from.messages[id as usize];
         let message = Message { value: self.value(message.value), ..message.clone() };
         let into = &mut self.into.messages;
-        let number = *self.known.entry(message.clone()).or_insert_with(|| {
+        let number = *self.known.entry(content(&message)).or_insert_with(|| {
             into.push(message);
             MessageId::try_from(into.len() - 1).expect("a trace has fewer than 2^32 messages")
         });
@@ -78,7 +83,8 @@ impl<'a> Splice<'a> {
     }
 
     fn timer(&mut self, timer: &Timer) -> Timer {
-        Timer { value: self.value(timer.value), ..timer.clone() }
+        let value = self.value(timer.value);
+        Timer { value, kind: self.timer_kinds.get(&value).unwrap_or(&timer.kind).clone(), ..*timer }
     }
 
     fn value(&mut self, id: ValueId) -> ValueId {
@@ -93,6 +99,10 @@ impl<'a> Splice<'a> {
         self.values.insert(id, number);
         number
     }
+}
+
+fn content(message: &Message) -> (String, String, ValueId) {
+    (message.from.clone(), message.to.clone(), message.value)
 }
 
 /// Removes everything from a file to which nothing refers.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use trace::file::{
     Clocks, EXPLORED, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo, PredicateKind, Row,
-    Sites, Step, TraceFile, Truth,
+    Sites, Step, TraceFile, Truth, WrongStep,
 };
 
 /// A step after another one.
@@ -56,13 +56,16 @@ pub(crate) struct Tree {
     current: usize,
     /// The messages that were dropped at the start.
     lost: Vec<MessageId>,
+    /// The path that the explaining rules have judged, and its first wrong step.
+    judged: Option<(Vec<usize>, Option<WrongStep>)>,
 }
 
 impl Tree {
     /// A tree with one branch.
     pub(crate) fn new(name: &str, steps: Vec<Step>) -> Self {
         let branch = Branch { name: name.to_owned(), ..Branch::default() };
-        let mut tree = Self { nodes: Vec::new(), branches: vec![branch], current: 0, lost: Vec::new() };
+        let mut tree =
+            Self { nodes: Vec::new(), branches: vec![branch], current: 0, lost: Vec::new(), judged: None };
         tree.append(steps);
         tree
     }
@@ -135,6 +138,21 @@ impl Tree {
             if self.nodes[*node].clocks.is_none() {
                 self.nodes[*node].clocks.clone_from(&clocks);
             }
+        }
+    }
+
+    /// Notes what the rules say about the current branch, whose file this is.
+    pub(crate) fn keep_judgement(&mut self, file: &TraceFile) {
+        let is_judged = file.is_judged() && file.verdict.kind != EXPLORED;
+        self.judged = is_judged.then(|| (self.branch().path.clone(), file.wrong_step()));
+    }
+
+    /// Gives the file of the current branch its first wrong step. What the rules say about one path does not hold for another.
+    pub(crate) fn judge(&self, file: &mut TraceFile) {
+        match &self.judged {
+            Some((path, wrong)) if *path == self.branch().path => file.set_wrong_step(wrong.as_ref()),
+            _ if file.is_judged() => file.forget_diagnosis(),
+            _ => {}
         }
     }
 

@@ -14,8 +14,12 @@ pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<L
     let heading =
         Line::of(Role::Bad, "error: ").with(Role::Strong, trace::text::one_line(&explanation.sentence));
     let mut lines = style.wrapped_to(&heading, "error: ".len(), HEADING_LINES);
-    if let Some(place) = explanation.places.first() {
-        lines.push(place.location("  --> ").with(Role::Dim, format!(", at step {}", place.event)));
+    if let Some(place) = explanation.places.first().or(explanation.handler.as_ref()) {
+        lines.push(
+            place
+                .location(&format!("  {}", place.lead()))
+                .with(Role::Dim, format!(", at step {}", place.event)),
+        );
         lines.extend(place.quoted().map(|quoted| Line::plain("  ").joined(quoted)));
     }
     for remark in &explanation.remarks {

@@ -22,9 +22,10 @@ pub(super) fn rows(session: &Session, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     // A screen needs its rows for the code.
     for (place, site) in sites.iter().enumerate().filter(|(place, _)| is_words || *place == chosen) {
+        let guess = if site.kind == SiteKind::Suspect { " (a place to look first)" } else { "" };
         let line = Line::of(Role::Cause, format!("{}/{} ", place + 1, sites.len()))
             .with(Role::Strong, format!("{site}: "));
-        rows.extend(style.rows_to(&line.with(Role::Plain, site.action()), 2, None));
+        rows.extend(style.rows_to(&line.with(Role::Plain, site.action()).with(Role::Dim, guess), 2, None));
     }
     let Some(text) = session.source.root.as_ref().and_then(|root| code::source(root, &site.file)) else {
         return [rows, note("the file is not in this workspace")].concat();

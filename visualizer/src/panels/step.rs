@@ -23,13 +23,6 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     let (model, step) = (session.model(), session.step());
     let head = Line::of(Role::Strong, format!("{}  ", model.number(step)));
     let mut rows = wrapped(&head.with(Role::Plain, model.headline(step, TEXT_MAX)), None, style);
-    if let Some(wrong) = model.file().wrong_step().filter(|wrong| wrong.event == model.number(step)) {
-        rows.extend(wrapped(
-            &Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)),
-            None,
-            style,
-        ));
-    }
     rows.extend(origin(model, step, style));
     rows.extend(
         model.drift_needed().iter().flat_map(|text| wrapped(&Line::of(Role::Dim, text), None, style)),
@@ -44,10 +37,13 @@ fn wrapped(line: &Line, target: Option<Target>, style: RowStyle) -> Vec<Row> {
     style.wrapped(line, 4).into_iter().map(|line| Row { line, target: target.clone() }).collect()
 }
 
-/// The step in which the message was sent or the timer was set, and earlier arrivals of the message. At the start, the
-/// events of earlier stages. Then its time.
+/// The rule that a step breaks, the step in which its message was sent or its timer was set, and earlier arrivals of the message. At the
+/// start, the events of earlier stages. Then its time.
 pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
-    let mut rows = source(model, step, style);
+    let wrong = model.file().wrong_step().filter(|wrong| step > 0 && wrong.event == model.number(step));
+    let wrong = wrong.map(|wrong| Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)));
+    let mut rows: Vec<Row> = wrong.iter().flat_map(|line| wrapped(line, None, style)).collect();
+    rows.extend(source(model, step, style));
     rows.extend(model.time(step).map(|time| Row::text(Line::plain(format!("happens at {time}")))));
     for span in model.spans(step).take(SPANS_MAX) {
         let (glyph, role) = spacetime::bar(span, model.number(step), style.signs == Signs::Ascii);

@@ -35,7 +35,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     rows.extend(flip_line(model, &why, style).map(Row::text));
     rows.push(Row::text(Line::new()));
-    // The reason names the fields already, but not the nodes that acted for both of them.
+    // The reason names the fields already, but not the nodes that are in both causal chains.
     rows.extend(meeting_rows(model, &why, style));
     rows.extend(blamed_rows(model, &why, style));
     if !why.races.is_empty() {
@@ -114,7 +114,7 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
 fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     if !why.meetings.is_empty() {
-        rows.push(heading("nodes that acted for both"));
+        rows.push(heading("nodes in both causal chains"));
     }
     for meeting in why.meetings.iter().take(MEETINGS_MAX) {
         let of = |step: usize, place: usize| {
@@ -265,7 +265,7 @@ pub(super) fn strip(session: &mut Session, style: RowStyle) -> Vec<Line> {
     if let Some(meeting) = why.meetings.first() {
         let (first, second) = (model.number(meeting.first), model.number(meeting.second));
         third.push(Role::Node, model.address(meeting.node));
-        third.push(Role::Plain, format!(" acted for both at {first} and {second}   "));
+        third.push(Role::Plain, format!(" is in both chains at {first} and {second}   "));
     }
     for blamed in why.blamed.iter().take(4) {
         let since =

@@ -300,7 +300,7 @@ pub(super) fn why(session: &mut Session) -> Vec<String> {
     lines.extend(why.substitutes(model));
     for meeting in &why.meetings {
         lines.push(format!(
-            "{} acted for both: step {} ({}) for {}, then step {} ({}) for {}",
+            "{} is in both causal chains: step {} ({}) for {}, then step {} ({}) for {}",
             model.address(meeting.node),
             model.number(meeting.first),
             plain(&model.label(meeting.first, 60)),

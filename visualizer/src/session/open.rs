@@ -43,7 +43,8 @@ pub(crate) fn replay(engine: Box<dyn Engine>, old: &TraceFile) -> Result<Opened,
     let (way, _) = way(old, &old.steps, None, []);
     let job = Job { setup: setup.clone(), way, from: 0, dropped: Vec::new(), ask: Ask::Run };
     let performed = engine.start(job).wait();
-    if performed.as_ref().is_err_and(|problem| problem.contains("of the earlier stages cannot happen")) {
+    // An event of an earlier stage may have become impossible. Any other problem is reported by the second replay too.
+    if performed.is_err() && !old.history.is_empty() {
         let outcome = Some(Outcome::of(old, None, &*engine));
         return Ok(Opened { outcome, ..replay_around(engine, old, old.events().count())? });
     }
@@ -53,6 +54,7 @@ pub(crate) fn replay(engine: Box<dyn Engine>, old: &TraceFile) -> Result<Opened,
     let compared = compare(old, *trace, stuck.as_ref());
     let mut tree = Tree::new("main", compared.file.steps.clone());
     tree.locate(&compared.file);
+    tree.keep_judgement(&compared.file);
     tree.branch_mut().notes.clone_from(&old.notes);
     tree.branch_mut().marks.clone_from(&old.marks);
     let end = tree.branch().len();

@@ -20,10 +20,13 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// The index of the location at which the pane opens: a panic, else the most suspect line, else the function that handles the event.
+    /// The index of the location at which the pane opens: a panic, else the most suspect line, else an effect, else the handler.
     pub(crate) fn first(model: &Model, step: usize) -> usize {
         let of = |kind| model.sites(model.number(step)).iter().position(|site| site.kind == kind);
-        [SiteKind::Panic, SiteKind::Suspect, SiteKind::Callee].into_iter().find_map(of).unwrap_or_default()
+        [SiteKind::Panic, SiteKind::Suspect, SiteKind::Send, SiteKind::Persist]
+            .into_iter()
+            .find_map(of)
+            .unwrap_or_default()
     }
 }
 

@@ -64,7 +64,7 @@ impl Failing<'_> {
             return lines;
         };
         // A stub names a place to read. Otherwise the page may have the heading of the test.
-        let stub = self.message().split_once("not yet implemented: ").map(|(_, stub)| stub);
+        let stub = portable::after_todo(self.message()).and_then(|rest| rest.strip_prefix(": "));
         let heading = record.section.as_deref().filter(|section| has_heading(&text, section));
         if let Some(stub) = stub {
             lines.push(format!("Something is not written yet. {stub}; the page is {page}."));

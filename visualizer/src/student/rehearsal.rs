@@ -1,9 +1,8 @@
 //! Compiles the graded tree on the student's machine, before it is handed in.
 
+use std::fs;
 use std::io::{self, Read};
 use std::path::Path;
-use std::process::{Command, Stdio};
-use std::{env, fs};
 
 use format::{Files, GradedTree, Handout, is_graded, lab_of};
 
@@ -48,10 +47,10 @@ pub(super) fn compile(
         return Ok(None);
     }
     tree.apply(&mut files, |bytes| bytes);
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    let mut cargo = shell::cargo::command(root);
     if is_tidy && equals_copy(root, &files, tree) {
         // The student's test runs have built this already.
-        cargo.args(["test", "--no-run"]).current_dir(root);
+        cargo.args(["test", "--no-run"]);
     } else {
         let work = root.join(FOLDER).join("work");
         write(&work, &files)?;
@@ -59,8 +58,7 @@ pub(super) fn compile(
         cargo.arg("check").current_dir(work).env("CARGO_TARGET_DIR", root.join(FOLDER).join("target"));
     }
     cargo.args(["--quiet", "--locked", "--color=never", "--message-format=short"]);
-    let output =
-        cargo.args(suites.iter().flat_map(|suite| ["--test", suite])).stdin(Stdio::null()).output()?;
+    let output = cargo.args(suites.iter().flat_map(|suite| ["--test", suite])).output()?;
     let printed = String::from_utf8_lossy(&output.stderr);
     let errors: Vec<&str> = printed.lines().filter(|line| !line.contains("warning: ")).take(20).collect();
     Ok((!output.status.success()).then(|| errors.join("\n")))

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command as Process, Stdio};
+use std::process::Child;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -249,9 +249,8 @@ impl Watch {
     }
 
     fn start(&self, round: &Round, folder: &Path) -> io::Result<Child> {
-        let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-        let mut command = Process::new(cargo);
-        command.args(["test", "--quiet", "--test", &self.suite]).current_dir(&self.root).stdin(Stdio::null());
+        let mut command = shell::cargo::command(&self.root);
+        command.args(["test", "--quiet", "--test", &self.suite]);
         if let Round::One(test) = round {
             command.args(["--", "--exact", test]).env("TESTKIT_OUT", folder);
             command.env("TESTKIT_LINES", std::env::var_os("TESTKIT_LINES").unwrap_or_else(|| "on".into()));

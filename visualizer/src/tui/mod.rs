@@ -82,27 +82,16 @@ const PATIENCE: Duration = Duration::from_millis(100);
 /// The time between two looks for an answer that is still to come.
 const BUSY: Duration = Duration::from_millis(20);
 
-/// A variable for tests: the title of the terminal names the frame that is on it.
-const TITLE: &str = "LAB_SHOW_TITLE";
-/// A variable for tests: drawing everything again panics.
-const PANIC: &str = "LAB_SHOW_PANIC";
-
 /// Shows a trace until the person ends it. Returns what they asked to have printed.
 ///
 /// # Errors
 ///
 /// The terminal cannot be read or written.
 pub(crate) fn show(session: Session, options: Options) -> io::Result<Vec<String>> {
-    let titled = std::env::var_os(TITLE).is_some();
     let mut screen = Screen::take(options.mouse)?;
     let mut app = App::new(session, options);
-    let mut frame = 0_u64;
     'drawn: loop {
         screen.draw(|frame| draw::draw(&mut app, frame))?;
-        frame += 1;
-        if titled {
-            screen.title(&format!("ready step={} frame={frame}", app.session.step()))?;
-        }
         // Many events may have come while one was handled; they are drawn together.
         while !event::poll(if app.session.is_busy() { BUSY } else { PATIENCE })? {
             if screen.is_ended() {
@@ -128,10 +117,7 @@ pub(crate) fn show(session: Session, options: Options) -> io::Result<Vec<String>
             match effect {
                 Effect::Copy(text) => execute!(io::stdout(), CopyToClipboard::to_clipboard_from(text))?,
                 Effect::Mouse(on) => screen.mouse(on)?,
-                Effect::Redraw => {
-                    assert!(std::env::var_os(PANIC).is_none(), "{PANIC} is set");
-                    screen.clear()?;
-                }
+                Effect::Redraw => screen.clear()?,
                 Effect::Suspend => screen.suspend()?,
                 Effect::Edit(path, line) => {
                     app.message =

@@ -11,9 +11,7 @@ use crossterm::cursor::Show;
 use crossterm::event::{
     DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture,
 };
-use crossterm::terminal::{
-    EnterAlternateScreen, LeaveAlternateScreen, SetTitle, disable_raw_mode, enable_raw_mode,
-};
+use crossterm::terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode};
 use crossterm::{execute, style};
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Frame, Terminal};
@@ -52,10 +50,6 @@ impl Screen {
 
     pub(super) fn clear(&mut self) -> io::Result<()> {
         self.terminal.clear()
-    }
-
-    pub(super) fn title(&mut self, title: &str) -> io::Result<()> {
-        execute!(io::stdout(), SetTitle(title))
     }
 
     pub(super) fn mouse(&mut self, on: bool) -> io::Result<()> {
@@ -163,4 +157,38 @@ fn give_back_on_panic() {
             before(info);
         }));
     });
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// The test starts itself again under `script`, which gives it a terminal.
+    #[test]
+    fn a_panic_gives_the_terminal_back_before_it_prints() {
+        const INNER: &str = "VIEWER_TEST_PANICS";
+        if std::env::var_os(INNER).is_some() {
+            let _screen = Screen::take(true).unwrap();
+            panic!("the viewer has a bug");
+        }
+        let name = "tui::terminal::tests::a_panic_gives_the_terminal_back_before_it_prints";
+        let program = std::env::current_exe().unwrap();
+        let line = shell::line(
+            &shell::quoted(program.to_str().unwrap()),
+            &["--exact", "--nocapture", name].map(str::to_owned),
+        );
+        let line = format!("{line}; stty -a");
+        let mut script = Command::new("script");
+        if cfg!(target_os = "macos") {
+            script.args(["-q", "/dev/null", "sh", "-c", &line]);
+        } else {
+            script.args(["-q", "-c", &line, "/dev/null"]);
+        }
+        let said = String::from_utf8(script.env(INNER, "1").output().unwrap().stdout).unwrap();
+        let places =
+            ["\x1b[?1049h", "\x1b[?1049l", "the viewer has a bug", " icanon"].map(|text| said.find(text));
+        assert!(places.is_sorted() && places[0].is_some(), "{said:?}");
+    }
 }

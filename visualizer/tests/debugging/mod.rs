@@ -77,11 +77,11 @@ fn traces_of_stages_runs_and_scripts_fail_until_the_bug_is_fixed() {
 #[test]
 fn a_block_has_the_prints_and_the_places_of_its_events() {
     let block = Failure::of("t01").block;
-    let write = format!("--> {}, in add", place("FIXED\")"));
-    let arm = format!("or {}, in on_message", place("Message::Add =>"));
+    let send = format!("--> {}, in add", place("ctx.send"));
+    let handler = format!("handler of event 3: {}, in on_message", place("fn on_message"));
     has_once(
         &block,
-        &["adding to", "| adding to 1\n", "] self.total = 2\n", &write, "^ event 3 may set total", &arm],
+        &["adding to", "| adding to 1\n", "] self.total = 2\n", &send, "^ event 3 sends Total", &handler],
     );
     let panic = format!("--> {}, in add", place("assert!"));
     has_once(&Failure::of("t03").block, &["| adding to 3\n", "too\n       many", "^ event 8 panics", &panic]);
@@ -89,7 +89,7 @@ fn a_block_has_the_prints_and_the_places_of_its_events() {
 
 #[test]
 fn the_viewer_branches_and_searches_from_an_earlier_stage() {
-    let commands = "source; search violation; source 4";
+    let commands = "source; search violation; source 2";
     let (code, text) = output(&mut Failure::of("t01").replay(&["--step", "1", "--plain", "-c", commands]));
     assert_eq!(code, 0, "{text}");
     let sends = [

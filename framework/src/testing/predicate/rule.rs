@@ -148,7 +148,8 @@ impl Rule {
     ///
     /// A word is a method of a trait through which tests inspect nodes, and stands for the fields that a design reads in it; any other
     /// word stands for the fields that have it in their names. Further effects are `send`, `persist`, `set_timer`, the writes in
-    /// `recover`, and a message's variant, such as `Reply`. The state `len` is the size of any collection.
+    /// `recover`, and a message's variant, such as `Reply`. The state `len` is the size of any collection. With `recover`, the lines
+    /// that a restart after the wrong step would run are ranked too.
     #[must_use]
     pub fn about(self, keywords: &'static str) -> Self {
         Self { keywords, ..self }

@@ -428,7 +428,12 @@ impl<'a> Worker<'a> {
     ///
     /// Panics when there are fewer results.
     pub fn result_kind(&self, i: usize) -> String {
-        self.worker.result(i).payload().map(|payload| payload.kind()).unwrap_or_default()
+        let Ok(payload) = self.worker.result(i).payload() else { return String::new() };
+        // Unlike a message, a struct keeps its own name.
+        match payload.value() {
+            Value::Record { name, .. } if payload.type_name().split('<').next() == Some(&name) => name,
+            _ => payload.kind(),
+        }
     }
 
     /// Whether result `i` has the bytes of `expected`.

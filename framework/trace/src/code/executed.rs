@@ -1,4 +1,4 @@
-//! Replaces the locations that were inferred from the source text by the lines that ran, and ranks those of the suspect events.
+//! Stores the lines that some events ran, and ranks those of the suspect events.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -70,10 +70,11 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         let mut kept: Sites = old.clone();
         if !sites.is_empty() {
             let is_true = |site: &&Site| match site.kind {
-                SiteKind::Suspect | SiteKind::Ran => false,
-                SiteKind::Write => has_run(&site.file, site.line),
-                // The functions that ran say it exactly.
-                SiteKind::Handler | SiteKind::Callee => false,
+                SiteKind::Suspect | SiteKind::Ran | SiteKind::Write | SiteKind::Callee => false,
+                SiteKind::Handler => {
+                    site.subject.is_empty()
+                        && sites.iter().any(|ran| (&ran.file, &ran.function) == (&site.file, &site.function))
+                }
                 _ => true,
             };
             kept = old.iter().filter(is_true).cloned().collect();
@@ -83,8 +84,8 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
             let deed = if has_run(line.function.file, line.number) {
-                let effect =
-                    kept.iter().find(|site| site.file == line.function.file && site.line == line.number);
+                let mut effects = kept.iter().filter(|site| site.kind != SiteKind::Handler);
+                let effect = effects.find(|site| site.file == line.function.file && site.line == line.number);
                 describe(line, effect, &has_run)
             } else {
                 "would run this line in a restart after it".to_owned()
@@ -92,7 +93,7 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             site(line.function, SiteKind::Suspect, line.number, deed, &texts)
         };
         let ranked: Vec<Site> = ranked.into_iter().map(suspect).collect();
-        let exact = kept.iter().filter(|site| site.kind != SiteKind::Write).cloned();
+        let exact = kept.iter().cloned();
         *old = ranked.into_iter().chain(exact).chain(sites).collect();
     }
     trace.set_sites(&all);
@@ -135,7 +136,6 @@ fn about(model: &Model, number: usize) -> String {
         Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => wrong.keywords,
         Some(Culprit::Stalled(_)) => "send set_timer:".to_owned(),
         Some(Culprit::Reply(_)) => format!("Reply send: {fields}"),
-        _ if verdict.reason.contains("restart") => format!("{fields} recover persist:"),
         _ => format!("{fields}: {fields}"),
     }
 }
@@ -146,7 +146,6 @@ fn describe(line: &Line<'_>, effect: Option<&Site>, has_run: &dyn Fn(&str, usize
     match (branches.find(|(condition, _)| condition.contains(&line.number)), effect) {
         (Some((_, body)), _) if has_run(line.function.file, body) => "takes this branch".to_owned(),
         (Some(_), _) => "skips this branch".to_owned(),
-        (None, Some(site)) if site.kind == SiteKind::Write => format!("sets {}", site.subject),
         (None, Some(site)) => Site { function: String::new(), ..site.clone() }.action(),
         (None, None) => "runs this line".to_owned(),
     }
@@ -182,6 +181,12 @@ impl Node {
 }
 ";
 
+    fn wrong(about: &str) -> WrongStep {
+        let mut wrong = WrongStep::new(2, "rule", "reason");
+        about.clone_into(&mut wrong.keywords);
+        wrong
+    }
+
     /// The locations of a wrong event 2, which ran these lines of [`SOURCE`].
     fn ranked(about: &str, lines: &[usize]) -> (Vec<(usize, String)>, Model) {
         let dir = tempfile::tempdir().unwrap();
@@ -189,10 +194,7 @@ impl Node {
         std::fs::write(dir.path().join("labs/store/a.rs"), SOURCE).unwrap();
         let mut trace = crate::sample::violated();
         trace.origin.lab = "store".to_owned();
-        trace.set_wrong_step(Some(&WrongStep {
-            keywords: about.to_owned(),
-            ..WrongStep::new(2, "rule", "reason")
-        }));
+        trace.set_wrong_step(Some(&wrong(about)));
         let ran = Executed::from([("labs/store/a.rs".to_owned(), lines.iter().copied().collect())]);
         add_executed(&mut trace, &BTreeMap::from([(2, ran)]), dir.path());
         let model = Model::new(trace);
@@ -229,8 +231,7 @@ impl Node {
         }
         let mut trace = crate::sample::violated();
         trace.origin.lab = "store".to_owned();
-        let wrong = WrongStep { keywords: "recover log:".to_owned(), ..WrongStep::new(2, "rule", "reason") };
-        trace.set_wrong_step(Some(&wrong));
+        trace.set_wrong_step(Some(&wrong("recover log:")));
         add_executed(&mut trace, &executed, dir.path());
         let model = Model::new(trace);
         (suspects(&model).iter().map(|(_, site)| format!("{site}: {}", site.action())).collect(), model)

@@ -1,71 +1,80 @@
-//! Completes the recorded locations of each event with its handler and with the writes to the fields that it changed.
+//! Completes the recorded locations of each event with its handler, and with the function around each.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use super::scan::{self, Function, Token};
-use super::{digest, normal, source};
-use crate::file::{Happening, Site, SiteKind, Sites, TraceFile};
-use crate::model::diff;
-use crate::values::{Entry, ValueId, Values};
+use super::scan::{self, Function};
+use super::{digest, is_of_lab, source};
+use crate::file::{Happening, Site, SiteKind, Sites, TraceFile, relative_path};
 
 /// The largest number of source files that are read.
 const FILES_MAX: usize = 300;
-/// The largest number of changes of one event that are located.
-const CHANGES_MAX: usize = 12;
-/// The largest number of lines that are listed for one field.
-const WRITES_MAX: usize = 2;
 
-/// Stores the locations of all events in a trace. `effects` has the recorded ones of each step; `root` is the workspace.
-pub fn locate(trace: &mut TraceFile, mut effects: Vec<Vec<Site>>, root: &Path) {
-    for sites in &mut effects {
-        // Absolute paths are those of the standard library and of dependencies, and may contain the user's name.
-        sites.retain_mut(|site| normal(&site.file).map(|file| site.file = file).is_some());
-    }
-    let seen = effects.iter().flatten().map(|site| site.file.clone()).collect();
-    let files = read(root, &trace.origin.lab, &seen);
-    let index = Index::new(&files, &seen, &trace.origin.lab);
-    let mut known: BTreeMap<Handling<'_>, Sites> = BTreeMap::new();
-    let mut sites_of = |handling| known.entry(handling).or_insert_with_key(|key| index.sites(key)).clone();
-    let mut all: Vec<Sites> =
-        trace.history.iter().map(|event| sites_of(Handling::of(trace, event))).collect();
-    let mut fields: Vec<_> = trace.start.nodes.iter().map(|state| state.fields).collect();
-    for (step, effects) in trace.steps.iter().zip(effects) {
-        let mut handling = Handling { effects, ..Handling::of(trace, &step.event) };
-        if let (Some(node), Some(after)) = (trace.node(trace.node_of(&step.event)), &step.after) {
-            let before = std::mem::replace(&mut fields[node], after.fields);
-            let changes = diff::smallest(&trace.pool, Some(before), Some(after.fields), CHANGES_MAX);
-            handling.changed = changes.iter().filter(|_| after.up).map(|part| names(part.path())).collect();
-        }
-        all.push(sites_of(handling));
-    }
-    // An invariant about durability runs `recover` itself, so no event shows that code.
-    if let (Some(step), Some(last)) = (trace.steps.last(), all.last_mut())
-        && trace.verdict.reason.contains("restart")
-        && !matches!(step.event, Happening::Restart { .. })
-    {
-        let kind = "a restart, if one follows";
-        let restart = Handling { handlers: &["recover"], kind, ..Handling::of(trace, &step.event) };
-        *last = last.iter().chain(index.sites(&restart).iter()).cloned().collect();
+/// Stores the locations of each step's effects in a trace, and [completes](complete) them.
+pub fn locate(trace: &mut TraceFile, effects: Vec<Vec<Site>>, root: &Path) {
+    let relative = |site: Site| Some(Site { file: relative_path(&site.file)?, ..site });
+    let of_steps = effects.into_iter().map(|sites| sites.into_iter().filter_map(relative).collect());
+    let all: Vec<Sites> = trace.history.iter().map(|_| Sites::default()).chain(of_steps).collect();
+    trace.set_sites(&all);
+    complete(trace, root);
+}
+
+/// Adds the handler of each event to a trace that was just recorded, unless several functions in the workspace `root` could be it.
+pub fn complete(trace: &mut TraceFile, root: &Path) {
+    let (recorded, files) = (trace.sites(), sources(trace, root));
+    let functions = functions(&files);
+    let digests: BTreeMap<&str, String> = files.iter().map(|(file, text)| (&**file, digest(text))).collect();
+    let with_function = |site: &Site| {
+        let around = functions.iter().find(|it| it.file == site.file && it.lines.contains(&site.line));
+        let function = around.map_or("", |function| function.name).to_owned();
+        Site { function, digest: digests.get(&*site.file).cloned().unwrap_or_default(), ..site.clone() }
+    };
+    let (mut known, mut all) = (BTreeMap::new(), Vec::new());
+    for (event, effects) in trace.events().zip(&recorded) {
+        let call = Call::of(trace, event);
+        let completed = known.entry((call, effects)).or_insert_with(|| {
+            let handler = match call.candidates(&functions, trace, &recorded)[..] {
+                [only] if call.is_certain => Some(first_line(only)),
+                _ => None,
+            };
+            let effects = effects.iter().filter(|site| site.kind != SiteKind::Handler);
+            let mut distinct = BTreeSet::new();
+            handler.iter().chain(effects).filter(|site| distinct.insert(*site)).map(with_function).collect()
+        });
+        all.push(Sites::clone(completed));
     }
     trace.set_sites(&all);
 }
 
-/// Returns the first lines of the functions in today's source that may be the handler of an event, the likeliest first.
+/// Returns the first lines of the functions in today's source that may be the handler of an event.
 pub fn handlers(trace: &TraceFile, event: &Happening, root: &Path) -> Vec<Site> {
-    let seen = trace.sites().iter().flat_map(|sites| sites.iter()).map(|site| site.file.clone()).collect();
-    let files = read(root, &trace.origin.lab, &seen);
-    let index = Index::new(&files, &seen, &trace.origin.lab);
-    let found = index.handlers(&Handling::of(trace, event));
-    found.iter().map(|f| Site::new(SiteKind::Handler, f.file, f.lines.start, String::new())).collect()
+    let files = sources(trace, root);
+    let functions = functions(&files);
+    Call::of(trace, event).candidates(&functions, trace, &trace.sites()).into_iter().map(first_line).collect()
 }
 
-/// The field names in a path, without indexes and keys.
-fn names(path: &str) -> Vec<String> {
-    let outside: String = path.split('[').map(|part| part.rsplit(']').next().unwrap_or_default()).collect();
-    outside.split('.').filter(|name| name.starts_with(char::is_alphabetic)).map(str::to_owned).collect()
+fn first_line(function: &Function<'_>) -> Site {
+    Site::new(SiteKind::Handler, function.file, function.lines.start, String::new())
+}
+
+fn functions(files: &BTreeMap<String, String>) -> Vec<Function<'_>> {
+    files.iter().flat_map(|(file, text)| scan::functions(file, text)).collect()
+}
+
+/// The files that had effects, and those that may have a handler.
+fn sources(trace: &TraceFile, root: &Path) -> BTreeMap<String, String> {
+    let seen = trace.sites().iter().flat_map(|sites| sites.iter()).map(|site| site.file.clone()).collect();
+    let mut files = read(root, &trace.origin.lab, &seen);
+    files.retain(|file, text| {
+        seen.contains(file) || (0..trace.nodes.len()).any(|node| text.contains(type_of(trace, node)))
+    });
+    files
+}
+
+/// The type of a node, without its parameters.
+fn type_of(trace: &TraceFile, node: usize) -> &str {
+    trace.nodes[node].type_name.split('<').next().unwrap_or_default()
 }
 
 /// Reads the sources of a lab, of the labs that it depends on, and of the crates and files that had effects.
@@ -82,7 +91,7 @@ pub(super) fn read(root: &Path, lab: &str, seen: &BTreeSet<String>) -> BTreeMap<
     let is_used = |name: &&String| *name == lab || manifest.contains(&format!("\n{name}."));
     let of_labs = labs.iter().filter(is_used).map(|lab| format!("labs/{lab}/src"));
     let of_effects =
-        seen.iter().filter_map(|file| Some(format!("{}/src", normal(file)?.split_once("/src/")?.0)));
+        seen.iter().filter_map(|file| Some(format!("{}/src", relative_path(file)?.split_once("/src/")?.0)));
     let mut open =
         Vec::from_iter(of_labs.chain(of_effects).chain(["src".to_owned()]).collect::<BTreeSet<_>>());
     let mut paths = seen.clone();
@@ -94,236 +103,82 @@ pub(super) fn read(root: &Path, lab: &str, seen: &BTreeSet<String>) -> BTreeMap<
     paths.filter_map(|path| source(root, &path).map(|text| (path, text))).take(FILES_MAX).collect()
 }
 
-/// Everything about an event on which its locations depend.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Handling<'a> {
+/// The method that an event calls.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Call<'a> {
     node_type: &'a str,
-    /// The name of the handler, and of the one that its default calls.
-    handlers: &'static [&'static str],
-    kind: &'a str,
-    /// The names of the fields of that variant, if the event's value has it.
-    fields: Option<Vec<&'a str>>,
-    effects: Vec<Site>,
-    changed: BTreeSet<Vec<String>>,
+    /// Its name, and that of the method which its default calls.
+    names: &'static [&'static str],
+    is_certain: bool,
 }
 
-impl<'a> Handling<'a> {
-    fn of(trace: &'a TraceFile, event: &'a Happening) -> Self {
-        let (handlers, kind): (&[&str], &str) = match (event.message(), event.timer(), event) {
-            (Some(id), ..) => (&["on_message"], &trace.messages[id as usize].kind),
-            (_, Some(timer), _) if timer.kind == "NextCommand" => (&["send_command"], ""),
-            (_, Some(timer), _) => (&["on_timer"], &timer.kind),
-            (.., Happening::Restart { .. }) => (&["recover", "init"], ""),
-            _ => (&[], ""),
+impl<'a> Call<'a> {
+    fn of(trace: &'a TraceFile, event: &Happening) -> Self {
+        let (names, is_certain): (&[&str], _) = match (event.message(), event.timer(), event) {
+            (Some(_), ..) => (&["on_message"], true),
+            (_, Some(timer), _) if timer.kind == "NextCommand" => (&["send_command"], true),
+            // A choice continues whichever handler reached it.
+            (_, Some(timer), _) => (&["on_timer"], !timer.is_choice()),
+            (.., Happening::Restart { node }) => (&["recover", "init"], trace.restarts(node) == "restarts"),
+            _ => (&[], false),
         };
-        let name = trace.node(trace.node_of(event)).map_or("", |node| &trace.nodes[node].type_name);
-        let node_type = name.split('<').next().unwrap_or_default();
-        let message = event.message().map(|id| trace.messages[id as usize].value);
-        let value = message.or(event.timer().map(|timer| timer.value));
-        let fields = value.and_then(|value| fields_of(&trace.pool, value, kind));
-        Self { node_type, handlers, kind, fields, effects: Vec::new(), changed: BTreeSet::new() }
-    }
-}
-
-/// The names of the fields of the outermost record with a name, in a value and its wrappers.
-fn fields_of<'a>(pool: &'a Values, value: ValueId, kind: &str) -> Option<Vec<&'a str>> {
-    let Entry::Record(name, fields) = pool.entry(value)? else { return None };
-    if name == kind {
-        return Some(fields.iter().map(|(name, _)| name.as_str()).collect());
-    }
-    fields.iter().find_map(|(_, inner)| fields_of(pool, *inner, kind))
-}
-
-/// A part of a function that an event may have executed.
-type Reached<'i, 'a> = (&'i Function<'a>, &'i [Token<'a>]);
-
-/// The receiver and the name of a call.
-type Call<'a> = (&'a str, &'a str);
-
-/// The functions of a lab by name; namesakes in files with effects come first, then those of the lab itself.
-struct Index<'a> {
-    files: &'a BTreeMap<String, String>,
-    functions: BTreeMap<&'a str, Vec<Function<'a>>>,
-    /// A cache, by the address and length of tokens in `functions`: most events reach the same code.
-    calls: RefCell<BTreeMap<(usize, usize), Vec<Call<'a>>>>,
-}
-
-impl<'a> Index<'a> {
-    fn new(files: &'a BTreeMap<String, String>, seen: &BTreeSet<String>, lab: &str) -> Self {
-        let mut ordered: Vec<_> = files.iter().collect();
-        ordered.sort_by_cached_key(|(file, _)| {
-            (!seen.contains(*file), !file.starts_with(&format!("labs/{lab}/")))
-        });
-        let mut functions: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for function in ordered.into_iter().flat_map(|(file, text)| scan::functions(file, text)) {
-            functions.entry(function.name).or_default().push(function);
-        }
-        Self { files, functions, calls: RefCell::default() }
+        let node_type = trace.node(trace.node_of(event)).map_or("", |node| type_of(trace, node));
+        Self { node_type, names, is_certain }
     }
 
-    fn named(&self, name: &str) -> &[Function<'a>] {
-        self.functions.get(name).map_or(&[], Vec::as_slice)
-    }
-
-    fn handlers(&self, handling: &Handling<'_>) -> Vec<&Function<'a>> {
-        let named = handling.handlers.iter().flat_map(|name| self.named(name));
-        named.filter(|function| function.owner == handling.node_type).collect()
-    }
-
-    /// The distinct calls in some code that may be of a mutating function.
-    fn calls(&self, body: &[Token<'a>]) -> Vec<Call<'a>> {
-        let find = || {
-            let (mut calls, mut known) = (scan::calls(body), BTreeSet::new());
-            calls
-                .retain(|call| self.named(call.1).iter().any(|callee| callee.mutates) && known.insert(*call));
-            calls
+    /// The functions that may be the method. Of types with one name, those count in whose file such a node had effects, or else those
+    /// of the lab itself.
+    fn candidates<'f, 's>(
+        self,
+        functions: &'f [Function<'s>],
+        trace: &TraceFile,
+        sites: &[Sites],
+    ) -> Vec<&'f Function<'s>> {
+        let mut methods: Vec<_> =
+            functions.iter().filter(|it| it.is_of_trait && it.owner == self.node_type).collect();
+        let is_of_type = |event| {
+            trace.node(trace.node_of(event)).is_some_and(|node| type_of(trace, node) == self.node_type)
         };
-        self.calls.borrow_mut().entry((body.as_ptr().addr(), body.len())).or_insert_with(find).clone()
-    }
-
-    /// The code, and the mutating functions that it may call, breadth first. Calls are resolved by name.
-    fn reach<'i>(&'i self, mut reached: Vec<Reached<'i, 'a>>) -> Vec<Reached<'i, 'a>> {
-        let mut at = 0;
-        while let Some(&(caller, body)) = reached.get(at) {
-            for (receiver, name) in self.calls(body) {
-                let named = self.named(name);
-                let callees = || named.iter().filter(|callee| callee.mutates);
-                let is_near = |callee: &Function<'_>| {
-                    callee.file.split("/src/").next() == caller.file.split("/src/").next()
-                };
-                // A handler that is called by hand is that of an embedded node, from another lab.
-                let near = !matches!(name, "on_message" | "on_timer" | "recover");
-                let has_choice = callees().any(|callee| is_near(callee) == near);
-                // The type of its field says which one, unless that is an alias.
-                let is_embedded = |callee: &Function<'_>| {
-                    !near && self.files[caller.file].contains(&format!(": {},", callee.owner))
-                };
-                let is_named = callees().any(is_embedded);
-                for callee in callees() {
-                    let fits = match receiver {
-                        "self" | "Self" => callee.owner == caller.owner,
-                        "" => callee.owner.is_empty(),
-                        "ctx" => false,
-                        _ if is_named => is_embedded(callee),
-                        _ => !has_choice || is_near(callee) == near,
-                    };
-                    if fits && !reached.iter().any(|(known, _)| std::ptr::eq(*known, callee)) {
-                        reached.push((callee, &callee.body));
-                    }
-                }
-            }
-            at += 1;
-        }
-        reached
-    }
-
-    fn sites(&self, handling: &Handling<'_>) -> Sites {
-        let mut sites = Vec::new();
-        if let Some(handler) = self.handlers(handling).first() {
-            let reached = self.dispatch(handler, handling, &mut sites);
-            for path in &handling.changed {
-                sites.extend(self.writes(&reached, path));
+        let own = trace.events().zip(sites).filter(|(event, _)| is_of_type(*event));
+        let seen: BTreeSet<&str> = own.flat_map(|(_, sites)| sites.iter()).map(|site| &*site.file).collect();
+        let preferences: [&dyn Fn(&str) -> bool; 2] =
+            [&|file| seen.contains(file), &|file| is_of_lab(file, &trace.origin.lab)];
+        let is_named = |function: &Function<'_>| self.names.contains(&function.name);
+        for is_preferred in preferences {
+            if methods.iter().any(|it| is_named(it) && is_preferred(it.file)) {
+                methods.retain(|it| is_preferred(it.file));
             }
         }
-        sites.extend(handling.effects.iter().cloned());
-        let mut known = BTreeSet::new();
-        sites.retain(|site| known.insert(site.clone()));
-        for site in &mut sites {
-            let around = self.functions.values().flatten().find(|function| encloses(function, site));
-            site.function = around.map_or("", |function| function.name).to_owned();
-            site.digest = self.files.get(&site.file).map(|text| digest(text)).unwrap_or_default();
-        }
-        sites.into()
+        let name = self.names.iter().find(|name| methods.iter().any(|it| it.name == **name));
+        methods.retain(|it| name == Some(&it.name));
+        methods
     }
-
-    /// Adds the match arm of an event and the function that it calls. Returns the code that may have run.
-    fn dispatch<'i>(
-        &'i self,
-        handler: &'i Function<'a>,
-        handling: &Handling<'_>,
-        sites: &mut Vec<Site>,
-    ) -> Vec<Reached<'i, 'a>> {
-        let mut add = |kind, file, line| sites.push(Site::new(kind, file, line, handling.kind.to_owned()));
-        let all = self.reach(vec![(handler, &handler.body)]);
-        let arm = all.iter().find_map(|&(function, body)| {
-            // Of several arms, the one that explains most effects; in doubt, the one without a guard.
-            let mut arms = scan::arms(body, handling.kind);
-            arms.retain(|arm| handling.fields.as_ref().is_none_or(|fields| arm.fits(fields)));
-            let best = arms.into_iter().min_by_key(|arm| {
-                let reached = self.reach(vec![(function, arm.body)]);
-                let is_explained = |site: &Site| {
-                    reached
-                        .iter()
-                        .any(|(f, body)| f.file == site.file && body.iter().any(|t| t.line == site.line))
-                };
-                (handling.effects.iter().filter(|site| !is_explained(site)).count(), arm.is_guarded)
-            });
-            Some((function, best?))
-        });
-        let Some((function, arm)) = arm else {
-            add(SiteKind::Handler, handler.file, handler.lines.start);
-            return all;
-        };
-        add(SiteKind::Handler, function.file, arm.line);
-        let mut reached = self.reach(vec![(function, arm.body)]);
-        // An arm of one statement only forwards the event.
-        if let Some((callee, _)) = reached.get(1)
-            && arm.body.iter().filter(|token| matches!(token.text, ";" | "if")).count() <= 1
-        {
-            add(SiteKind::Callee, callee.file, callee.lines.start);
-        }
-        let common = handler.body.iter().position(|token| token.text == "match").unwrap_or_default();
-        reached.push((handler, &handler.body[..common]));
-        self.reach(reached)
-    }
-
-    /// The first lines that write to the outermost field of a path, and to the innermost one that any line writes to.
-    fn writes(&self, reached: &[Reached<'_, 'a>], path: &[String]) -> Vec<Site> {
-        let mutates = |name: &str| scan::is_mutator(name) || self.named(name).iter().any(|f| f.mutates);
-        let to = |depth: usize| -> Vec<Site> {
-            let lines = reached.iter().flat_map(|(function, body)| {
-                let lines = scan::writes(body, &path[depth], &mutates).into_iter();
-                lines.map(move |line| {
-                    Site::new(SiteKind::Write, function.file, line, path[..=depth].join("."))
-                })
-            });
-            lines.take(WRITES_MAX).collect()
-        };
-        let mut found = (0..path.len()).map(to).filter(|sites| !sites.is_empty());
-        found.next().into_iter().chain(found.next_back()).flatten().collect()
-    }
-}
-
-fn encloses(function: &Function<'_>, site: &Site) -> bool {
-    function.lines.contains(&site.line) && function.file == site.file
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const STORE: &str =
-        "impl Node for Simple { fn on_message(&mut self) { match m { M::Request(c) => {} } } }
-impl Store { fn execute(&mut self) { match c { KvCommand::Append { key, value } => {} } } }";
-    const RAFT: &str = "struct Leased { raft: Raft, }
-impl Node for Leased { fn on_message(&mut self) { self.raft.on_message(); } }
-impl Node for Raft { fn on_message(&mut self) { self.store.execute(); self.step(); } }
-impl Raft { fn step(&mut self) { match m {
-    Body::Append { entries, .. } => {}
-    Body::Request(c) => {}
-} } }";
-
-    fn arm(node_type: &str, kind: &str, field: &str) -> String {
-        let files = [("labs/kv/src/a.rs", STORE), ("labs/raft/src/a.rs", RAFT)];
-        let files = files.map(|(path, text)| (path.to_owned(), text.to_owned())).into();
-        let (fields, effects, changed) = (Some(vec![field]), Vec::new(), BTreeSet::new());
-        let handling = Handling { node_type, handlers: &["on_message"], kind, fields, effects, changed };
-        Index::new(&files, &BTreeSet::new(), "raft").sites(&handling)[0].to_string()
+    /// The locations of the last event of a trace in which `Server` had an effect in the file `active`.
+    fn located(files: &[(&str, &str)], active: Option<&str>) -> Vec<String> {
+        let dir = tempfile::tempdir().unwrap();
+        fs::create_dir(dir.path().join("src")).unwrap();
+        files.iter().for_each(|(file, text)| fs::write(dir.path().join(file), text).unwrap());
+        let mut trace = crate::sample::violated();
+        trace.nodes.iter_mut().for_each(|node| node.type_name = "Server<u8>".to_owned());
+        let mut effects = vec![Vec::new(); trace.steps.len()];
+        effects[0].extend(active.map(|file| Site::new(SiteKind::Send, file, 2, String::new())));
+        locate(&mut trace, effects, dir.path());
+        trace.sites().last().unwrap().iter().map(|site| format!("{site} {}", site.function)).collect()
     }
 
     #[test]
-    fn a_namesake_in_an_earlier_lab_is_not_the_arm_of_a_message() {
-        assert_eq!(arm("Raft", "Append", "entries"), "labs/raft/src/a.rs:5");
-        assert_eq!(arm("Leased", "Request", "0"), "labs/raft/src/a.rs:6");
+    fn a_handler_is_named_only_if_no_other_function_could_be_it() {
+        let server = "impl<A> Node for Server<A> {\n    fn on_message(&mut self) {}\n}";
+        let other = "impl Server { fn on_message() {} }\nimpl Node for Other { fn on_message() {} }";
+        assert_eq!(located(&[("src/a.rs", other), ("src/b.rs", server)], None), ["src/b.rs:2 on_message"]);
+        let namesakes = [("src/a.rs", server), ("src/b.rs", server)];
+        assert_eq!(located(&namesakes, None), [""; 0]);
+        assert_eq!(located(&namesakes, Some("src/b.rs")), ["src/b.rs:2 on_message"]);
     }
 }

@@ -1,8 +1,7 @@
 //! Links events to the lab's source code.
 //!
-//! The locations of sends, timers, `persist` and panics are exact. Those of handlers and of field writes are inferred from the
-//! source text when a trace is recorded, because safe Rust has no hook for them. A replay with coverage counters later
-//! replaces them by the lines that [ran](add_executed).
+//! The engine records the locations of sends, timers, `persist` and panics, and the handler is found by its name. A replay with coverage
+//! counters adds the lines that [ran](add_executed). All of those are facts. The ranking of the lines that ran is a guess.
 
 mod executed;
 mod flow;
@@ -16,11 +15,14 @@ mod suspects;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
+
+use crate::file::relative_path;
 
 pub use executed::{Executed, add_executed};
 pub use hazards::hazards;
-pub use locate::{handlers, locate};
+pub use locate::{complete, handlers, locate};
+pub(crate) use suspects::first_event;
 pub use suspects::suspects;
 
 /// The size of the largest source file that is read, in bytes.
@@ -28,7 +30,7 @@ const SOURCE_MAX: u64 = 1 << 20;
 
 /// Returns the path of a source file that a trace names. Traces are untrusted, so it must be a Rust file inside `root`.
 pub fn source_path(root: &Path, file: &str) -> Option<PathBuf> {
-    let path = root.join(normal(file)?).canonicalize().ok()?;
+    let path = root.join(relative_path(file)?).canonicalize().ok()?;
     let is_small = path.metadata().is_ok_and(|about| about.is_file() && about.len() <= SOURCE_MAX);
     (is_small && path.extension()? == "rs" && path.starts_with(root.canonicalize().ok()?)).then_some(path)
 }
@@ -57,22 +59,8 @@ pub fn students_files(root: &Path, files: impl Iterator<Item = String>) -> BTree
 }
 
 /// Whether a file is in the folder of a lab. The earlier labs that it builds on have been tested by their own suites.
-fn is_of_lab(file: &str, lab: &str) -> bool {
+pub(crate) fn is_of_lab(file: &str, lab: &str) -> bool {
     file.split('/').take(2).eq(["labs", lab])
-}
-
-/// Resolves the `..` in a relative path; `None` if the path is absolute or leaves its root.
-fn normal(file: &str) -> Option<String> {
-    let mut parts = Vec::new();
-    for part in Path::new(file).components() {
-        match part {
-            Component::Normal(name) => parts.push(name.to_str()?),
-            Component::ParentDir => parts.truncate(parts.len().checked_sub(1)?),
-            Component::CurDir => {}
-            Component::RootDir | Component::Prefix(_) => return None,
-        }
-    }
-    Some(parts.join("/"))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Finds functions, calls, match arms and assignments in Rust source by its tokens. A full parser would lengthen every
+//! Finds functions, calls and branches in Rust source by its tokens. A full parser would lengthen every
 //! student's first build, and a wrong guess only costs a hint.
 
 use std::ops::{Range, RangeInclusive};
@@ -49,24 +49,6 @@ pub(super) struct Function<'a> {
     /// Whether a parameter is mutable, so that it can have effects.
     pub(super) mutates: bool,
     pub(super) body: Vec<Token<'a>>,
-}
-
-/// The code that follows a pattern.
-#[derive(Debug)]
-pub(super) struct Arm<'t, 'a> {
-    pub(super) line: usize,
-    pub(super) is_guarded: bool,
-    /// The tokens between the braces that follow the variant, if it has some.
-    pub(super) fields: &'t [Token<'a>],
-    pub(super) body: &'t [Token<'a>],
-}
-
-impl Arm<'_, '_> {
-    /// Whether the pattern may be that of a variant with these fields, and not of a namesake in another enum.
-    pub(super) fn fits(&self, fields: &[&str]) -> bool {
-        self.fields.iter().all(|token| token.text == ".")
-            || self.fields.iter().any(|token| fields.contains(&token.text))
-    }
 }
 
 pub(super) fn tokens(text: &str) -> Vec<Token<'_>> {
@@ -212,50 +194,9 @@ pub(super) fn calls<'a>(body: &[Token<'a>]) -> Vec<(&'a str, &'a str)> {
     opening.map(call).collect()
 }
 
-/// Returns the match arms and `let` patterns that name an enum variant.
-pub(super) fn arms<'t, 'a>(body: &'t [Token<'a>], variant: &str) -> Vec<Arm<'t, 'a>> {
-    let arm = |at: usize| {
-        const ENDS: [&str; 4] = ["=>", "=", ",", ";"];
-        let mut arrow = next(body, at, &ENDS);
-        // The variant may be wrapped in another pattern.
-        while word(body, arrow) == ")" {
-            arrow = next(body, arrow + 1, &ENDS);
-        }
-        let end = match (word(body, arrow), word(body, arrow + 1)) {
-            ("=>", "{") => next(body, arrow + 2, &[]),
-            ("=>", _) => next(body, arrow, &[",", ";"]),
-            ("=", _) => next(body, arrow, &[]),
-            _ => return None,
-        };
-        let is_guarded = body[at..arrow].iter().any(|token| token.text == "if");
-        let fields = if word(body, at + 1) == "{" { &body[at + 2..next(body, at + 2, &[])] } else { &[] };
-        Some(Arm { line: body[at].line, is_guarded, fields, body: &body[arrow..end] })
-    };
-    // A pattern in `matches!` only tests the variant.
-    let is_tested = |at: usize| {
-        (0..at).any(|from| {
-            body[from].text == "matches" && word(body, from + 2) == "(" && at < next(body, from + 3, &[])
-        })
-    };
-    (0..body.len()).filter(|at| body[*at].text == variant && !is_tested(*at)).filter_map(arm).collect()
-}
-
 /// Whether a method of this name changes a standard collection.
 pub(super) fn is_mutator(method: &str) -> bool {
     MUTATORS.iter().any(|prefix| method.starts_with(prefix))
-}
-
-/// Returns the lines that assign to a field or call a mutating method on it.
-pub(super) fn writes(body: &[Token<'_>], field: &str, mutates: &dyn Fn(&str) -> bool) -> Vec<usize> {
-    let is_write = |at: &usize| {
-        let after = if word(body, at + 1) == "[" { next(body, at + 2, &[]) + 1 } else { at + 1 };
-        match word(body, after) {
-            text if ASSIGNMENTS.contains(&text) => matches!(word(body, at.wrapping_sub(1)), "." | "*"),
-            "." => word(body, after + 2) == "(" && mutates(word(body, after + 1)),
-            _ => false,
-        }
-    };
-    (0..body.len()).filter(|at| body[*at].text == field).filter(is_write).map(|at| body[at].line).collect()
 }
 
 #[cfg(test)]
@@ -281,20 +222,11 @@ mod tests {
 fn free() {}"#;
 
     #[test]
-    fn functions_arms_and_writes_are_found() {
+    fn functions_and_calls_are_found() {
         let all = functions("a.rs", TEXT);
         let found: Vec<_> = all.iter().map(|f| (f.owner, f.name, f.lines.clone(), f.mutates)).collect();
         assert_eq!(found, [("Server", "on_message", 3..14, true), ("", "free", 15..16, false)]);
-        let body = &all[0].body;
-        let of = |variant| {
-            arms(body, variant)
-                .iter()
-                .map(|arm| (arm.line, arm.is_guarded, calls(arm.body)[0]))
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(of("Vote"), [(6, true, ("self", "vote"))]);
-        assert_eq!(of("Ack"), [(7, false, ("log", "len"))]);
-        assert_eq!(["term", "log"].map(|field| writes(body, field, &|name| name == "push")), [[9], [10]]);
+        assert!(calls(&all[0].body).contains(&("self", "vote")));
     }
 
     proptest! {
@@ -302,8 +234,7 @@ fn free() {}"#;
         fn broken_source_keeps_lines_in_range(at in 0..TEXT.len(), junk in "[\"'\\\\{}()\\[/*r#=>é]{0,4}", rest in 0..TEXT.len()) {
             let text = format!("{}{junk}{}", &TEXT[..at], &TEXT[rest..]);
             for function in functions("a.rs", &text) {
-                let arms = arms(&function.body, "Ack").into_iter().map(|arm| arm.line);
-                for line in arms.chain(writes(&function.body, "log", &|_| true)) {
+                for (_, line) in branches(&function.body) {
                     prop_assert!(function.lines.contains(&line));
                 }
             }

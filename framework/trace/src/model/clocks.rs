@@ -4,23 +4,6 @@ use super::Model;
 use super::label::nanoseconds;
 use crate::file::{Clocks, Span};
 
-impl Span {
-    /// `lease Expire (900ms)`.
-    pub fn name(&self) -> String {
-        format!(
-            "{} {} ({})",
-            if self.is_lease { "lease" } else { "wait" },
-            self.kind,
-            nanoseconds(self.length_ns)
-        )
-    }
-
-    /// Whether it is a lease that is overdue at the event with a number.
-    pub fn is_overdue(&self, number: usize) -> bool {
-        self.overdue.is_some_and(|first| first <= number)
-    }
-}
-
 impl Model {
     /// The times of the events, if the trace has leases or waits.
     pub fn clocks(&self) -> Option<&Clocks> {

@@ -5,6 +5,7 @@ mod stall;
 use std::collections::BTreeSet;
 
 use super::Model;
+use super::why::Blamed;
 use crate::file::{Happening, MessageId, WrongStep};
 use crate::values::{Entry, ValueId};
 
@@ -33,14 +34,14 @@ pub struct Stall {
     pub message: MessageId,
     /// The event that sent it last; `None` if that was before the first step.
     pub sent: Option<usize>,
-    /// The event in which it arrived without effect; `None` if it never arrived.
+    /// The event since which it arrives without an answer; `None` if it never arrived.
     pub ignored: Option<usize>,
 }
 
 impl Model {
     /// The reason to look at some events first; `None` if the trace shows no failure, or none that an event is to blame for.
     pub fn culprit(&self) -> Option<Culprit> {
-        let (file, last) = (self.file(), self.first_violation());
+        let file = self.file();
         if !self.is_failure()
             || self.step(self.len()).is_some_and(|step| step.fault.is_some()) && file.wrong_step().is_none()
         {
@@ -53,9 +54,7 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
-        if file.verdict.is_absence() || last == 0 {
-            return None;
-        }
+        let last = self.failing_step().filter(|step| *step > 0)?;
         let client = self.acting(last).filter(|node| self.is_client(*node));
         // A reply from before the client's command cannot be the answer, so it is the client that should have ignored it.
         let may_answer = |sender: &usize| {
@@ -68,9 +67,27 @@ impl Model {
         })
     }
 
+    /// The step that shows the failure; `None` if no step of the trace does.
+    ///
+    /// A test may judge the results of a run afterwards, and only a part of a long run is saved. Then the last step means nothing, and the
+    /// failure shows where the blamed fields got their values.
+    pub fn failing_step(&self) -> Option<usize> {
+        let file = self.file();
+        let is_recorded = file.predicates.iter().any(|it| it.name == file.verdict.name)
+            && self.predicates().first().is_some_and(|row| row.first_finding().is_some());
+        let has_fault = self.step(self.len()).is_some_and(|step| step.fault.is_some());
+        if !file.is_of_run() || is_recorded || has_fault {
+            return Some(self.first_violation()).filter(|_| !file.verdict.is_absence());
+        }
+        let blamed = Blamed::all(self, &file.verdict.blame, self.len());
+        let of_fields =
+            blamed.iter().filter(|it| it.field.as_ref().is_some_and(|field| !field.path.is_empty()));
+        of_fields.map(|blamed| blamed.since).max().filter(|step| *step > 0)
+    }
+
     /// The numbers of the events whose code is most suspect, the likeliest first.
     pub fn suspect_events(&self) -> Vec<usize> {
-        let last = self.number(self.first_violation());
+        let last = self.number(self.failing_step().unwrap_or(self.len()));
         let mut events = match self.culprit() {
             None => Vec::new(),
             Some(Culprit::Rule(wrong)) => [wrong.event].into_iter().chain(wrong.sender).collect(),
@@ -129,10 +146,9 @@ impl Model {
         fields.iter().find(|(name, _)| name == "sent").map(|(_, count)| *count)
     }
 
-    /// The event that first sent the message of an event, if the trace has its effects.
+    /// The event that sent the message of an event, if the trace has its effects.
     fn sender_of(&self, number: usize) -> Option<usize> {
-        let message = self.step(self.step_called(number))?.event.message()?;
-        self.first_sent[message as usize].filter(|step| *step > 0).map(|step| self.number(step))
+        self.sending_step(self.step_called(number)).filter(|step| *step > 0).map(|step| self.number(step))
     }
 }
 

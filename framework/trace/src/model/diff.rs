@@ -83,6 +83,18 @@ pub struct FieldChange {
     pub after: String,
 }
 
+impl FieldChange {
+    /// The item that a collection has gained or lost, if the field is that collection and not the item's place.
+    pub fn item(&self) -> Option<&str> {
+        let item = match self.sign {
+            Sign::Added => &self.after,
+            Sign::Removed => &self.before,
+            _ => return None,
+        };
+        (!self.field.path.ends_with(']') && self.field.path != DURABLE).then_some(item)
+    }
+}
+
 /// The length up to which lists are aligned; in longer lists, items at the same place are compared.
 const ALIGNED_MAX: usize = 1_000;
 /// The longest text of a value in a change, in characters.
@@ -242,11 +254,26 @@ fn descend(pool: &Values, mut whole: Part, depth: usize, max: usize, found: &mut
     // The index of an item says little if others follow, which have another one now; and a set is shown as a list, too.
     let is_list = matches!(entry(whole.after), Some(Entry::List(_)));
     let followed = parts.iter().rposition(|part| is_list && !is_one_sided(part)).unwrap_or(0);
-    for (i, part) in parts.into_iter().enumerate() {
-        let own = if i < followed && is_one_sided(&part) { "" } else { &part.key };
+    for (i, mut part) in parts.into_iter().enumerate() {
+        let item = entry(part.before.or(part.after));
+        // A map whose values say nothing stands for the set of its keys.
+        let key =
+            matches!(item, Some(Entry::None | Entry::Unit)).then(|| key_of(pool, &whole, &part)).flatten();
+        let is_member = is_list && !matches!(item, Some(Entry::Record(_, fields)) if !fields.is_empty());
+        let is_unnamed = is_one_sided(&part) && (i < followed || is_member || key.is_some());
+        if is_unnamed && key.is_some() {
+            (part.before, part.after) = (part.before.and(key), part.after.and(key));
+        }
+        let own = if is_unnamed { "" } else { &part.key };
         let key = format!("{}{own}", whole.key);
         descend(pool, Part { key, ..part }, depth - 1, max, found);
     }
+}
+
+/// The key of a part of a map.
+fn key_of(pool: &Values, map: &Part, part: &Part) -> Option<ValueId> {
+    let Entry::Map(entries) = pool.entry(part.before.and(map.before).or(map.after)?)? else { return None };
+    entries.iter().map(|(key, _)| *key).find(|key| key_text(pool, *key) == part.label)
 }
 
 /// The smallest fields in which the state of a node after `step` differs from that after `base`, at most `max`.
@@ -324,12 +351,12 @@ mod tests {
     fn names_the_smallest_fields() {
         let model = Model::new(sample::demo());
         insta::assert_snapshot!([5, 9, 10, 17].map(|step| shown(&model, step).join("\n")).join("\n\n"), @r#"
-        - proposer1.prepare_acks[acceptor3] None | 
+        - proposer1.prepare_acks acceptor3 | 
         ~ proposer1.prepare_finished false | true
 
         ~ acceptor2.accepted None | Some(Proposal { number: 1, value: "A" })
 
-        + proposer1.accept_acks[0]  | acceptor2
+        + proposer1.accept_acks  | acceptor2
 
         ~ acceptor3.accepted.number 1 | 2
         ~ acceptor3.accepted.value "A" | "B"

@@ -23,6 +23,7 @@
 
 pub mod cause;
 pub(crate) mod clocks;
+pub(crate) mod crash;
 pub mod culprit;
 pub mod diff;
 pub mod expression;
@@ -38,7 +39,7 @@ pub mod tree;
 mod whole;
 pub mod why;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use flights::Flights;
@@ -77,6 +78,8 @@ pub struct Model {
     sites: OnceLock<Vec<Sites>>,
     /// For each step the steps that set the timers which are pending after it.
     timers_set: OnceLock<Vec<Vec<usize>>>,
+    /// For each step that delivers a duplicate, the number of the event in which its message first arrived.
+    duplicates: OnceLock<BTreeMap<usize, usize>>,
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,
     changing: OnceLock<picture::Changing>,
@@ -125,7 +128,7 @@ impl Model {
         let predicates = predicates::rows(&file);
         let first_violation =
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
-        let (sites, timers_set, clocks, pictures, changing) = Default::default();
+        let (sites, timers_set, duplicates, clocks, pictures, changing) = Default::default();
         Self {
             flights: Flights::of(&file),
             file,
@@ -141,6 +144,7 @@ impl Model {
             first_violation,
             sites,
             timers_set,
+            duplicates,
             clocks,
             pictures,
             changing,
@@ -282,6 +286,29 @@ impl Model {
         &self.arrivals[id as usize]
     }
 
+    /// The number of the event in which the message of a step first arrived, if it has now arrived more often than it was sent.
+    pub fn first_arrival(&self, step: usize) -> Option<usize> {
+        let find = || {
+            let (mut copies, mut first, mut duplicates) =
+                (vec![0_usize; self.file.messages.len()], BTreeMap::new(), BTreeMap::new());
+            self.file.start.network.iter().for_each(|id| copies[*id as usize] += 1);
+            for (number, event) in (1..).zip(self.file.events()) {
+                let step = self.step_called(number);
+                if let Some(id) = event.message() {
+                    let (first, left) = (*first.entry(id).or_insert(number), &mut copies[id as usize]);
+                    match left.checked_sub(1) {
+                        _ if step == 0 => {}
+                        Some(fewer) => *left = fewer,
+                        None => duplicates.extend((first < number).then_some((step, first))),
+                    }
+                }
+                self.step(step).iter().flat_map(|step| &step.sent).for_each(|id| copies[*id as usize] += 1);
+            }
+            duplicates
+        };
+        self.duplicates.get_or_init(find).get(&step).copied().filter(|_| !self.flights.links.consume())
+    }
+
     /// Each copy of a message, with the step that sends it and the one that delivers or drops it. Empty on duplicating links.
     pub fn flights(&self) -> impl Iterator<Item = (MessageId, usize, Option<usize>)> {
         self.flights.all().iter().map(|flight| (flight.id, flight.sent, flight.ends))
@@ -330,7 +357,7 @@ impl Model {
 
     /// Whether a step is the first that shows the failure. No step shows what did not happen.
     pub fn fails_at(&self, step: usize) -> bool {
-        self.is_failure() && !self.file.verdict.is_absence() && step == self.first_violation()
+        self.is_failure() && step == self.first_violation() && self.failing_step() == Some(step)
     }
 }
 

@@ -1,15 +1,18 @@
 //! The explanation of a failure, in the form of a compiler's error: the cause in one sentence, its source line, a picture of the nodes,
 //! and the consequence. Tests, searches, the viewer and the page all show this one.
 
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::{COLUMNS, Layout, clocks, one_line, sentence, verdict, wrapped};
+use super::remarks::{consequence, crashed, stalled};
+use super::{COLUMNS, Layout, clocks, numbered_sentence, verdict, wrapped};
 use crate::code;
-use crate::file::{Site, WrongStep};
-use crate::model::culprit::{Culprit, Stall};
+use crate::file::{Site, SiteKind};
+use crate::model::Model;
+use crate::model::culprit::Culprit;
 use crate::model::line::{Line, Role};
 use crate::model::picture::Room;
-use crate::model::{Model, label};
 
 /// The largest number of source locations.
 const PLACES_MAX: usize = 3;
@@ -19,7 +22,9 @@ const NODES_MAX: usize = 9;
 const HEADING_LINES: usize = 12;
 const SENTENCE_LINES: usize = 4;
 /// The longest text of a message.
-const MESSAGE_MAX: usize = 160;
+pub(super) const MESSAGE_MAX: usize = 160;
+/// The largest number of functions that are named beside a handler.
+const FUNCTIONS_MAX: usize = 5;
 /// The word before the first sentence.
 const ERROR: &str = "error: ";
 
@@ -33,7 +38,11 @@ pub struct Explanation {
     pub rule: Option<String>,
     /// The number of the event to look at first.
     pub event: Option<usize>,
-    /// The source lines to read, the likeliest first.
+    /// The handler of the most suspect event, if it is known.
+    pub handler: Option<Place>,
+    /// The other functions that ran in that event, those with the most lines first. Empty without coverage counters.
+    pub functions: Vec<String>,
+    /// The source lines to read: the [ranked](Place::is_ranked) ones, or else the effects of that event.
     pub places: Vec<Place>,
     /// Further sentences, such as the consequence of the wrong step.
     pub remarks: Vec<String>,
@@ -49,9 +58,31 @@ pub struct Place {
     pub event: usize,
     /// The text of the line, if it was read.
     pub code: Option<String>,
+    /// Whether the line is known to have run in that event.
+    pub has_run: bool,
 }
 
 impl Place {
+    fn of(model: &Model, event: usize, site: &Site) -> Self {
+        let mut ran = model.sites(event).iter().filter(|ran| ran.file == site.file).flat_map(Site::executed);
+        let has_run = site.kind != SiteKind::Suspect || ran.any(|lines| lines.contains(&site.line));
+        Self { site: site.clone(), event, code: None, has_run }
+    }
+
+    /// Whether a ranking chose the line, which is a guess.
+    pub fn is_ranked(&self) -> bool {
+        self.site.kind == SiteKind::Suspect
+    }
+
+    /// The words before the [location](Self::location) where it is the only one shown. Only a line that ran gets an arrow.
+    pub fn lead(&self) -> &'static str {
+        match (self.is_ranked(), self.has_run) {
+            (false, _) => "--> ",
+            (true, true) => "look first --> ",
+            (true, false) => "look first at ",
+        }
+    }
+
     /// `--> labs/raft/src/server.rs:87, in on_vote`. It is never cut, so that the path stays a link.
     pub fn location(&self, arrow: &str) -> Line {
         let function = if self.site.function.is_empty() { "" } else { ", in " };
@@ -73,24 +104,28 @@ impl Place {
 impl Explanation {
     /// Explains a trace; `None` if it shows no failure.
     pub fn of(model: &Model) -> Option<Self> {
-        let model = Some(model.staged()).filter(|model| model.is_failure())?;
-        let (file, last) = (model.file(), model.number(model.first_violation()));
-        let place = |(event, site): (usize, &Site)| Place { site: site.clone(), event, code: None };
+        let (whole, model) = (model, Some(model.staged()).filter(|model| model.is_failure())?);
+        let (file, last) = (model.file(), model.failing_step().map(|step| model.number(step)));
+        let places = code::suspects(model).into_iter().take(PLACES_MAX);
         let mut own = Self {
             sentence: verdict(file),
-            event: Some(last).filter(|last| *last > model.number(0) && !file.verdict.is_absence()),
-            places: code::suspects(model).into_iter().take(PLACES_MAX).map(place).collect(),
+            event: last.filter(|last| *last > model.number(0)),
+            places: places.map(|(event, site)| Place::of(model, event, site)).collect(),
             ..Self::default()
         };
-        let only = format!("no rule names a wrong step: event {last} is only where the bug showed");
+        if let Some(event) = code::first_event(model) {
+            own.add_functions(model, event);
+        }
+        let only =
+            format!("no rule names a wrong step: event {} is where the bug showed", last.unwrap_or_default());
         match model.culprit() {
             Some(Culprit::Rule(wrong)) => {
                 own.remarks = consequence(model, &wrong);
                 (own.sentence, own.rule, own.event) = (wrong.reason, Some(wrong.rule), Some(wrong.event));
             }
             Some(Culprit::Stalled(stalls)) => {
-                own.event = stalls.iter().find_map(|stall| stall.ignored);
-                own.remarks = stalls.iter().map(|stall| stalled(model, stall)).collect();
+                own.event = stalls.first().and_then(|stall| stall.ignored);
+                own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
             }
             Some(Culprit::Reply(sender)) if file.is_judged() => {
                 own.event = Some(sender);
@@ -99,9 +134,38 @@ impl Explanation {
             Some(Culprit::Last(_)) if file.is_judged() => {
                 own.remarks.push(format!("{only}, and it may be in an earlier one"));
             }
+            None if file.verdict.kind == "goal-not-found" => {
+                own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();
+            }
+            None if last.is_none() && !file.verdict.is_absence() => {
+                own.remarks.push("none of the saved steps shows where this happened".to_owned());
+            }
             _ => {}
         }
+        let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
+        own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
         Some(own)
+    }
+
+    fn add_functions(&mut self, model: &Model, event: usize) {
+        let sites = model.sites(event);
+        // With a subject, it is a match arm that an older release inferred.
+        let handler = sites.iter().find(|site| site.kind == SiteKind::Handler && site.subject.is_empty());
+        self.handler = handler.map(|site| Place::of(model, event, site));
+        let is_handler =
+            |site: &Site| handler.is_some_and(|it| (&it.file, &it.function) == (&site.file, &site.function));
+        let mut ran: Vec<&Site> =
+            sites.iter().filter(|site| site.kind == SiteKind::Ran && !is_handler(site)).collect();
+        ran.sort_by_key(|site| {
+            let lines: usize = site
+                .executed()
+                .map(|lines| lines.end().saturating_sub(*lines.start()).min(1 << 20) + 1)
+                .sum();
+            (!code::is_of_lab(&site.file, &model.file().origin.lab), Reverse(lines))
+        });
+        let mut known = BTreeSet::new();
+        self.functions =
+            ran.iter().map(|site| site.function.clone()).filter(|name| known.insert(name.clone())).collect();
     }
 
     /// An explanation that has only a sentence, for a failure without a trace.
@@ -131,14 +195,14 @@ impl Explanation {
     pub fn lines(&self, model: Option<&Model>, width: usize) -> Vec<Line> {
         let width = width.min(COLUMNS);
         let inner = width.saturating_sub(2);
-        let mut details = Vec::new();
+        let (mut event_lines, mut details) = (Vec::new(), Vec::new());
         if let Some(model) = model {
             let event = self
                 .event
                 .and_then(|number| Some((number, model.file().events().nth(number.checked_sub(1)?)?)));
             if let Some((number, event)) = event {
-                let text = sentence(model.file(), event).within(MESSAGE_MAX);
-                details.extend(paragraph(&format!("event {number}: {text}"), inner));
+                let text = numbered_sentence(model, number, event).within(MESSAGE_MAX);
+                event_lines.extend(paragraph(&format!("event {number}: {text}"), inner));
             }
             let room = Room { width: inner, nodes: NODES_MAX };
             details.extend(match self.event.map(|number| model.step_called(number)) {
@@ -151,24 +215,38 @@ impl Explanation {
         let times =
             model.map(|model| clocks::lines(model.staged(), &Layout { width: inner, ..Layout::default() }));
         details.extend(times.into_iter().flatten().map(Line::plain));
-        let details = details.into_iter().map(|line| Line::plain("  ").joined(line));
-        self.heading(width).into_iter().chain(self.source(width)).chain(details).collect()
+        [self.heading(width), indented(event_lines), self.source(width), indented(details)].concat()
     }
 
-    /// The first location with its line in a frame, then the others.
+    /// The handler and the functions that it ran, then the first location with its line in a frame, then the others.
     pub fn source(&self, width: usize) -> Vec<Line> {
+        let mut lines = Vec::new();
+        if let Some(handler) = &self.handler {
+            lines.push(handler.location(&format!("  handler of event {}: ", handler.event)));
+            let (named, more) = self.functions.split_at(self.functions.len().min(FUNCTIONS_MAX));
+            let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
+            let called = Line::plain(format!("  it ran {}{more}", named.join(", ")));
+            lines.extend((!named.is_empty()).then(|| called.fit(width, "…")));
+        }
+        if self.places.first().is_some_and(Place::is_ranked) {
+            lines.push(Line::of(Role::Dim, "  places to look first, which are a guess:").fit(width, "…"));
+        }
         let margin =
             self.places.iter().map(|place| place.site.line.to_string().len()).max().unwrap_or_default();
         let bar = |text: &str| Line::of(Role::Node, format!("{:margin$} |", "")).with(Role::Dim, text);
-        let mut lines = Vec::new();
         for (rank, place) in self.places.iter().enumerate() {
-            lines.push(place.location(&format!("{:margin$}{} ", "", if rank == 0 { "-->" } else { " or" })));
+            let arrow = match rank {
+                0 if !place.has_run => " at",
+                1.. if place.is_ranked() => " or",
+                _ => "-->",
+            };
+            lines.push(place.location(&format!("{:margin$}{arrow} ", "")));
             let indent = Line::plain(" ".repeat(margin - place.site.line.to_string().len()));
             let quoted = place.quoted().map(|quoted| indent.joined(quoted));
             let deed = bar(&format!(" {}{}", if quoted.is_some() { "^ " } else { "" }, place.deed()));
             let frame = match (rank, quoted) {
                 (0, Some(quoted)) => vec![bar(""), quoted, deed],
-                (_, Some(quoted)) if Some(place.event) == self.event => vec![quoted],
+                (_, Some(quoted)) if Some(place.event) == self.event && place.has_run => vec![quoted],
                 (_, quoted) => quoted.into_iter().chain([deed]).collect(),
             };
             lines.extend(frame.iter().map(|line| line.fit(width, "…")));
@@ -177,36 +255,8 @@ impl Explanation {
     }
 }
 
-/// The consequence of a wrong step, and the other event in which its bug may be.
-fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
-    let (file, last) = (model.file(), model.number(model.first_violation()));
-    let (name, reason) = (&file.verdict.name, one_line(&file.verdict.reason));
-    let result = match file.verdict.kind.as_str() {
-        "violated" if reason == wrong.reason || reason.is_empty() => {
-            format!("so event {last} violates `{name}`")
-        }
-        "violated" => format!("so at event {last} {reason} ({name})"),
-        _ => format!("the result: {}", verdict(file)),
-    };
-    let sender = wrong.sender.map(|sender| {
-        format!("the wrong step is event {}, or event {sender}, which sent its message", wrong.event)
-    });
-    sender.into_iter().chain([result]).collect()
-}
-
-fn stalled(model: &Model, stall: &Stall) -> String {
-    let message = model.message(stall.message);
-    let (text, from, to) =
-        (label::abridged(model.pool(), message.value, MESSAGE_MAX), &message.from, &message.to);
-    let sent = stall.sent.map_or("earlier".to_owned(), |event| format!("in event {event}"));
-    match stall.ignored {
-        Some(event) => format!("ignored: in event {event}, {to} ignores what {from} sent {sent}: {text}"),
-        // An exhaustive search also leaves out a message that arrives without any effect.
-        None if model.file().verdict.kind == "stuck" || model.file().search.strategy == "bfs" => {
-            format!("lost or ignored: what {from} sent {to} {sent} never has an effect: {text}")
-        }
-        None => format!("lost: {to} never gets what {from} sent {sent}: {text}"),
-    }
+fn indented(lines: Vec<Line>) -> Vec<Line> {
+    lines.into_iter().map(|line| Line::plain("  ").joined(line)).collect()
 }
 
 /// A sentence whose later lines are indented.
@@ -227,7 +277,7 @@ fn folded(text: &str, width: usize, max: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::SiteKind;
+    use crate::file::WrongStep;
     use crate::{TraceFile, sample};
 
     fn said(trace: &TraceFile, root: &Path) -> String {
@@ -248,10 +298,48 @@ mod tests {
             ..Site::new(SiteKind::Suspect, "a.rs", line, "sets text".to_owned())
         };
         let mut trace = sample::explained();
-        trace.set_sites(&[[].into(), [].into(), [site(10), site(2)].into()]);
+        let of = |kind, function: &str, subject: &str| Site {
+            kind,
+            function: function.to_owned(),
+            subject: subject.to_owned(),
+            ..site(1)
+        };
+        let facts = [of(SiteKind::Handler, "on_message", ""), of(SiteKind::Ran, "on_write", "2,10")];
+        trace.set_sites(&[[].into(), [].into(), [site(10), site(2)].into_iter().chain(facts).collect()]);
         insta::assert_snapshot!(said(&trace, dir.path()));
         std::fs::write(dir.path().join("a.rs"), source.replace("text;", "other;")).unwrap();
         assert!(!said(&trace, dir.path()).contains("self.text"), "a file that has changed is not quoted");
+    }
+
+    #[test]
+    fn a_line_that_is_not_known_to_have_run_gets_no_arrow() {
+        for kind in [SiteKind::Suspect, SiteKind::Handler, SiteKind::Callee, SiteKind::Write] {
+            let mut trace = sample::explained();
+            trace.set_sites(&[[].into(), [].into(), [Site::new(kind, "a.rs", 7, "Write".to_owned())].into()]);
+            let text = said(&trace, Path::new(""));
+            assert!(!text.contains("-->") && !text.contains("handler of"), "{text}");
+            assert_eq!(text.contains(" at a.rs:7"), kind == SiteKind::Suspect, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_run_that_was_judged_afterwards_does_not_blame_its_last_event() {
+        let mut trace = sample::unevaluated();
+        trace.search.strategy = "run".to_owned();
+        trace.set_wrong_step(None);
+        trace.verdict.blame.retain(|blame| blame.node == "server1");
+        let model = Model::new(trace.clone());
+        let since = model.why().blamed[0].since;
+        assert!(since < model.len());
+        assert_eq!(Explanation::of(&model).unwrap().event, Some(since));
+        trace.verdict.blame.clear();
+        let text = said(&trace, Path::new(""));
+        assert!(text.contains("none of the saved steps shows") && !text.contains("event 5:"), "{text}");
+    }
+
+    #[test]
+    fn a_crash_says_what_the_node_lost() {
+        insta::assert_snapshot!(said(&sample::named("crashed"), Path::new("")));
     }
 
     #[test]
@@ -259,9 +347,7 @@ mod tests {
         let (mut trace, root) = (sample::violated(), Path::new(""));
         assert!(!said(&trace, root).contains("no rule"));
         trace.set_wrong_step(Some(&WrongStep::new(99, "rule", "it broke")));
-        assert!(
-            said(&trace, root).contains("no rule names a wrong step: event 5 is only where the bug showed")
-        );
+        assert!(said(&trace, root).contains("no rule names a wrong step: event 5 is where the bug showed"));
         trace.set_wrong_step(Some(&WrongStep::new(2, "rule", &"it broke\x1b ".repeat(999))));
         let text = said(&trace, root);
         assert!(text.starts_with("error: it broke\u{fffd} ") && text.lines().count() < 25, "{text}");

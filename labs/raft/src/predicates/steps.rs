@@ -55,10 +55,15 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
         if !new_leader || elected || is_alone() {
             return Outcome::holds();
         }
-        let reason = format!(
-            "{server} became leader in term {}, in which it was not a candidate",
-            after.current_term()
-        );
+        let term = after.current_term();
+        let reason = if term > before.current_term() && after.voted_for() == Some(server) {
+            let voters = group.latest_configuration(before);
+            format!(
+                "{server} began term {term} and became its leader at once, but its own vote is no majority of {voters}"
+            )
+        } else {
+            format!("{server} became leader in term {term}, in which it was not a candidate")
+        };
         Outcome::fails(reason).blaming(server, "role")
     })
 }

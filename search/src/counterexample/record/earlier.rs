@@ -1,7 +1,7 @@
 //! Records the effects of the events that precede a trace.
 
 use framework::testing::Delivery;
-use trace::file::{Earlier, Start};
+use tracefile::file::{Earlier, Start};
 
 use super::{Recorder, system_of};
 use crate::model::state::State;
@@ -24,7 +24,9 @@ impl Recorder<'_> {
         for event in &events {
             let next = state.step(event, &Delivery::default()).ok()?;
             let i = state.addresses().iter().position(|address| *address == event.node())?;
-            steps.push(self.effects(&state, event, &next, i).0);
+            let (step, sites) = self.effects(&state, event, &next, i);
+            steps.push(step);
+            self.earlier_sites.push(sites);
             pictures.iter_mut().for_each(|pictures| pictures.steps.push(self.row(&next, i)));
             state = next;
         }

@@ -16,9 +16,9 @@ use framework::testing::{
     Stimulus, System, View, guard,
 };
 use supervisor::{Activity, Supervision};
-use trace::file::{
+use tracefile::file::{
     BlamedField, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo, NodeState,
-    Origin, Pictures, PredicateInfo, PredicateKind, Search, Site, Step, Timer, TraceFile, Truth,
+    Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Step, Timer, TraceFile, Truth,
 };
 
 pub use self::handler_log::{Recording, is_recording, unrecorded};
@@ -119,7 +119,9 @@ pub struct Recorder<'a> {
     /// One for each monitor, from the start on, or the reason why the monitor cannot judge.
     followers: Vec<Result<Follower<'a>, String>>,
     /// The source locations of the effects of each step.
-    sites: Vec<Vec<Site>>,
+    sites: Vec<Sites>,
+    /// Those of the events of earlier stages, if they were repeated.
+    earlier_sites: Vec<Sites>,
     /// `None` if the trace gets no times.
     timeline: Option<Timeline>,
     /// `None` if the system has no picture.
@@ -136,6 +138,7 @@ impl<'a> Recorder<'a> {
             messages: BTreeMap::new(),
             followers: Vec::new(),
             sites: Vec::new(),
+            earlier_sites: Vec::new(),
             timeline: None,
             pictures: None,
         }
@@ -145,13 +148,12 @@ impl<'a> Recorder<'a> {
     pub fn finish(mut self) -> TraceFile {
         self.file.set_clocks(self.timeline.as_ref().and_then(Timeline::solve).as_ref());
         self.file.set_pictures(self.pictures.as_ref());
-        if self.owns_process() {
-            trace::code::locate(&mut self.file, self.sites, &observed::workspace());
-        }
+        self.earlier_sites.resize(self.file.history.len(), Sites::default());
+        self.file.set_sites(&[self.earlier_sites, self.sites].concat());
         self.file
     }
 
-    /// Whether the process is supervised. Only then does recording redirect its output and read source files.
+    /// Whether the process is supervised. Only then does recording redirect its output.
     fn owns_process(&self) -> bool {
         self.asked.supervision.journal.is_some()
     }
@@ -241,7 +243,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Returns the step of an event at node `i` without the truth of predicates, and its source locations.
-    fn effects(&mut self, before: &State, event: &Event, after: &State, i: usize) -> (Step, Vec<Site>) {
+    fn effects(&mut self, before: &State, event: &Event, after: &State, i: usize) -> (Step, Sites) {
         let node = event.node();
         let observed::Observed { sent, log, sites } =
             observed::observe(before.local(i), event, self.owns_process());
@@ -272,7 +274,7 @@ impl<'a> Recorder<'a> {
     pub fn fail(&mut self, event: &Event, problem: String) {
         self.timeline.iter_mut().for_each(Timeline::skip);
         let event = self.happening(event);
-        self.sites.push(Vec::new());
+        self.sites.push(Sites::default());
         self.file.steps.push(Step { fault: Some(problem), ..Step::of(event) });
     }
 

@@ -1,10 +1,7 @@
 //! Runs a handler once more for a trace, and observes its messages, its output, and the source locations of its effects.
 
-use std::env;
-use std::path::PathBuf;
-
 use framework::testing::{Call, Calls, Event, Local, NextCommand, Sent, Stimulus, collect_calls, guard};
-use trace::file::{Site, SiteKind};
+use tracefile::file::{Site, SiteKind, Sites, relative_path};
 
 use super::handler_log;
 
@@ -13,7 +10,7 @@ pub(super) struct Observed {
     /// The messages in order; `None` if the handler failed.
     pub(super) sent: Option<Vec<Sent>>,
     pub(super) log: Vec<String>,
-    pub(super) sites: Vec<Site>,
+    pub(super) sites: Sites,
 }
 
 /// Runs the handler of an event on a copy of its node. `prints` says whether the output of the process is captured.
@@ -37,7 +34,9 @@ pub(super) fn observe(before: &Local, event: &Event, prints: bool) -> Observed {
     }
     let mut sites = sites(&calls, sent.as_deref(), &local);
     sites.extend(panic);
-    Observed { sent, log, sites }
+    // Absolute paths are those of the standard library and of dependencies, and may contain the user's name.
+    let sites = sites.into_iter().filter_map(|site| Some(Site { file: relative_path(&site.file)?, ..site }));
+    Observed { sent, log, sites: sites.collect() }
 }
 
 fn sites(calls: &Calls, sent: Option<&[Sent]>, after: &Local) -> Vec<Site> {
@@ -71,11 +70,4 @@ fn panic_site(text: &str) -> Option<Site> {
     let mut parts = text.rsplit_once(", at ")?.1.rsplitn(3, ':').skip(1);
     let line = parts.next()?.parse().ok()?;
     Some(Site::new(SiteKind::Panic, parts.next()?, line, String::new()))
-}
-
-/// The workspace around the current folder, to which the compiler's paths are relative.
-pub(super) fn workspace() -> PathBuf {
-    let here = env::current_dir().unwrap_or_default();
-    let root = here.ancestors().find(|dir| dir.join("Cargo.toml").is_file() && dir.join("labs").is_dir());
-    root.or_else(|| here.ancestors().find(|dir| dir.join("Cargo.lock").is_file())).unwrap_or(&here).to_owned()
 }

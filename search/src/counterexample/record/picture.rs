@@ -2,7 +2,7 @@
 
 use framework::testing::guard;
 use supervisor::Activity;
-use trace::file::{Column, Pictures, Row};
+use tracefile::file::{Column, Pictures, Row};
 
 use super::Recorder;
 use crate::model::state::State;

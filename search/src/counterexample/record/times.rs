@@ -9,7 +9,7 @@ use std::sync::Arc;
 use framework::model::{Envelope, Event, Local};
 use framework::testing::Locals;
 use framework::{Address, Drift, TimerLength};
-use trace::file::{Clocks, Span};
+use tracefile::file::{Clocks, Span};
 
 use crate::model::state::State;
 use crate::model::zone::{Guard, Timing, Zone};

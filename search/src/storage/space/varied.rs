@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ahash::AHashSet;
 use framework::testing::Value;
-use trace::numbers::grouped;
+use tracefile::numbers::grouped;
 
 use crate::model::fields::{for_each_field, measure, text};
 use crate::storage::space::Space;

@@ -103,7 +103,7 @@ impl fmt::Display for Reduction {
             Self::On { tuples } => write!(
                 f,
                 "dominated states were dropped; {} of local states checked",
-                trace::numbers::counted(*tuples, "tuple")
+                tracefile::numbers::counted(*tuples, "tuple")
             ),
             Self::Off { reason } => write!(f, "off: {reason}"),
         }

@@ -22,7 +22,7 @@ use std::time::Instant;
 
 use framework::testing::Guidance;
 use serde::Serialize;
-use trace::numbers::{counted, grouped};
+use tracefile::numbers::{counted, grouped};
 
 use self::tuning::TUNING;
 use crate::config::Config;

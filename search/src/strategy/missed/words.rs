@@ -1,7 +1,7 @@
 //! Says in words why a goal was missed, for reports of searches and for failures of graded tests.
 
 use framework::testing::Outcome;
-use trace::numbers::{counted, grouped};
+use tracefile::numbers::{counted, grouped};
 
 use crate::results::missed::{GoalPart, Held, Missed, NearMiss, Obstacles};
 

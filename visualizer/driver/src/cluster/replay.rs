@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use clap::{Command, value_parser};
 use deploy::replay::{self, Finding, Problem as Found, Replayed, Settings};
+use explainer::Build;
 use framework::testing::{Lab, Scenario};
 use search::State;
 use search::record::{Asked, Recorder};
@@ -110,7 +111,9 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
         ),
         options: options(header.options),
     };
-    let trace = trace(finding, &scenario, origin);
+    let mut trace = trace(finding, &scenario, origin);
+    // The rules need the whole past, and this trace has only the last events.
+    trace::code::complete(&mut trace, &Workspace::of_project(&console.here).root);
     let path = request.trace.map(|path| console.here.join(path)).or_else(|| {
         let workspace = Workspace::find(&console.here).ok()?;
         Some(workspace.trace_path(&format!("{}-run", lab.name())))
@@ -139,7 +142,9 @@ fn shown(trace: &TraceFile, path: &Path, console: &Console<'_>) -> Vec<String> {
     let file = shell::quoted(&console.relative(path));
     let next = ["show", "replay"].map(|verb| format!("{} {verb} {file}", shell::program())).into();
     let layout = Layout { next, width: console.width, ..Layout::default() };
-    text::body_with_source(trace, &layout, Some(&Workspace::of_project(&console.here).root))
+    let events = text::account(trace, &Layout { next: Vec::new(), ..layout.clone() });
+    let root = Workspace::of_project(&console.here).root;
+    [events, explainer::explain(trace.clone(), None, &root, &Build::Never).conclusion(&layout)].concat()
 }
 
 /// The result in a few lines.

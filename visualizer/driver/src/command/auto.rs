@@ -1,6 +1,7 @@
 //! `--strategy auto`: builds the systems that a lab draws. Each search is that of an ordinary command line, which a finding prints.
 
 use child::Process;
+use explainer::Found;
 use framework::Drift;
 use framework::testing::{Lab, Links};
 use search::{DrawnOption, QueryError, Turn, Unsearched, Variation, Verdict};
@@ -27,7 +28,13 @@ enum Stop {
 }
 
 /// Searches and reports.
-pub(super) fn run(lab: &dyn Lab, job: &Job<'_>, process: &Process, console: &mut Console<'_>) -> ExitCode {
+pub(super) fn run(
+    lab: &dyn Lab,
+    job: &Job<'_>,
+    process: &Process,
+    console: &mut Console<'_>,
+    found: &mut Vec<Found>,
+) -> ExitCode {
     let mut finders = Vec::new();
     let report = job.query.run_drawn(Some(&job.scenario.system), &mut |turn, adapt| {
         let mut drawn = draw(lab, &job.request, turn, process)?;
@@ -60,7 +67,7 @@ pub(super) fn run(lab: &dyn Lab, job: &Job<'_>, process: &Process, console: &mut
     report.notes.splice(..0, assumed.notes.iter().cloned());
     report.notes.extend(finders.iter().map(|(_, drawn)| format!("found by: {}", drawn.request.command)));
     let _noted = process.supervision.note_text(Activity::Report, "the report");
-    Output { job, report: &report, finders: &jobs }.write(console)
+    Output { job, report: &report, finders: &jobs }.write(console, found)
 }
 
 /// Builds the search of a turn: the user's options, and drawn values for the others.
@@ -98,8 +105,11 @@ fn draw<'a>(
 
 /// Skips a drawn system whose nodes stop at a `todo!` before their first event: it belongs to a part that the user has not begun.
 fn unwritten(panic: &str) -> Option<Unsearched<Stop>> {
-    let todo = panic[panic.find("not yet implemented")?..].lines().next()?;
-    Some(Unsearched::Refused(todo.to_owned()))
+    Some(Unsearched::Refused(format!(
+        "{}{}",
+        portable::TODO,
+        portable::after_todo(panic)?.lines().next().unwrap_or_default()
+    )))
 }
 
 fn apply(lab: &dyn Lab, option: &DrawnOption, request: &mut Request) -> Result<(), String> {

@@ -48,7 +48,12 @@ impl<'a> Job<'a> {
     }
 
     /// Searches and reports. The arguments start the same search in another process.
-    pub(super) fn run(mut self, args: &[String], console: &mut Console<'_>) -> ExitCode {
+    pub(super) fn run(
+        mut self,
+        args: &[String],
+        console: &mut Console<'_>,
+        found: &mut Vec<explainer::Found>,
+    ) -> ExitCode {
         let supervision = self.query.settings.supervision;
         // A handler killed the process that began the search. This one finds out which handler it was.
         let is_repeated = supervision.thorough || !supervision.fatal.is_empty();
@@ -73,7 +78,7 @@ impl<'a> Job<'a> {
         match self.search(together) {
             Ok(report) => {
                 let _noted = supervision.note_text(Activity::Report, "the report");
-                Output { job: &self, report: &report, finders: &[] }.write(console)
+                Output { job: &self, report: &report, finders: &[] }.write(console, found)
             }
             Err(error) => failed(&error, console),
         }

@@ -1,15 +1,16 @@
 //! Saves the traces of a report, and prints it as text or JSON.
 
 use std::path::PathBuf;
-use std::{env, fs, io};
+use std::{io, mem};
 
+use explainer::Found;
 use search::{Conclusion, Report, Results, Verdict};
 use serde::Serialize;
-use shell::{Console, ExitCode, Standalone, Workspace};
+use shell::{Console, ExitCode, Workspace};
 use trace::file::{Options, Origin};
 use trace::numbers::counted;
 use trace::text::{self, Layout, one_line};
-use trace::{Model, TraceFile, TraceFileError};
+use trace::{TraceFile, TraceFileError};
 
 use super::job::Job;
 use crate::ending::{conclusion_code, exit_code};
@@ -29,12 +30,12 @@ pub(super) struct Output<'a> {
 
 impl<'a> Output<'a> {
     /// Writes everything, and returns the exit code.
-    pub(super) fn write(&self, console: &mut Console<'_>) -> ExitCode {
+    pub(super) fn write(&self, console: &mut Console<'_>, found: &mut Vec<Found>) -> ExitCode {
         let code = conclusion_code(self.report);
         if self.report.earlier.is_empty() {
-            self.of_finding(0).write_one(code, console)
+            self.of_finding(0).write_one(code, console, found)
         } else {
-            self.write_all(code, console)
+            self.write_all(code, console, found)
         }
     }
 
@@ -42,10 +43,15 @@ impl<'a> Output<'a> {
         Self { job: self.finders.get(index).copied().unwrap_or(self.job), ..*self }
     }
 
-    fn write_one(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+    fn write_one(&self, code: ExitCode, console: &mut Console<'_>, unexplained: &mut Vec<Found>) -> ExitCode {
         let (request, report) = (&self.job.request, self.report);
         let found = self.record(&report.results);
-        let way = if found.is_none() { self.record_missed() } else { None };
+        // Programs get the way to the nearest state, even if there is a wrong step beside it.
+        let rules = if request.json { &[][..] } else { &self.job.rules };
+        let way = found
+            .is_none()
+            .then(|| replayer::record_missed(&self.job.query, report, self.origin(), rules))
+            .flatten();
         let trace = found.as_ref().or(way.as_ref());
         let mut report = report.clone();
         if trace.is_none() && request.trace.is_some() {
@@ -69,9 +75,18 @@ impl<'a> Output<'a> {
             print_json(&json, console)
         } else {
             let mut lines = output.summary();
-            lines.extend(self.missed_lines(way.as_ref(), path.as_deref(), console));
-            lines.extend(self.trace_lines(found.as_ref(), path.as_deref(), console));
-            console.print(&lines)
+            lines.extend(self.missed_lines(way.as_ref(), console.width));
+            lines.extend(found.iter().flat_map(|trace| events(trace, console.width)));
+            if let Some(trace) = found.or(way.filter(|way| way.wrong_step().is_some())) {
+                unexplained.push(Found { report: lines, trace, saved: path });
+                Ok(())
+            } else {
+                let show = |path| {
+                    ["Next:".to_owned(), format!("  {} show {}", shell::program(), shell::quoted(path))]
+                };
+                lines.extend(path.as_deref().into_iter().flat_map(show));
+                console.print(&lines)
+            }
         };
         match console.written(written, code) {
             ExitCode::Success if saved.is_err() => ExitCode::Internal,
@@ -80,7 +95,7 @@ impl<'a> Output<'a> {
     }
 
     /// Writes the failures of `--keep-going`.
-    fn write_all(&self, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+    fn write_all(&self, code: ExitCode, console: &mut Console<'_>, unexplained: &mut Vec<Found>) -> ExitCode {
         let failures: Vec<&Results> = self.report.failures().collect();
         let (mut lines, mut paths) = (Vec::new(), Vec::new());
         for (number, failure) in (1..).zip(&failures) {
@@ -88,7 +103,10 @@ impl<'a> Output<'a> {
             let trace = finder.record(failure);
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
             lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
-            lines.extend(self.trace_lines(trace.as_ref(), path.as_deref(), console));
+            if let Some(trace) = trace.filter(|_| !self.job.request.json) {
+                lines.extend(events(&trace, console.width));
+                unexplained.push(Found { report: mem::take(&mut lines), trace, saved: path.clone() });
+            }
             lines.push(String::new());
             paths.push(path);
         }
@@ -144,79 +162,16 @@ impl<'a> Output<'a> {
         Some(file)
     }
 
-    /// The way to the state nearest to a missed goal, or into a trap. Readers get the way to a wrong step instead, if there is one.
-    fn record_missed(&self) -> Option<TraceFile> {
-        let Job { query, rules, request, .. } = self.job;
-        let mut report = self.report.clone();
-        let Some(near) = report.missed.as_mut().and_then(|missed| missed.goals.first_mut()) else {
-            return query.record_missed(&report, self.origin());
-        };
-        if !request.json
-            && let Some(wrong) = replayer::way_to_wrong_step(&near.trace, &query.settings, rules)
-        {
-            near.trace = wrong;
-        }
-        let way = near.trace.clone();
-        let mut file = query.record_missed(&report, self.origin())?;
-        replayer::explain(&mut file, &way, rules, query.settings.supervision);
-        Some(file)
-    }
-
-    /// Explains a missed goal. `way` leads to the nearest state or into a trap, and is saved at `path`.
-    fn missed_lines(
-        &self,
-        way: Option<&TraceFile>,
-        path: Option<&str>,
-        console: &Console<'_>,
-    ) -> Vec<String> {
-        let (mut lines, width) = (Vec::new(), console.width);
-        if let Some(missed) = &self.report.missed {
-            lines.push(String::new());
-            lines.extend(missed.lines());
-            if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
-                let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
-                lines.push(format!("The path to {end}:"));
-                lines.extend(text::way(way, &Layout { width, max_lines: WAY_LINES, ..Layout::default() }));
-            }
-        }
-        match way.filter(|way| way.wrong_step().is_some()) {
-            Some(way) => lines.extend(self.explanation(way, path, console)),
-            None => lines.extend(way.and(path).into_iter().flat_map(|path| {
-                ["Next:".to_owned(), format!("  {} show {}", shell::program(), shell::quoted(path))]
-            })),
+    /// Describes a missed goal. `way` leads to the nearest state or into a trap.
+    fn missed_lines(&self, way: Option<&TraceFile>, width: usize) -> Vec<String> {
+        let Some(missed) = &self.report.missed else { return Vec::new() };
+        let mut lines = [vec![String::new()], missed.lines()].concat();
+        if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
+            let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
+            lines.push(format!("The path to {end}:"));
+            lines.extend(text::way(way, &Layout { width, max_lines: WAY_LINES, ..Layout::default() }));
         }
         lines
-    }
-
-    fn trace_lines(
-        &self,
-        trace: Option<&TraceFile>,
-        saved: Option<&str>,
-        console: &Console<'_>,
-    ) -> Vec<String> {
-        let Some(trace) = trace else { return Vec::new() };
-        let layout = Layout { width: console.width, ..Layout::default() };
-        [vec![String::new()], text::account(trace, &layout), self.explanation(trace, saved, console)].concat()
-    }
-
-    /// The explanation and the next commands, unless they are left to the parent.
-    fn explanation(&self, trace: &TraceFile, saved: Option<&str>, console: &Console<'_>) -> Vec<String> {
-        let model = Model::new(trace.clone());
-        let can_locate =
-            model.has_sites() && !model.suspect_events().is_empty() && Standalone::get().is_none();
-        let offer = env::var_os(shell::EXPLAINER).filter(|_| self.report.earlier.is_empty());
-        if let Some((offer, saved)) = offer.zip(saved).filter(|_| can_locate && trace.is_judged())
-            && fs::write(offer, saved).is_ok()
-        {
-            return Vec::new();
-        }
-        // The trace of a goal is only saved on request.
-        let saving = saved.is_none().then(|| format!("{} --trace trace.json", self.job.request.command));
-        let path = shell::quoted(saved.unwrap_or("trace.json"));
-        let verbs = ["show"].into_iter().chain((can_locate && saved.is_some()).then_some("locate"));
-        let next = saving.into_iter().chain(verbs.map(|verb| format!("{} {verb} {path}", shell::program())));
-        let layout = Layout { next: next.collect(), width: console.width, ..Layout::default() };
-        text::conclusion(trace, &layout, Some(&Workspace::of_project(&console.here).root))
     }
 
     fn origin(&self) -> Origin {
@@ -263,6 +218,10 @@ impl<'a> Output<'a> {
         trace.save(&path).map_err(|error| console.error(error)).ok()?;
         Some(console.relative(&path))
     }
+}
+
+fn events(trace: &TraceFile, width: usize) -> Vec<String> {
+    [vec![String::new()], text::account(trace, &Layout { width, ..Layout::default() })].concat()
 }
 
 pub(super) fn print_json(report: &impl Serialize, console: &mut Console<'_>) -> io::Result<()> {

@@ -1,19 +1,17 @@
 //! Builds the program of the project around the current folder, and hands a command over to it.
 
 use std::convert::Infallible;
-use std::env;
 use std::ffi::OsString;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 use cargo_metadata::{DependencyKind, MetadataCommand, Package};
 use clap::{Arg, ArgAction, ArgMatches};
-use shell::{Console, ExitCode};
+use shell::cargo::{self, Diagnostics};
+use shell::{Console, ExitCode, Problem};
 
 use super::STARTED_AS;
-
-type Problem = (ExitCode, String);
 
 /// The options that are passed to cargo.
 pub(super) fn options() -> [Arg; 3] {
@@ -45,10 +43,8 @@ fn start(build: &ArgMatches, args: &[OsString], here: &Path) -> Result<Infallibl
     };
     let target = format!("--{kind}={name}");
     let release = build.get_flag("release").then_some("--release");
-    let messages =
-        cargo(["build", "--message-format=json-render-diagnostics", &target].into_iter().chain(release))?;
-    let (program, _) = lab::built_program(&messages[..], name)
-        .ok_or_else(|| (ExitCode::Usage, format!("`{name}` is not a program")))?;
+    let mut cargo = cargo::command(here);
+    let (program, _) = cargo::build(cargo.args(["build", &target]).args(release), name, Diagnostics::Shown)?;
     let typed: Vec<String> = release.map(str::to_owned).into_iter().chain(chosen.map(|_| target)).collect();
     let error = Command::new(&program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)).exec();
     Err((ExitCode::Internal, format!("cannot start `{}`: {error}", program.display())))
@@ -62,8 +58,7 @@ fn package(here: &Path) -> Result<Package, Problem> {
     };
     let manifest =
         here.ancestors().map(|dir| dir.join("Cargo.toml")).find(|path| path.is_file()).ok_or_else(missing)?;
-    let metadata = cargo(["metadata", "--no-deps", "--format-version=1"])?;
-    let metadata = MetadataCommand::parse(String::from_utf8_lossy(&metadata))
+    let metadata = MetadataCommand::parse(cargo::metadata(here)?)
         .map_err(|error| (ExitCode::Internal, error.to_string()))?;
     let package = metadata.packages.into_iter().find(|package| package.manifest_path == manifest);
     let depends = |package: &Package| package.dependencies.iter().any(|other| other.name == "everyorder");
@@ -83,17 +78,4 @@ fn only_binary(package: &Package) -> Result<&str, Problem> {
     };
     let problem = "name the program that calls `everyorder::main`: put `--bin NAME` or `--example NAME` before the command";
     name.ok_or_else(|| (ExitCode::Usage, problem.to_owned()))
-}
-
-/// Runs cargo, and returns its standard output.
-fn cargo<'a>(args: impl IntoIterator<Item = &'a str>) -> Result<Vec<u8>, Problem> {
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    let output = cargo.args(args).stderr(Stdio::inherit()).output();
-    let output = output.map_err(|error| {
-        (ExitCode::Internal, format!("cannot start cargo, which builds the project: {error}"))
-    })?;
-    if !output.status.success() {
-        return Err((ExitCode::DoesNotCompile, "the project does not compile; see above".to_owned()));
-    }
-    Ok(output.stdout)
 }

@@ -13,6 +13,7 @@ pub(super) const PACKAGES: &[&str] = &[
     "child",
     "deploy",
     "driver",
+    "explainer",
     "foreign",
     "format",
     "framework",
@@ -26,6 +27,7 @@ pub(super) const PACKAGES: &[&str] = &[
     "shell",
     "supervisor",
     "trace",
+    "tracefile",
     "visualizer",
 ];
 

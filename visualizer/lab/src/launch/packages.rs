@@ -1,6 +1,6 @@
 //! Finds the programs of labs in their manifests, through `cargo metadata`.
 
-use cargo_metadata::{Error, Metadata, MetadataCommand, Package};
+use cargo_metadata::{Metadata, MetadataCommand, Package};
 use shell::{Console, ExitCode, Workspace};
 
 /// The packages of a workspace.
@@ -19,14 +19,15 @@ pub(crate) struct LabProgram {
 impl Packages {
     /// Asks cargo. The error is the exit code; the reason has been printed.
     pub(super) fn read(workspace: &Workspace, console: &mut Console<'_>) -> Result<Self, ExitCode> {
-        MetadataCommand::new().no_deps().current_dir(&workspace.root).exec().map(Self).map_err(|error| {
-            if let Error::CargoMetadata { stderr } = &error {
-                console.error(stderr.trim().trim_start_matches("error: "));
-                return ExitCode::DoesNotCompile;
-            }
-            console.error(error);
-            ExitCode::Internal
-        })
+        shell::cargo::metadata(&workspace.root)
+            .and_then(|json| {
+                MetadataCommand::parse(json).map_err(|error| (ExitCode::Internal, error.to_string()))
+            })
+            .map(Self)
+            .map_err(|(code, problem)| {
+                console.error(problem);
+                code
+            })
     }
 
     fn in_folder(&self, folder: &str) -> Option<&Package> {

@@ -35,8 +35,8 @@ pub(super) fn explanation(model: &Model, files: &Files) -> Option<Explanation> {
 
 /// The first source location, and the further sentences.
 pub(super) fn details(explanation: &Explanation, out: &mut Output) -> fmt::Result {
-    if let Some(place) = explanation.places.first() {
-        let lines = [place.location("--> ")].into_iter().chain(place.quoted());
+    if let Some(place) = explanation.places.first().or(explanation.handler.as_ref()) {
+        let lines = [place.location(place.lead())].into_iter().chain(place.quoted());
         pre("place", &Vec::from_iter(lines.map(|line| line.fit(SOURCE_WIDTH, "…"))), out)?;
     }
     explanation.remarks.iter().try_for_each(|remark| writeln!(out, "<p>{}</p>", Escaped(remark)))

@@ -1,13 +1,13 @@
 //! Finds the messages that may be why progress has stopped.
 //!
-//! Most messages of a livelock have no effect, and rightly so. The telling ones are a request that is no longer answered, and a lost
-//! message that nothing has replaced. Others are named only if there is neither.
+//! Most messages of a livelock have no effect, and rightly so. The telling ones are a lost message that nothing has replaced, and then a
+//! request that is no longer answered.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::Stall;
-use crate::file::{Happening, MessageId};
+use crate::file::{Happening, Message, MessageId};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -19,38 +19,47 @@ const EPOCHS: [&str; 5] = ["term", "view", "ballot", "epoch", "round"];
 /// The strength of the evidence against a message, the strongest first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
+    /// It never arrived, and no later one of its kind did.
+    Lost,
+    /// The same, but a copy reached another node.
+    LostCopy,
     /// It keeps arriving without an answer, although its kind has been answered, or has never had any effect. A client's counts
     /// only at a leader.
     Unanswered,
-    /// It never arrived, and no later one of its kind did.
-    Lost,
-    /// It keeps arriving without changing a field.
-    Ineffective,
-    /// It never arrived, but a copy reached another node.
-    LostCopy,
-    /// It is a client's, which followers rightly ignore.
-    OfClient,
 }
 
 impl Model {
     /// The messages to look at, the likeliest first. Nodes outside the cycle are partitioned away, so their messages do not count.
-    pub(super) fn stalls(&self) -> Vec<Stall> {
+    pub(crate) fn stalls(&self) -> Vec<Stall> {
         let file = self.file();
+        if file.earlier().is_some_and(|earlier| !earlier.steps.is_empty()) {
+            return Self::whole(file.clone()).stalls();
+        }
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
-            (0, "livelock") => self.len().div_ceil(2),
+            (0, "livelock") => (self.len() - self.stage_start()).div_ceil(2),
             (round, _) => round.min(self.len()),
         };
         let cycle = self.len() - round + 1..=self.len();
         let steps = if round == 0 { 1..=self.len() } else { cycle.clone() };
         let active: BTreeSet<usize> = steps.filter_map(|step| self.acting(step)).collect();
-        let is_active = |address: &str| file.node(address).is_some_and(|node| active.contains(&node));
-        let mut found = self.undelivered();
+        // The path to a missed goal stops early, so its messages may still arrive.
+        let stops_early = file.verdict.is_absence() || file.verdict.kind == "goal-lost";
+        let is_cut =
+            |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
+        let is_active =
+            |address: &str| stops_early || file.node(address).is_some_and(|node| active.contains(&node));
+        let mut found = self.undelivered(*cycle.start());
+        if stops_early {
+            let dropped = self.lost(self.len());
+            found.retain(|(_, stall)| dropped.contains(&stall.message));
+        }
         found.extend(self.ignored(&cycle));
         found.retain(|(_, stall)| {
             let message = self.message(stall.message);
             is_active(&message.from)
                 && is_active(&message.to)
+                && (file.verdict.kind == "stuck" || !is_cut(message))
                 && !self.is_stale(stall.message)
                 && !self.is_of_won_election(stall)
         });
@@ -64,12 +73,15 @@ impl Model {
             found.retain(|(_, stall)| concerns(stall));
         }
         found.sort_by_key(|(evidence, stall)| (*evidence, stall.ignored));
-        let weakest = found.first().map_or(Evidence::Lost, |(best, _)| Evidence::Lost.max(*best));
+        // A test drops all messages at once, and the older ones are mostly routine.
+        let latest = found.iter().filter_map(|(_, stall)| stall.sent).max();
+        found.retain(|(_, stall)| !stops_early || stall.sent == latest);
         let mut kinds = BTreeSet::new();
-        found.retain(|(evidence, stall)| {
-            *evidence <= weakest && kinds.insert(&self.message(stall.message).kind)
-        });
-        found.into_iter().take(MESSAGES_MAX).map(|(_, stall)| stall).collect()
+        found.retain(|(_, stall)| kinds.insert(&self.message(stall.message).kind));
+        let (mut lost, unanswered): (Vec<_>, Vec<_>) =
+            found.into_iter().map(|(_, stall)| stall).partition(|stall| stall.ignored.is_none());
+        lost.truncate(MESSAGES_MAX - usize::from(!unanswered.is_empty()));
+        lost.into_iter().chain(unanswered).take(MESSAGES_MAX).collect()
     }
 
     fn is_client_address(&self, address: &str) -> bool {
@@ -98,13 +110,15 @@ impl Model {
         }
     }
 
-    /// The last message of each kind on each link, if it never arrived; the latest first.
-    fn undelivered(&self) -> Vec<(Evidence, Stall)> {
+    /// The last message of each kind on each link, if it was sent before the step `cycle` and never arrived; the latest first.
+    fn undelivered(&self, cycle: usize) -> Vec<(Evidence, Stall)> {
         let file = self.file();
         let arrived: BTreeSet<MessageId> = file.events().filter_map(Happening::message).collect();
         let values: BTreeSet<ValueId> = arrived.iter().map(|id| self.message(*id).value).collect();
-        let repeating = self.deliveries().filter(|(step, _)| step + file.verdict.round > self.len());
-        let mut known: BTreeSet<_> = repeating.map(|(_, id)| self.link(id)).collect();
+        let repeating = file.steps[cycle - 1..]
+            .iter()
+            .flat_map(|step| step.sent.iter().copied().chain(step.event.message()));
+        let mut known: BTreeSet<_> = repeating.map(|id| self.link(id)).collect();
         let sent = file.start.network.iter().chain(file.steps.iter().flat_map(|step| &step.sent));
         let lost = sent.rev().copied().filter(|id| known.insert(self.link(*id)) && !arrived.contains(id));
         let evidence =
@@ -140,25 +154,21 @@ impl Model {
                 copies.any(|copy| self.is_client_address(&copy.from))
             };
             let is_idle = |step| is_silent(step) && is_unchanged(step);
-            let (evidence, (step, id)) = if of_kind().any(|(_, id)| is_clients(id)) {
+            let (step, id) = if of_kind().any(|(_, id)| is_clients(id)) {
                 let (step, id) = since(&is_idle)?;
                 // A leader rightly ignores the copies of a request that it has taken.
                 let is_new = self.deliveries().all(|(step, other)| other != id || is_idle(step));
                 let is_duty = is_new && cycle.clone().all(|step| self.leads(link[1], step));
-                (if is_duty { Evidence::Unanswered } else { Evidence::OfClient }, (step, id))
-            } else if let Some(first) = since(&is_silent).filter(|_| {
-                is_request
-                    && (of_kind().any(|(step, _)| !is_silent(step))
-                        || of_kind().all(|(step, _)| is_idle(step)))
-            }) {
-                (Evidence::Unanswered, first)
+                is_duty.then_some((step, id))?
             } else {
-                (
-                    Evidence::Ineffective,
-                    since(&|step| is_unchanged(step) && (!is_request || is_silent(step)))?,
-                )
+                let is_due =
+                    of_kind().any(|(step, _)| !is_silent(step)) || of_kind().all(|(step, _)| is_idle(step));
+                since(&is_silent).filter(|_| is_request && is_due)?
             };
-            Some((evidence, self.stall(id, Some(step))))
+            // A server that keeps asking another service is polling it, and rightly gets no answer until there is news.
+            let type_of = |address: &str| self.file().node(address).map(|node| self.type_name(node));
+            let is_polling = !is_clients(id) && type_of(link[0]) != type_of(link[1]);
+            (!is_polling).then(|| (Evidence::Unanswered, self.stall(id, Some(step))))
         });
         judged.collect()
     }
@@ -210,7 +220,7 @@ mod tests {
     use framework::testing::Value;
 
     use super::*;
-    use crate::file::{Message, NodeInfo, NodeState, Step, Timer, TraceFile};
+    use crate::file::{NodeInfo, NodeState, Step, Timer, TraceFile};
 
     /// A livelock of the nodes `a` and `b`, which are in term 2. A step is the message that it receives, or a timer of `a`, and those
     /// that it sends. The last two steps repeat.
@@ -262,10 +272,24 @@ mod tests {
     }
 
     #[test]
-    fn an_unanswered_request_comes_first_and_a_stale_message_never() {
+    fn a_lost_message_comes_first_and_neither_a_stale_one_nor_polling_is_named() {
         let steps: [(_, &[_]); 5] =
             [(None, &[0, 2]), (Some(0), &[1]), (Some(0), &[]), (None, &[0]), (Some(0), &[])];
-        assert_eq!(stalls(livelock(&steps)), [(0, Some(3)), (1, None)]);
+        let mut file = livelock(&steps);
+        assert_eq!(stalls(file.clone()), [(1, None), (0, Some(3))]);
+        file.nodes[1].type_name = "Master".to_owned();
+        assert_eq!(stalls(file), [(1, None)]);
+    }
+
+    #[test]
+    fn a_message_that_is_sent_again_or_may_still_arrive_is_not_lost() {
+        let mut file = livelock(&[(None, &[3]), (None, &[0, 3]), (Some(0), &[1]), (Some(1), &[])]);
+        file.verdict.round = 3;
+        assert_eq!(stalls(file.clone()), []);
+        (file.verdict.kind, file.verdict.round) = ("goal-not-found".to_owned(), 0);
+        assert_eq!(stalls(file.clone()), []);
+        file.steps[1].lost = vec![3];
+        assert_eq!(stalls(file), [(3, None)]);
     }
 
     #[test]
@@ -292,6 +316,6 @@ mod tests {
         file.start.nodes[1].fields = client;
         assert_eq!(stalls(file.clone()), [(3, None)]);
         elect(&mut file, 0);
-        assert_eq!(stalls(file), [(1, Some(4)), (3, None)]);
+        assert_eq!(stalls(file), [(3, None), (1, Some(4))]);
     }
 }

@@ -59,7 +59,9 @@ impl Changing {
                 Found::Value(id) => short(model.pool(), id),
                 _ => String::new(),
             };
-            Column { name: path.clone(), text, cells: Vec::new() }
+            let mut column = Column::default();
+            (column.name, column.text) = (path.clone(), text);
+            column
         };
         self.paths(model.type_name(node)).iter().map(column).collect()
     }

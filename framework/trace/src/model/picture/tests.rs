@@ -17,7 +17,9 @@ fn with_rows(row: impl Fn(u64) -> Row) -> TraceFile {
     let mut file = sample::violated();
     let start: Vec<_> = (1..=3).map(|node| Column::all_of(&row(node))).collect();
     let steps = file.events().map(|event| start[file.node(file.node_of(event)).unwrap()].clone()).collect();
-    file.set_pictures(Some(&Pictures { legend: String::new(), start, steps }));
+    let mut pictures = Pictures::default();
+    (pictures.start, pictures.steps) = (start, steps);
+    file.set_pictures(Some(&pictures));
     file
 }
 
@@ -41,7 +43,9 @@ fn cells_line_up_by_number_and_the_last_ones_are_kept() {
 
 #[test]
 fn without_a_picture_the_fields_that_change_are_shown() {
-    let model = Model::new(sample::demo());
+    let mut file = sample::demo();
+    file.set_pictures(None);
+    let model = Model::new(file);
     insta::assert_snapshot!(text(&model.picture(model.len(), Room { width: 100, ..ROOM })));
 }
 

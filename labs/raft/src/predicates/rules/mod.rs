@@ -277,8 +277,9 @@ impl<N: Node + Inspect> Group<N> {
                 .about("role set_timer: len"),
             rule("changes are finished", progress::changes_are_finished)
                 .about("last_index role: commit_index outgoing"),
-            Rule::of_verdict("term, vote and log are persisted"),
-            Rule::of_verdict("snapshots are persisted"),
+            Rule::of_verdict("term, vote and log are persisted")
+                .about("persist recover last_index voted_for current_term:"),
+            Rule::of_verdict("snapshots are persisted").about("snapshot recover persist:"),
             Rule::of_verdict("reads make no entries"),
             Rule::of_verdict("who hears from a leader stays in its term"),
         ]

@@ -44,6 +44,19 @@ pub struct Span {
     pub overdue: Option<usize>,
 }
 
+impl Span {
+    /// `lease Expire (900ms)`.
+    pub fn name(&self) -> String {
+        let length = std::time::Duration::from_nanos(self.length_ns);
+        format!("{} {} ({length:?})", if self.is_lease { "lease" } else { "wait" }, self.kind)
+    }
+
+    /// Whether it is a lease that is overdue at the event with a number.
+    pub fn is_overdue(&self, number: usize) -> bool {
+        self.overdue.is_some_and(|first| first <= number)
+    }
+}
+
 impl Clocks {
     /// The greatest number of events, and of spans, of a trace with times.
     pub const EVENTS_MAX: usize = 2_000;
@@ -93,40 +106,5 @@ impl TraceFile {
     /// Replaces the [times](Self::clocks).
     pub fn set_clocks(&mut self, clocks: Option<&Clocks>) {
         self.set_optional(CLOCKS, clocks, CLOCKS_MAX);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::sample;
-
-    #[test]
-    fn a_prefix_keeps_its_times_and_nothing_later() {
-        let mut trace = sample::timed();
-        let json = serde_json::to_vec(&trace).unwrap();
-        assert_eq!(TraceFile::parse("t".as_ref(), &json).unwrap().clocks(), trace.clocks());
-        trace.steps.truncate(1);
-        let clocks = trace.clocks().unwrap();
-        assert_eq!((clocks.needs, clocks.times_ns.len(), clocks.spans.len()), (None, 2, 2));
-        assert!(clocks.spans.iter().all(|span| span.ended.is_none() && span.overdue.is_none()));
-    }
-
-    #[test]
-    fn malformed_times_count_as_missing() {
-        let breaks: [fn(&mut Clocks); 5] = [
-            |clocks| clocks.times_ns.truncate(2),
-            |clocks| clocks.times_ns.reverse(),
-            |clocks| clocks.spans[0].node = 99,
-            |clocks| clocks.spans[1].ended = Some(0),
-            |clocks| clocks.needs = Some("\x1b[2J".to_owned()),
-        ];
-        for damage in breaks {
-            let mut trace = sample::timed();
-            let mut clocks = trace.clocks().unwrap();
-            damage(&mut clocks);
-            trace.set_clocks(Some(&clocks));
-            assert_eq!(trace.clocks(), None, "{clocks:?}");
-        }
     }
 }

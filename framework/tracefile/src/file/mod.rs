@@ -30,9 +30,9 @@ use crate::values::{ValueId, Values};
 
 pub use clocks::{Clocks, Span};
 pub use earlier::Earlier;
-pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep};
+pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep, relative_path};
 pub use load::TraceFileError;
-pub(crate) use load::embedded;
+pub use load::embedded;
 pub use picture::{Cell, Column, Pictures, Row};
 
 /// The value of [`TraceFile::format`].
@@ -373,7 +373,7 @@ impl Timer {
     }
 
     /// The words between the node and the value in the sentence for its event, and those after the value.
-    pub(crate) fn verbs(&self) -> (&'static str, &'static str) {
+    pub fn verbs(&self) -> (&'static str, &'static str) {
         match (self.min_ns, self.max_ns) {
             Self::ACTION => (" performs ", ""),
             Self::CHOICE => (" chooses ", ""),

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
+use std::path::{Component, Path};
 use std::sync::Arc;
 
 use framework::testing::Links;
@@ -81,15 +82,15 @@ impl WrongStep {
 pub enum SiteKind {
     /// The handler panicked here.
     Panic,
-    /// A write to a field that changed; inferred from the source text.
+    /// A write to a field that changed; inferred from the source text. Only older traces have it.
     Write,
     /// A send.
     Send,
     /// A call of `persist`.
     Persist,
-    /// The function to which the handler passes the event; inferred from the source text.
+    /// The function to which the handler passes the event; inferred from the source text. Only older traces have it.
     Callee,
-    /// The handler, or its match arm for the event; inferred from the source text.
+    /// The first line of the handler. With a subject, as in older traces, a match arm that was inferred from the source text.
     Handler,
     /// A call of `set_timer`.
     Timer,
@@ -139,13 +140,27 @@ impl Site {
             SiteKind::Send => "sends",
             SiteKind::Persist => "persists",
             SiteKind::Callee | SiteKind::Handler if self.subject.is_empty() => "begins",
-            SiteKind::Callee | SiteKind::Handler => "handles",
+            SiteKind::Callee | SiteKind::Handler => "may handle",
             SiteKind::Timer => "sets timer",
             SiteKind::Suspect => return format!("{} {}", self.function, self.subject).trim().to_owned(),
             SiteKind::Ran => "runs lines",
         };
         format!("{} {verb} {}", self.function, self.subject).trim().to_owned()
     }
+}
+
+/// Resolves the `..` in a relative path; `None` if the path is absolute or leaves its root.
+pub fn relative_path(file: &str) -> Option<String> {
+    let mut parts = Vec::new();
+    for part in Path::new(file).components() {
+        match part {
+            Component::Normal(name) => parts.push(name.to_str()?),
+            Component::ParentDir => parts.truncate(parts.len().checked_sub(1)?),
+            Component::CurDir => {}
+            Component::RootDir | Component::Prefix(_) => return None,
+        }
+    }
+    Some(parts.join("/"))
 }
 
 /// Prints `file:line`, which editors and terminals link.

@@ -317,7 +317,7 @@ fn unknown(json: &[u8]) -> Result<BTreeMap<String, serde_json::Value>, String> {
 }
 
 /// Deserializes a trace inside another JSON value, with its unknown fields.
-pub(crate) fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(from: D) -> Result<T, D::Error> {
+pub fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(from: D) -> Result<T, D::Error> {
     use serde::de::Error as _;
     let json = Box::<RawValue>::deserialize(from)?;
     let mut trace: TraceFile = serde_json::from_str(json.get()).map_err(D::Error::custom)?;
@@ -328,7 +328,11 @@ pub(crate) fn embedded<'de, D: serde::Deserializer<'de>, T: From<TraceFile>>(fro
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sample;
+
+    fn violated() -> TraceFile {
+        TraceFile::load(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../trace/samples/violated.json"))
+            .unwrap()
+    }
 
     fn refusal(json: &str) -> String {
         TraceFile::parse(Path::new("t.json"), json.as_bytes()).unwrap_err().to_string()
@@ -336,7 +340,7 @@ mod tests {
 
     #[test]
     fn a_saved_trace_comes_back() {
-        let trace = sample::violated();
+        let trace = violated();
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("round/trip.json");
         trace.save(&path).unwrap();
@@ -347,13 +351,13 @@ mod tests {
 
     #[test]
     fn the_format_is_stable() {
-        let trace = TraceFile { tool: "lab [version]".to_owned(), ..sample::violated() };
+        let trace = TraceFile { tool: "lab [version]".to_owned(), ..violated() };
         insta::assert_snapshot!(serde_json::to_string_pretty(&trace).unwrap());
     }
 
     #[test]
     fn says_why_a_file_is_refused() {
-        let json = serde_json::to_string(&sample::violated()).unwrap();
+        let json = serde_json::to_string(&violated()).unwrap();
         let changed = |from: &str, to: &str| {
             assert!(json.contains(from), "{from}");
             refusal(&json.replacen(from, to, 1))
@@ -377,26 +381,6 @@ mod tests {
     }
 
     #[test]
-    fn broken_files_cause_errors_not_panics() {
-        let json = serde_json::to_string(&sample::violated()).unwrap();
-        // Replaces every number by others in turn, so that references are invalid or refer to something else.
-        let places: Vec<usize> =
-            json.char_indices().filter(|(_, c)| c.is_ascii_digit()).map(|(place, _)| place).collect();
-        let mut accepted = 0;
-        for &place in &places {
-            for digit in ["0", "7", "99999", "-1", "1e400", "\"x\"", "[]"] {
-                let broken = format!("{}{digit}{}", &json[..place], &json[place + 1..]);
-                if let Ok(trace) = TraceFile::parse(Path::new("t.json"), broken.as_bytes()) {
-                    // What is accepted can be shown.
-                    let _text = crate::text::lines(&trace, &crate::text::Layout::default());
-                    accepted += usize::from(broken != json);
-                }
-            }
-        }
-        assert!(accepted >= places.len(), "only {accepted} changed files were accepted");
-    }
-
-    #[test]
     fn known_fields_are_those_of_the_format() {
         let schema: serde_json::Value = serde_json::from_str(TraceFile::SCHEMA).unwrap();
         let mut has: Vec<&str> =
@@ -410,7 +394,7 @@ mod tests {
 
     #[test]
     fn unknown_fields_are_bounded() {
-        let json = serde_json::to_string(&sample::violated()).unwrap();
+        let json = serde_json::to_string(&violated()).unwrap();
         let large = |items: usize| json.replacen('{', &format!("{{\"mood\":[{}0],", "0,".repeat(items)), 1);
         assert!(TraceFile::parse(Path::new("t.json"), large(1_000).as_bytes()).is_ok());
         insta::assert_snapshot!(refusal(&large(600_000)), @"`t.json` is not a trace file: it has 1200007 bytes of fields that this program does not know; at most 1048576 are read");
@@ -418,7 +402,7 @@ mod tests {
 
     #[test]
     fn unknown_fields_are_kept() {
-        let json = serde_json::to_string(&sample::violated()).unwrap();
+        let json = serde_json::to_string(&violated()).unwrap();
         let later = json.replacen('{', r#"{"mood":[{"of":"ta"}],"#, 1);
         let trace = TraceFile::parse(Path::new("t.json"), later.as_bytes()).unwrap();
         assert_eq!(serde_json::to_value(&trace).unwrap()["mood"][0]["of"], "ta");

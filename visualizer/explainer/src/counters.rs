@@ -2,45 +2,40 @@
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Component, Path, PathBuf};
-use std::process::{Command, Stdio};
-use std::{env, fs, io};
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{fs, io};
 
-use cargo_metadata::Message;
-use cargo_metadata::diagnostic::DiagnosticLevel;
 use portable::counters;
-use shell::ExitCode;
-
-use crate::built::built_program;
-
-/// A failure, with its exit code.
-pub(crate) type Problem = (ExitCode, String);
+use shell::cargo::{self, Diagnostics};
+use shell::{ExitCode, Problem};
+use trace::file::relative_path;
 
 /// The folder of the wrapper and of the profiles.
-pub(crate) const FOLDER: &str = "target/lab-coverage";
+pub const FOLDER: &str = "target/lab-coverage";
 /// The factor for time limits, since instrumented labs are not optimized.
-pub(crate) const SLOWER: u32 = 20;
+pub const SLOWER: u32 = 20;
 
 /// A region of a lab's source.
-pub(crate) struct Region {
+#[derive(Debug)]
+pub struct Region {
     /// The index of the pair of profiles.
-    pub(crate) pair: usize,
-    pub(crate) count: u64,
-    pub(crate) lines: std::ops::RangeInclusive<usize>,
+    pub pair: usize,
+    /// The number of times that it ran.
+    pub count: u64,
+    /// Its lines.
+    pub lines: std::ops::RangeInclusive<usize>,
     /// The path, relative to the workspace.
-    pub(crate) file: String,
+    pub file: String,
 }
 
-pub(crate) fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
+/// Returns the problem for an error of the system while doing something.
+pub fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
     move |error| (ExitCode::Internal, format!("cannot {what}: {error}"))
 }
 
 /// Builds an instrumented target, such as `("test", "part3")`. Returns its program and the folder of its package.
-pub(crate) fn build(
-    root: &Path,
-    (kind, name): (&str, &str),
-    whole: bool,
-) -> Result<(PathBuf, PathBuf), Problem> {
+pub fn build(root: &Path, (kind, name): (&str, &str), whole: bool) -> Result<(PathBuf, PathBuf), Problem> {
     let wrapper = root.join(FOLDER).join("rustc");
     let script = counters::wrapper();
     // Another command may be running it.
@@ -50,47 +45,25 @@ pub(crate) fn build(
             .and_then(|()| fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)))
             .map_err(internal("write the wrapper of rustc"))?;
     }
-    let mut cargo = cargo_build(root);
-    cargo.env("RUSTC_WRAPPER", wrapper).arg(format!("--{kind}={name}")).args(whole.then_some("--workspace"));
-    let packages = crate::origin::packages(&root.join("labs"), 3);
-    cargo.args(packages.iter().flat_map(|package| counters::arguments(package)));
-    artifact(cargo, name)
-}
-
-fn cargo_build(root: &Path) -> Command {
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.current_dir(root).args(["build", "--quiet", "--message-format=json"]).stdin(Stdio::null());
+    let mut cargo = cargo::command(root);
     cargo
-}
-
-/// Runs cargo. Warnings are not shown: the ordinary build has shown them.
-fn artifact(mut cargo: Command, name: &str) -> Result<(PathBuf, PathBuf), Problem> {
-    let output = cargo.output().map_err(internal("start cargo"))?;
-    built_program(&output.stdout[..], name).ok_or_else(|| {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let error = Message::parse_stream(&output.stdout[..]).find_map(|message| match message {
-            Ok(Message::CompilerMessage(said)) if said.message.level == DiagnosticLevel::Error => {
-                Some(said.message.message)
-            }
-            _ => None,
-        });
-        let why = error
-            .as_deref()
-            .or_else(|| stderr.lines().find_map(|line| line.strip_prefix("error: ")))
-            .unwrap_or("no such program");
-        (ExitCode::DoesNotCompile, format!("cannot build `{name}`: {why}"))
-    })
+        .env("RUSTC_WRAPPER", wrapper)
+        .arg("build")
+        .arg(format!("--{kind}={name}"))
+        .args(whole.then_some("--workspace"));
+    let packages = crate::packages(&root.join("labs"), 3);
+    cargo.args(packages.iter().flat_map(|package| counters::arguments(package)));
+    cargo::build(&mut cargo, name, Diagnostics::Hidden)
 }
 
 /// Builds the reader of coverage data, and returns its program.
-pub(crate) fn reader(root: &Path) -> Result<PathBuf, Problem> {
-    let mut cargo = cargo_build(root);
-    cargo.args(["--package", "coverage"]);
-    Ok(artifact(cargo, "coverage")?.0)
+pub fn reader(root: &Path) -> Result<PathBuf, Problem> {
+    let mut cargo = cargo::command(root);
+    Ok(cargo::build(cargo.args(["build", "--package", "coverage"]), "coverage", Diagnostics::Hidden)?.0)
 }
 
 /// Returns the regions of the labs' sources; `mode` and `profiles` are the reader's arguments.
-pub(crate) fn read(
+pub fn read(
     root: &Path,
     reader: &Path,
     mode: &str,
@@ -109,7 +82,10 @@ pub(crate) fn read(
         let (pair, count) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
         let lines = words.next()?.parse().ok()?..=words.next()?.parse().ok()?;
         let path = Path::new(words.next()?);
-        let file = normal(path.strip_prefix(&canonical).or_else(|_| path.strip_prefix(root)).ok()?);
+        // Lab 4 includes the files of lab 3 through `..`.
+        let file = relative_path(
+            path.strip_prefix(&canonical).or_else(|_| path.strip_prefix(root)).ok()?.to_str()?,
+        )?;
         file.starts_with("labs/").then_some(Region { pair, count, lines, file })
     };
     let mut regions: Vec<Region> =
@@ -144,24 +120,13 @@ fn add_matches(regions: &mut Vec<Region>, root: &Path) {
     regions.extend(added);
 }
 
-/// Resolves `..`, by which lab 4 includes the files of lab 3.
-fn normal(path: &Path) -> String {
-    let mut normal = PathBuf::new();
-    for part in path.components() {
-        if part == Component::ParentDir {
-            normal.pop();
-        } else {
-            normal.push(part);
-        }
-    }
-    normal.to_string_lossy().into_owned()
-}
-
 /// A folder for the profiles of this process, which is removed with this value.
-pub(crate) struct Scratch(pub(crate) PathBuf);
+#[derive(Debug)]
+pub struct Scratch(pub PathBuf);
 
 impl Scratch {
-    pub(crate) fn within(folder: &Path) -> Result<Self, Problem> {
+    /// Creates it inside another folder.
+    pub fn within(folder: &Path) -> Result<Self, Problem> {
         let scratch = Self(folder.join(std::process::id().to_string()));
         let _not_there = fs::remove_dir_all(&scratch.0);
         fs::create_dir_all(&scratch.0).map_err(internal("create a folder for the coverage data"))?;

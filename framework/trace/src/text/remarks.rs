@@ -1,0 +1,81 @@
+//! The sentences below the picture of an explanation. Each states a fact of the trace.
+
+use super::explanation::MESSAGE_MAX;
+use super::{change_text, one_line, sent, verdict};
+use crate::file::{Happening, WrongStep};
+use crate::model::crash::Loss;
+use crate::model::culprit::Stall;
+use crate::model::{Model, label};
+
+/// The largest number of fields that are named for one crash, and the width of each of their values.
+const FIELDS_MAX: usize = 6;
+const VALUE_WIDTH: usize = 24;
+
+/// The failure that followed a wrong step, and the other event in which its bug may be.
+pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
+    let file = model.file();
+    let (name, reason) = (&file.verdict.name, one_line(&file.verdict.reason));
+    let result =
+        match model.failing_step().map(|step| model.number(step)).filter(|_| file.verdict.kind == "violated")
+        {
+            Some(last) if last == wrong.event => format!("this event violates `{name}`"),
+            Some(last) if last > wrong.event && reason.is_empty() => {
+                format!("then event {last} violates `{name}`")
+            }
+            Some(last) if last > wrong.event => format!("then at event {last} {reason} ({name})"),
+            _ => format!("the result: {}", verdict(file)),
+        };
+    let sender = wrong.sender.map(|sender| {
+        format!("the wrong step is event {}, or event {sender}, which sent its message", wrong.event)
+    });
+    sender.into_iter().chain([result]).collect()
+}
+
+pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
+    let (file, message) = (model.file(), model.message(stall.message));
+    let (text, from, to) =
+        (label::abridged(model.pool(), message.value, MESSAGE_MAX), &message.from, &message.to);
+    let sent = stall.sent.map_or("earlier".to_owned(), |event| format!("in event {event}"));
+    let is_dropped = model.lost(model.len()).contains(&stall.message);
+    match stall.ignored {
+        Some(event) => format!(
+            "unanswered: in event {event}, {to} sends nothing when it gets what {from} sent {sent}: {text}"
+        ),
+        // An exhaustive search also leaves out a message that arrives without any effect.
+        None if !is_dropped && (file.verdict.kind == "stuck" || file.search.strategy == "bfs") => {
+            format!(
+                "lost or ignored: what {from} sent {to} {sent} has no effect in this trace, and is not sent again: {text}"
+            )
+        }
+        None => format!(
+            "lost: {to} never gets what {from} sent {sent}, and this trace does not send it again: {text}"
+        ),
+    }
+}
+
+/// `None` for a node that stays down, unless it had sent something that it did not get to persist.
+pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
+    let step = model.step(loss.crash)?;
+    let (node, number) = (model.file().node_of(&step.event), model.number(loss.crash));
+    let is_interrupted = matches!(step.event, Happening::Crash { during: Some(_), .. });
+    let early = sent(model.file(), step).filter(|_| is_interrupted);
+    let crash = match &early {
+        Some(sends) => format!("crash: in event {number}, {node} {sends}, and crashes before it persists"),
+        None => format!("crash: {node} crashes in event {number}"),
+    };
+    let Some(restart) = loss.restart.map(|step| model.number(step)) else { return early.map(|_| crash) };
+    let mut changes: Vec<String> = loss
+        .fields
+        .iter()
+        .take(FIELDS_MAX)
+        .map(|part| change_text(model.pool(), part, VALUE_WIDTH))
+        .collect();
+    let more = loss.fields.len().saturating_sub(FIELDS_MAX);
+    changes.extend((more > 0).then(|| format!("and {more} more")));
+    let fields = match &changes[..] {
+        [] => format!("it has the same fields as before event {number}"),
+        changes => format!("these differ from before: {}", changes.join(", ")),
+    };
+    let timers = loss.timers.iter().map(|kind| format!("; its timer {kind} is gone"));
+    Some(format!("{crash}; after its restart in event {restart}, {fields}{}", timers.collect::<String>()))
+}

@@ -1,0 +1,90 @@
+//! Starts cargo for the students' tools, and finds the programs that it has built.
+
+use std::env;
+use std::io::BufRead;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+
+use serde_json::Value;
+
+use crate::{ExitCode, Problem};
+
+/// Returns the command of the cargo that started this program, or else of the installed one, in a folder.
+pub fn command(folder: &Path) -> Command {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.current_dir(folder).stdin(Stdio::null());
+    // Build scripts watch some of the variables that cargo has set for this program.
+    let is_own = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_own)) {
+        cargo.env_remove(name);
+    }
+    cargo
+}
+
+/// Returns the JSON that describes the packages of the workspace around a folder.
+///
+/// # Errors
+///
+/// When cargo cannot be started, or rejects a manifest.
+pub fn metadata(folder: &Path) -> Result<String, Problem> {
+    let output = run(command(folder).args(["metadata", "--no-deps", "--format-version=1"]))?;
+    if !output.status.success() {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        return Err((ExitCode::DoesNotCompile, stderr.trim().trim_start_matches("error: ").to_owned()));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+fn run(cargo: &mut Command) -> Result<Output, Problem> {
+    cargo.output().map_err(|error| (ExitCode::Internal, format!("cannot start cargo: {error}")))
+}
+
+/// The fate of what the compiler says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Diagnostics {
+    /// It is printed.
+    Shown,
+    /// Only the first error is returned, because an ordinary build has printed the warnings.
+    Hidden,
+}
+
+/// Runs a [`command`] that builds a target. Returns its program, and the folder of its package.
+///
+/// # Errors
+///
+/// When cargo cannot be started, or makes no such program.
+pub fn build(
+    cargo: &mut Command,
+    name: &str,
+    diagnostics: Diagnostics,
+) -> Result<(PathBuf, PathBuf), Problem> {
+    match diagnostics {
+        Diagnostics::Shown => cargo.arg("--message-format=json-render-diagnostics").stderr(Stdio::inherit()),
+        Diagnostics::Hidden => cargo.args(["--quiet", "--message-format=json"]),
+    };
+    let output = run(cargo)?;
+    if output.status.success() {
+        let missing = || (ExitCode::Usage, format!("`{name}` is not a program"));
+        return built_program(&output.stdout[..], name).ok_or_else(missing);
+    }
+    let error = messages(&output.stdout[..]).find(|said| said["message"]["level"] == "error");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let why = error.as_ref().and_then(|said| said["message"]["message"].as_str());
+    let why =
+        why.or_else(|| stderr.lines().find_map(|line| line.strip_prefix("error: "))).unwrap_or("see above");
+    Err((ExitCode::DoesNotCompile, format!("`{name}` does not compile; {why}")))
+}
+
+/// Returns the program of the target with this name, and the folder of its package, from the messages of
+/// `cargo build --message-format=json`. It reads all of them, so that cargo never writes to a closed pipe.
+pub fn built_program(said: impl BufRead, name: &str) -> Option<(PathBuf, PathBuf)> {
+    let program = |built: Value| {
+        let package = Path::new(built["manifest_path"].as_str()?).parent()?;
+        Some((built["executable"].as_str()?.into(), package.to_owned()))
+    };
+    messages(said).filter(|built| built["target"]["name"] == name).filter_map(program).last()
+}
+
+fn messages(said: impl BufRead) -> impl Iterator<Item = Value> {
+    said.split(b'\n').map_while(Result::ok).filter_map(|line| serde_json::from_slice(&line).ok())
+}
