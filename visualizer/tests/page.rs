@@ -120,7 +120,7 @@ fn keys_links_and_the_mouse_move_the_step() {
     page.open(&file, "#step=999");
     assert_eq!(step(&mut page), 18);
     page.open(&file, "#step=x\"><img src=x>");
-    assert_eq!(step(&mut page), model.first_violation());
+    assert_eq!(step(&mut page), model.opening_step());
     page.was_quiet();
 }
 
