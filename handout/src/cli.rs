@@ -152,7 +152,7 @@ struct Bugs {
     /// Only the N bugs that the matrices in `--out` lack, or that ran longest ago
     #[arg(long, value_name = "N", requires = "out", conflicts_with = "sample")]
     oldest: Option<usize>,
-    /// Instead of the matrix, check that failures name the first wrong event and the changed line
+    /// Instead of the matrix, check that failures name an event in which the changed function ran
     #[arg(long, conflicts_with_all = ["out", "jobs", "fresh"])]
     locate: bool,
     /// Instead of the matrix, measure the CPU time to each bug without a scenario, for BFS, random and guided search
