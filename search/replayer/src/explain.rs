@@ -29,12 +29,19 @@ pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision:
     judge(file, trace, rules, supervision);
 }
 
-/// Records and [explains](explain) the way to a wrong step near a missed goal, or else to the nearest state, or into a trap.
-pub fn record_missed(query: &Query, report: &Report, origin: Origin, rules: &[Rule]) -> Option<TraceFile> {
+/// Records and [explains](explain) the way to the state nearest to a missed goal, or into a trap. With `may_leave`, it is the
+/// [way to a wrong step](way_to_wrong_step) instead, if there is one.
+pub fn record_missed(
+    query: &Query,
+    report: &Report,
+    origin: Origin,
+    rules: &[Rule],
+    may_leave: bool,
+) -> Option<TraceFile> {
     let mut report = report.clone();
     let near = report.missed.as_mut().and_then(|missed| missed.goals.first_mut());
     let way = near.map(|near| {
-        if let Some(wrong) = way_to_wrong_step(&near.trace, &query.settings, rules) {
+        if may_leave && let Some(wrong) = way_to_wrong_step(&near.trace, &query.settings, rules) {
             near.trace = wrong;
         }
         near.trace.clone()

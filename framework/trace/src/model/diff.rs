@@ -260,7 +260,9 @@ fn descend(pool: &Values, mut whole: Part, depth: usize, max: usize, found: &mut
         let key =
             matches!(item, Some(Entry::None | Entry::Unit)).then(|| key_of(pool, &whole, &part)).flatten();
         let is_member = is_list && !matches!(item, Some(Entry::Record(_, fields)) if !fields.is_empty());
-        let is_unnamed = is_one_sided(&part) && (i < followed || is_member || key.is_some());
+        // Inside another collection, a path without the index would name the whole item of that one.
+        let is_unnamed =
+            is_one_sided(&part) && !whole.key.ends_with(']') && (i < followed || is_member || key.is_some());
         if is_unnamed && key.is_some() {
             (part.before, part.after) = (part.before.and(key), part.after.and(key));
         }

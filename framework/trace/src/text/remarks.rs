@@ -1,10 +1,11 @@
 //! The sentences below the picture of an explanation. Each states a fact of the trace.
 
 use super::explanation::MESSAGE_MAX;
-use super::{change_text, one_line, sent, verdict};
+use super::{change_text, crashes, one_line, sent, verdict};
 use crate::file::{Happening, WrongStep};
 use crate::model::crash::Loss;
 use crate::model::culprit::Stall;
+use crate::model::diff::Part;
 use crate::model::{Model, label};
 
 /// The largest number of fields that are named for one crash, and the width of each of their values.
@@ -57,21 +58,24 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
 pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     let step = model.step(loss.crash)?;
     let (node, number) = (model.file().node_of(&step.event), model.number(loss.crash));
-    let is_interrupted = matches!(step.event, Happening::Crash { during: Some(_), .. });
-    let early = sent(model.file(), step).filter(|_| is_interrupted);
+    let early = match &step.event {
+        Happening::Crash { during: Some(interrupted), .. } => {
+            sent(model.file(), step).map(|sends| sends + &crashes(interrupted.persist as usize))
+        }
+        _ => None,
+    };
     let crash = match &early {
-        Some(sends) => format!("crash: in event {number}, {node} {sends}, and crashes before it persists"),
+        Some(deeds) => format!("crash: in event {number}, {node} {deeds}"),
         None => format!("crash: {node} crashes in event {number}"),
     };
     let Some(restart) = loss.restart.map(|step| model.number(step)) else { return early.map(|_| crash) };
-    let mut changes: Vec<String> = loss
-        .fields
-        .iter()
-        .take(FIELDS_MAX)
-        .map(|part| change_text(model.pool(), part, VALUE_WIDTH))
-        .collect();
+    let change = |(first, more): &(Part, usize)| match (change_text(model.pool(), first, VALUE_WIDTH), more) {
+        (text, 0) => text,
+        (text, more) => format!("{text} (and {more} more there)"),
+    };
+    let mut changes: Vec<String> = loss.fields.iter().take(FIELDS_MAX).map(change).collect();
     let more = loss.fields.len().saturating_sub(FIELDS_MAX);
-    changes.extend((more > 0).then(|| format!("and {more} more")));
+    changes.extend((more > 0).then(|| format!("and {more} other fields")));
     let fields = match &changes[..] {
         [] => format!("it has the same fields as before event {number}"),
         changes => format!("these differ from before: {}", changes.join(", ")),

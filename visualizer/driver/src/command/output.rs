@@ -46,12 +46,11 @@ impl<'a> Output<'a> {
     fn write_one(&self, code: ExitCode, console: &mut Console<'_>, unexplained: &mut Vec<Found>) -> ExitCode {
         let (request, report) = (&self.job.request, self.report);
         let found = self.record(&report.results);
-        // Programs get the way to the nearest state, even if there is a wrong step beside it.
-        let rules = if request.json { &[][..] } else { &self.job.rules };
-        let way = found
-            .is_none()
-            .then(|| replayer::record_missed(&self.job.query, report, self.origin(), rules))
-            .flatten();
+        // The JSON has the events up to the nearest state, so its trace must end there too.
+        let missed = || {
+            replayer::record_missed(&self.job.query, report, self.origin(), &self.job.rules, !request.json)
+        };
+        let way = found.is_none().then(missed).flatten();
         let trace = found.as_ref().or(way.as_ref());
         let mut report = report.clone();
         if trace.is_none() && request.trace.is_some() {
