@@ -89,6 +89,15 @@ fn included(source: &Path, text: &str) -> Vec<PathBuf> {
 }
 
 #[test]
+fn the_engine_depends_on_the_trace_format_and_not_on_its_text() {
+    for folder in ["search", "search/supervisor", "framework/tracefile"] {
+        let manifest = fs::read_to_string(root().join(folder).join("Cargo.toml")).unwrap();
+        let dependencies = manifest.split("\n[dependencies]\n").nth(1).unwrap().split("\n[").next().unwrap();
+        assert!(dependencies.lines().all(|line| line.split(['.', ' ']).next() != Some("trace")), "{folder}");
+    }
+}
+
+#[test]
 fn packages_with_sources_outside_their_folder_depend_on_relocation() {
     let packages = packages();
     let folder = |package: &Package| package.manifest_path.parent().unwrap().canonicalize().unwrap();

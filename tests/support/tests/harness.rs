@@ -331,11 +331,11 @@ fn a_filter_and_a_list_work_as_usual() {
         (output.status.code(), text(&output))
     };
     let (code, list) = run(&["--list", "--format", "terse"]);
-    assert_eq!((code, list.lines().count()), (Some(0), 36));
+    assert_eq!((code, list.lines().count()), (Some(0), 37));
     assert_eq!(list.lines().next(), Some("t01_unit_passes: test"));
     let (code, output) = run(&["t12"]);
     assert_eq!(code, Some(0), "{output}");
-    assert!(output.contains("35 filtered out; 10/10 points"), "{output}");
+    assert!(output.contains("36 filtered out; 10/10 points"), "{output}");
     let (code, output) = run(&["passes", "--skip", "search", "--test-threads", "2"]);
     assert_eq!(code, Some(0));
     assert!(output.contains("2 passed; 0 failed"), "{output}");
@@ -344,7 +344,7 @@ fn a_filter_and_a_list_work_as_usual() {
     assert!(output.contains("1 passed; 0 failed"), "{output}");
     let (code, output) = run(&["no_such_test"]);
     assert_eq!(code, Some(0));
-    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 36 filtered out"), "{output}");
+    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 37 filtered out"), "{output}");
 }
 
 #[test]
@@ -404,6 +404,13 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
     let omitted = record.block.iter().position(|line| line.contains("before these")).unwrap();
     let number = |line: &str| line.split([' ', '.']).find_map(|word| word.parse::<usize>().ok()).unwrap();
     assert_eq!(number(&record.block[omitted]) + 1, number(&record.block[omitted + 1]));
+}
+
+#[test]
+fn the_trace_of_a_wrong_result_ends_at_that_result() {
+    let record = record(37);
+    assert_eq!(record.steps, Some(6));
+    assert!(record.block.concat().contains("event 6: client1 receives Answer(3)"), "{:#?}", record.block);
 }
 
 #[test]

@@ -141,7 +141,7 @@ mod tests {
         let (mut rest, mut found) = (Vec::new(), Vec::new());
         let mut driver = Console::buffered(&mut rest, console.err, here.to_owned());
         let code = super::run(lab, &args, &process, &mut driver, &mut found);
-        found.into_iter().for_each(|found| found.print(false, &mut console).unwrap());
+        found.into_iter().for_each(|found| ::lab::print_found(found, false, &mut console).unwrap());
         out.extend(rest);
         (code.number(), String::from_utf8(out).unwrap(), String::from_utf8(err).unwrap())
     }

@@ -7,8 +7,8 @@ use std::process::Command;
 use std::{fs, io};
 
 use portable::counters;
-use shell::cargo::{self, Diagnostics};
-use shell::{ExitCode, Problem};
+use tools::cargo::{self, Diagnostics};
+use tools::{ExitCode, Problem};
 use trace::file::relative_path;
 
 /// The folder of the wrapper and of the profiles.

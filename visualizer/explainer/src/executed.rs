@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use std::{fs, process, thread};
 
-use shell::{ExitCode, Problem};
+use tools::{ExitCode, Problem};
 use trace::TraceFile;
 use trace::code::Executed;
 use trace::file::{Happening, SiteKind, Sites};

@@ -10,7 +10,7 @@ mod target;
 
 use std::path::{Path, PathBuf};
 
-use shell::{ExitCode, Problem};
+use tools::{ExitCode, Problem};
 use trace::question::Counting;
 use trace::text::{self, Explanation, Layout};
 use trace::{Model, TraceFile, code};

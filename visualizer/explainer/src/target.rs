@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use shell::{ExitCode, Problem};
+use tools::{ExitCode, Problem};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 

@@ -16,6 +16,7 @@ mod cluster;
 mod command;
 mod coverage;
 mod debug;
+mod found;
 mod help;
 mod launch;
 mod locate;
@@ -24,6 +25,7 @@ mod progress;
 mod supervise;
 
 pub use command::{Viewer, about, command, run};
+pub use found::print_found;
 pub use launch::{driver_of, viewer};
 pub use origin::program_of;
 pub use shell::cargo::built_program;

@@ -11,6 +11,7 @@ use supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Superv
 use trace::numbers::counted;
 use trace::text;
 
+use crate::found::print_found;
 use crate::launch;
 use crate::progress::LiveLine;
 
@@ -60,7 +61,9 @@ fn listen_for_interrupts(cancel: &CancelToken) {
 
 fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
     let answer = match &supervised.result {
-        Ok(bytes) => serde_json::from_slice::<Answer>(bytes).map_err(|error| error.to_string()),
+        Ok(bytes) => {
+            serde_json::from_slice::<Answer<shell::Answer>>(bytes).map_err(|error| error.to_string())
+        }
         Err(death) => {
             if cancel.is_canceled() {
                 console.error("canceled; no report, because the search did not finish");
@@ -81,7 +84,7 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
     let code = ExitCode::from_number(answer.code).unwrap_or(ExitCode::Internal);
     let is_wanted = env::var_os("TESTKIT_LINES").is_none_or(|word| word != "off");
     let may_build = is_wanted && found.len() == 1 && !launch::is_driver_given();
-    let written = found.into_iter().try_for_each(|found| found.print(may_build, console));
+    let written = found.into_iter().try_for_each(|found| print_found(found, may_build, console));
     let written = written
         .and_then(|()| console.out.write_all(answer.out.as_bytes()))
         .and_then(|()| console.out.flush());

@@ -3,7 +3,7 @@
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
-use crate::exit_code::ExitCode;
+use crate::ExitCode;
 
 /// The environment of one command.
 pub struct Console<'a> {

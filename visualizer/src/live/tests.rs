@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use clientserver::ClientServer;
+use framework::testing::predicate::{Breach, Rule};
 use framework::testing::{Lab, LabOptions, Scenario, System};
 use framework::{Address, Context, Durable, Node};
 use models::register::{self, Register};
@@ -249,6 +250,41 @@ impl Lab for Changed {
             goals: vec![],
         })
     }
+    fn rules(&self, _: &LabOptions, _: &System) -> Vec<Rule> {
+        vec![Rule::new("nobody writes", |path, event| {
+            path.received(event).map(|_| Breach::at(event, "it was written"))
+        })]
+    }
+}
+
+fn replayed(old: &TraceFile) -> crate::session::Opened {
+    let mut old = old.clone();
+    old.origin.options.own.clear();
+    old.origin.options.clients = Some(2);
+    replay(Box::new(Inside(Arc::new(Changed { says: "from", touchy: false, forgets: false }))), &old).unwrap()
+}
+
+#[test]
+fn a_replay_applies_the_rules_to_its_own_branch_only() {
+    let old = sample::violated();
+    let first = old.steps.iter().position(|step| step.event.message().is_some()).map(|at| at + 1);
+    let mut session = replayed(&old).session;
+    assert_eq!((old.wrong_step(), session.wrong_step()), (None, first));
+    assert_eq!(said(&mut session, "go 1; crash server1").1, 0);
+    assert!(!session.model().file().is_judged());
+    said(&mut session, "switch main");
+    assert_eq!(session.wrong_step(), first);
+}
+
+#[test]
+fn a_trace_with_other_names_for_its_messages_and_timers_still_replays() {
+    let json = serde_json::to_string(&sample::violated()).unwrap();
+    let renamed = json
+        .replace(r#""kind":"Write""#, r#""kind":"Message""#)
+        .replace(r#""kind":"Retry""#, r#""kind":"Timer""#);
+    assert!(renamed.contains(r#""Message""#) && renamed.contains(r#""Timer""#));
+    let said = replayed(&TraceFile::parse("t".as_ref(), renamed.as_bytes()).unwrap()).said;
+    assert!(said.iter().any(|line| line == "every step does what was recorded"), "{said:?}");
 }
 
 #[test]

@@ -54,6 +54,9 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
+        if self.has_timed_out() {
+            return Some(self.stalls()).filter(|stalls| !stalls.is_empty()).map(Culprit::Stalled);
+        }
         let last = self.failing_step().filter(|step| *step > 0)?;
         let client = self.acting(last).filter(|node| self.is_client(*node));
         // A reply from before the client's command cannot be the answer, so it is the client that should have ignored it.
@@ -65,6 +68,12 @@ impl Model {
             Some(sender) => Culprit::Reply(sender),
             None => Culprit::Last(self.number(last)),
         })
+    }
+
+    /// Whether the trace ends where a run has waited in vain.
+    fn has_timed_out(&self) -> bool {
+        let file = self.file();
+        file.is_of_run() && file.verdict.kind == "time-up" && file.search.found_len <= file.event_count()
     }
 
     /// The step that shows the failure; `None` if no step of the trace does.

@@ -26,6 +26,7 @@ pub(super) const PACKAGES: &[&str] = &[
     "search",
     "shell",
     "supervisor",
+    "tools",
     "trace",
     "tracefile",
     "visualizer",

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use everyorder::search::{Budget, Conclusion, Omission, Status, Strategy};
 use everyorder::testing::Scenario;
+use everyorder::testing::predicate::{Breach, Rule};
 use everyorder::trace::TraceFile;
 use everyorder::{
     Address, Check, Context, Guidance, Lab, LabOption, Model, Node, Options, Predicate, System, Verdict,
@@ -170,6 +171,18 @@ impl Lab for Dials {
         };
         Ok(Scenario { system, invariants, step_invariants: vec![], monitors: vec![], goals: vec![] })
     }
+
+    fn rules(&self, _: &Options, _: &System) -> Vec<Rule> {
+        vec![Rule::new("the dial rests", |_, event| Some(Breach::at(event, "the dial was turned")))]
+    }
+}
+
+#[test]
+fn a_check_applies_the_rules_of_its_protocol() {
+    let report = dials(&["100"]).run();
+    let wrong = TraceFile::load(&report.traces[0]).unwrap().wrong_step().unwrap();
+    assert_eq!((wrong.event, &*wrong.rule), (1, "the dial rests"));
+    assert!(report.to_string().contains("error: the dial was turned"), "{report}");
 }
 
 fn dials(sizes: &'static [&'static str]) -> Check {

@@ -38,13 +38,19 @@ impl Model {
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
             (0, "livelock") => (self.len() - self.stage_start()).div_ceil(2),
+            (0, "time-up")
+                if (0..self.nodes()).any(|node| !self.state(node, self.len()).timers.is_empty()) =>
+            {
+                self.len().div_ceil(2)
+            }
             (round, _) => round.min(self.len()),
         };
         let cycle = self.len() - round + 1..=self.len();
         let steps = if round == 0 { 1..=self.len() } else { cycle.clone() };
         let active: BTreeSet<usize> = steps.filter_map(|step| self.acting(step)).collect();
         // The path to a missed goal stops early, so its messages may still arrive.
-        let stops_early = file.verdict.is_absence() || file.verdict.kind == "goal-lost";
+        let stops_early =
+            file.verdict.is_absence() && !self.has_timed_out() || file.verdict.kind == "goal-lost";
         let is_cut =
             |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
         let is_active =
@@ -279,6 +285,17 @@ mod tests {
         assert_eq!(stalls(file.clone()), [(1, None), (0, Some(3))]);
         file.nodes[1].type_name = "Master".to_owned();
         assert_eq!(stalls(file), [(1, None)]);
+    }
+
+    #[test]
+    fn a_run_that_has_gone_quiet_names_what_it_lost_unless_it_was_cut() {
+        let mut file = livelock(&[(None, &[0]), (Some(0), &[1]), (None, &[])]);
+        (file.search.strategy, file.verdict.kind, file.verdict.round) =
+            ("run".to_owned(), "time-up".to_owned(), 0);
+        assert_eq!(Model::new(file.clone()).suspect_events(), [2, 3]);
+        assert_eq!(stalls(file.clone()), [(1, None)]);
+        file.search.found_len = 30_000;
+        assert_eq!(Model::new(file).culprit(), None);
     }
 
     #[test]
