@@ -102,7 +102,7 @@ fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
     program.ok_or_else(|| anyhow!("`{name}` does not compile:\n{}", built.stderr_tail(20)))
 }
 
-/// Runs the suite. Returns the failure that a student reads first, a violation with a short trace, and that trace.
+/// Runs the suite. Returns the failure that a student reads first, and its trace: one with a wrong step, then a violation, then a short one.
 fn first_to_read(
     bug: &Bug,
     named: bool,
@@ -118,8 +118,14 @@ fn first_to_read(
         .into_iter()
         .filter(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
     let traced = failures.filter_map(|record| Some((out.join(record.trace.as_ref()?), record)));
-    let first = traced
-        .min_by_key(|(_, record)| (record.cause.as_deref() != Some("violated"), record.steps, record.number));
+    let has_wrong_step = |trace: &Path| {
+        let json =
+            fs::read(trace).ok().and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok());
+        json.is_some_and(|json| json["wrong"].is_object())
+    };
+    let first = traced.min_by_key(|(trace, record)| {
+        (!has_wrong_step(trace), record.cause.as_deref() != Some("violated"), record.steps, record.number)
+    });
     Ok(first.map(|(trace, record)| (record, trace)))
 }
 
