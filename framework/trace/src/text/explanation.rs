@@ -199,6 +199,7 @@ impl Explanation {
         if let Some(model) = model {
             let event = self
                 .event
+                .or(self.handler.as_ref().map(|handler| handler.event))
                 .and_then(|number| Some((number, model.file().events().nth(number.checked_sub(1)?)?)));
             if let Some((number, event)) = event {
                 let text = numbered_sentence(model, number, event).within(MESSAGE_MAX);

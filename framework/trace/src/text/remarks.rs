@@ -45,11 +45,11 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
         // An exhaustive search also leaves out a message that arrives without any effect.
         None if !is_dropped && (file.verdict.kind == "stuck" || file.search.strategy == "bfs") => {
             format!(
-                "lost or ignored: what {from} sent {to} {sent} has no effect in this trace, and is not sent again: {text}"
+                "lost or ignored: what {from} sent {to} {sent} has no effect, and is not sent there again in this trace: {text}"
             )
         }
         None => format!(
-            "lost: {to} never gets what {from} sent {sent}, and this trace does not send it again: {text}"
+            "lost: what {from} sent {to} {sent} never arrives, and is not sent there again in this trace: {text}"
         ),
     }
 }

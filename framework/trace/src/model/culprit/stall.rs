@@ -127,6 +127,10 @@ impl Model {
         let mut known: BTreeSet<_> = repeating.map(|id| self.link(id)).collect();
         let sent = file.start.network.iter().chain(file.steps.iter().flat_map(|step| &step.sent));
         let lost = sent.rev().copied().filter(|id| known.insert(self.link(*id)) && !arrived.contains(id));
+        // Another node may have sent the receiver the same.
+        let content = |id: &MessageId| (&self.message(*id).to, self.message(*id).value);
+        let received: BTreeSet<_> = arrived.iter().map(content).collect();
+        let lost = lost.filter(|id| !received.contains(&content(id)));
         let evidence =
             |id| if values.contains(&self.message(id).value) { Evidence::LostCopy } else { Evidence::Lost };
         lost.map(|id| (evidence(id), self.stall(id, None))).collect()
