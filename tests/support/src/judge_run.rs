@@ -101,10 +101,6 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             last_change(run.trace()).into_iter().for_each(|line| failure.say(line));
             if let Some(trace) = repeatable(test, run) {
                 let file = save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
-                if let Some(saved) = failure.steps.map(|saved| saved as u64).filter(|saved| *saved < events) {
-                    failure
-                        .say(format!("The trace has only the first {} of the run.", counted(saved, "event")));
-                }
                 if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
                     failure.say("The viewer shows what the handlers printed, under each step.");
                 }

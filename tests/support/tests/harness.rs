@@ -410,7 +410,7 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
 fn the_trace_of_a_wrong_result_ends_at_that_result() {
     let record = record(37);
     assert_eq!(record.steps, Some(6));
-    assert!(record.block.concat().contains("event 6: client1 receives Answer(3)"), "{:#?}", record.block);
+    assert!(record.block.concat().contains("event 6 is where the bug showed"), "{:#?}", record.block);
 }
 
 #[test]

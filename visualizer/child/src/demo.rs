@@ -106,6 +106,7 @@ impl Demo {
         };
         if let Some((file, found)) = trace.as_mut().zip(results.trace.as_ref()) {
             replayer::explain(file, found, rules, process.supervision);
+            trace::code::complete(file, &source_root(console));
         }
         let saved = trace.as_ref().and_then(|trace| save(trace, path, console));
         let found = matches!(results.verdict, Verdict::Violated { .. }) && trace.is_some();
@@ -131,14 +132,18 @@ impl Demo {
             let next = show.into_iter().chain(self.next.iter().map(ToString::to_string)).collect();
             let layout = Layout { max_lines: EVENT_LINES, width, next: Vec::new() };
             lines.extend(text::account(&trace, &layout));
-            let root =
-                Workspace::find(&console.here).map_or_else(|_| console.here.clone(), |found| found.root);
             lines.extend(
-                explainer::explain(trace, None, &root, &Build::Never).conclusion(&Layout { next, ..layout }),
+                explainer::explain(trace, None, &source_root(console), &Build::Never)
+                    .conclusion(&Layout { next, ..layout }),
             );
         }
         lines
     }
+}
+
+/// The workspace with the demo's source, which need not be the one around the current folder.
+fn source_root(console: &Console<'_>) -> PathBuf {
+    Workspace::of_this_program().map_or_else(|_| console.here.clone(), |workspace| workspace.root)
 }
 
 fn save(trace: &TraceFile, path: Option<PathBuf>, console: &mut Console<'_>) -> Option<String> {

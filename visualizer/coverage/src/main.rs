@@ -10,13 +10,16 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
-use std::{env, process};
+use std::{env, fs, process};
 
 use llvm_profparser::coverage::coverage_mapping::read_object_file;
 use llvm_profparser::{Counter, CounterType, CoverageMappingInfo, ExprKind, FunctionRecordV3, RegionKind};
 
 /// The counters of each function, by the hashes of its name and of its body.
 type Counts = BTreeMap<(u64, u64), Vec<i64>>;
+
+/// The lines of each file; none if it cannot be read.
+type Sources = BTreeMap<PathBuf, Vec<String>>;
 
 fn main() {
     if let Err(problem) = run() {
@@ -32,17 +35,18 @@ fn run() -> Result<(), Box<dyn Error>> {
     };
     let version = llvm_profparser::parse(first)?.version().ok_or("the profile has no version")?;
     let map = read_object_file(program, version)?;
+    let mut sources = Sources::new();
     let mut out = BufWriter::new(io::stdout().lock());
     if mode == Path::new("sum") {
         let mut counts = Counts::new();
         args[2..].iter().try_for_each(|profile| add(&mut counts, profile, 1))?;
-        write(&mut out, &map, (0, &counts), true)?;
+        write(&mut out, &map, &mut sources, (0, &counts), true)?;
     } else {
         for (index, [before, after]) in args[2..].as_chunks().0.iter().enumerate() {
             let mut counts = Counts::new();
             add(&mut counts, after, 1)?;
             add(&mut counts, before, -1)?;
-            write(&mut out, &map, (index, &counts), false)?;
+            write(&mut out, &map, &mut sources, (index, &counts), false)?;
         }
     }
     Ok(out.flush()?)
@@ -63,6 +67,7 @@ fn add(counts: &mut Counts, profile: &Path, sign: i64) -> io::Result<()> {
 fn write(
     out: &mut impl Write,
     map: &CoverageMappingInfo,
+    sources: &mut Sources,
     (index, counts): (usize, &Counts),
     all: bool,
 ) -> io::Result<()> {
@@ -76,7 +81,19 @@ fn write(
         for region in function.regions.iter().filter(|region| region.kind == RegionKind::Code) {
             let Some(file) = files.get(region.file_id) else { continue };
             let (count, lines) = (evaluate(region.count, function, counters).max(0), &region.loc);
-            writeln!(out, "{index}\t{count}\t{}\t{}\t{}", lines.line_start, lines.line_end, file.display())?;
+            let source = sources.entry(file.clone()).or_insert_with(|| {
+                fs::read_to_string(file).unwrap_or_default().lines().map(str::to_owned).collect()
+            });
+            // The brace that ends a branch does not make the `else` after it run.
+            let end = source
+                .get(lines.line_end.wrapping_sub(1))
+                .and_then(|line| line.split_at_checked(lines.column_end.saturating_sub(1)));
+            let is_before_else =
+                end.is_some_and(|(own, rest)| own.trim() == "}" && rest.trim_start().starts_with("else"));
+            let last = lines.line_end - usize::from(is_before_else);
+            if lines.line_start <= last {
+                writeln!(out, "{index}\t{count}\t{}\t{last}\t{}", lines.line_start, file.display())?;
+            }
         }
     }
     Ok(())

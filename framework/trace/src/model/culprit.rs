@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::Model;
 use super::why::Blamed;
-use crate::file::{Happening, MessageId, WrongStep};
+use crate::file::{Happening, MessageId, Truth, WrongStep};
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
@@ -70,10 +70,19 @@ impl Model {
         })
     }
 
+    /// Whether the trace is only the beginning of a run, whose failure came later.
+    pub(crate) fn is_cut(&self) -> bool {
+        let file = self.file();
+        file.is_of_run()
+            && file.search.found_len > file.event_count()
+            && file.verdict.blame.is_empty()
+            && self.failing_step().is_none()
+    }
+
     /// Whether the trace ends where a run has waited in vain.
     fn has_timed_out(&self) -> bool {
         let file = self.file();
-        file.is_of_run() && file.verdict.kind == "time-up" && file.search.found_len <= file.event_count()
+        file.is_of_run() && file.verdict.kind == "time-up" && !self.is_cut()
     }
 
     /// The step that shows the failure; `None` if no step of the trace does.
@@ -84,7 +93,11 @@ impl Model {
         let file = self.file();
         let is_recorded = file.predicates.iter().any(|it| it.name == file.verdict.name)
             && self.predicates().first().is_some_and(|row| row.first_finding().is_some());
-        let has_fault = self.step(self.len()).is_some_and(|step| step.fault.is_some());
+        // A predicate that panics has a reason and no truth.
+        let has_panicked = |truth: &Truth| truth.holds.is_none() && !truth.reason.is_empty();
+        let has_fault = self
+            .step(self.len())
+            .is_some_and(|step| step.fault.is_some() || step.truth.iter().any(has_panicked));
         if !file.is_of_run() || is_recorded || has_fault {
             return Some(self.first_violation()).filter(|_| !file.verdict.is_absence());
         }

@@ -286,7 +286,7 @@ impl Model {
         &self.arrivals[id as usize]
     }
 
-    /// The number of the event in which the message of a step first arrived, if it has now arrived more often than it was sent.
+    /// The number of the event that delivered the last copy of a step's message, if that has now arrived more often than it was sent.
     pub fn first_arrival(&self, step: usize) -> Option<usize> {
         let find = || {
             let (mut copies, mut first, mut duplicates) =
@@ -295,11 +295,11 @@ impl Model {
             for (number, event) in (1..).zip(self.file.events()) {
                 let step = self.step_called(number);
                 if let Some(id) = event.message() {
-                    let (first, left) = (*first.entry(id).or_insert(number), &mut copies[id as usize]);
+                    let (first, left) = (first.entry(id).or_insert(number), &mut copies[id as usize]);
                     match left.checked_sub(1) {
-                        _ if step == 0 => {}
-                        Some(fewer) => *left = fewer,
-                        None => duplicates.extend((first < number).then_some((step, first))),
+                        _ if step == 0 => *first = number,
+                        Some(fewer) => (*left, *first) = (fewer, number),
+                        None => duplicates.extend((*first < number).then_some((step, *first))),
                     }
                 }
                 self.step(step).iter().flat_map(|step| &step.sent).for_each(|id| copies[*id as usize] += 1);

@@ -116,8 +116,8 @@ impl Explanation {
         if let Some(event) = code::first_event(model) {
             own.add_functions(model, event);
         }
-        let only =
-            format!("no rule names a wrong step: event {} is where the bug showed", last.unwrap_or_default());
+        let silence = if file.is_judged() { "no rule names a wrong step: " } else { "" };
+        let only = format!("{silence}event {} is where the bug showed", last.unwrap_or_default());
         match model.culprit() {
             Some(Culprit::Rule(wrong)) => {
                 own.remarks = consequence(model, &wrong);
@@ -127,7 +127,7 @@ impl Explanation {
                 own.event = stalls.first().and_then(|stall| stall.ignored);
                 own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
             }
-            Some(Culprit::Reply(sender)) if file.is_judged() => {
+            Some(Culprit::Reply(sender)) => {
                 own.event = Some(sender);
                 own.remarks.push(format!("{only}, and event {sender} sent that reply"));
             }
@@ -136,6 +136,12 @@ impl Explanation {
             }
             None if file.verdict.kind == "goal-not-found" => {
                 own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();
+            }
+            None if model.is_cut() => {
+                own.remarks.push(format!(
+                    "the failure came later: the trace has only the first {} events",
+                    file.event_count()
+                ));
             }
             None if last.is_none() && !file.verdict.is_absence() => {
                 own.remarks.push("none of the saved steps shows where this happened".to_owned());
@@ -209,6 +215,7 @@ impl Explanation {
             details.extend(match self.event.map(|number| model.step_called(number)) {
                 Some(0) => Vec::new(),
                 Some(step) => model.picture_before(step, room),
+                None if model.staged().is_cut() => Vec::new(),
                 None => model.picture(model.len(), room),
             });
         }
@@ -226,7 +233,7 @@ impl Explanation {
             lines.push(handler.location(&format!("  handler of event {}: ", handler.event)));
             let (named, more) = self.functions.split_at(self.functions.len().min(FUNCTIONS_MAX));
             let more = if more.is_empty() { String::new() } else { format!(" and {} more", more.len()) };
-            let called = Line::plain(format!("  it ran {}{more}", named.join(", ")));
+            let called = Line::plain(format!("  the event also ran {}{more}", named.join(", ")));
             lines.extend((!named.is_empty()).then(|| called.fit(width, "…")));
         }
         if self.places.first().is_some_and(Place::is_ranked) {
@@ -334,6 +341,8 @@ mod tests {
         assert!(since < model.len());
         assert_eq!(Explanation::of(&model).unwrap().event, Some(since));
         trace.verdict.blame.clear();
+        assert!(said(&trace, Path::new("")).contains("the trace has only the first 5 events"));
+        trace.search.found_len = 5;
         let text = said(&trace, Path::new(""));
         assert!(text.contains("none of the saved steps shows") && !text.contains("event 5:"), "{text}");
     }

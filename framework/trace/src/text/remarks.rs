@@ -23,11 +23,11 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
             Some(last) if last > wrong.event && reason.is_empty() => {
                 format!("then event {last} violates `{name}`")
             }
-            Some(last) if last > wrong.event => format!("then at event {last} {reason} ({name})"),
+            Some(last) if last > wrong.event => format!("then event {last} violates `{name}`: {reason}"),
             _ => format!("the result: {}", verdict(file)),
         };
     let sender = wrong.sender.map(|sender| {
-        format!("the wrong step is event {}, or event {sender}, which sent its message", wrong.event)
+        format!("the bug may also be in event {sender}, which sent this message, or before it")
     });
     sender.into_iter().chain([result]).collect()
 }

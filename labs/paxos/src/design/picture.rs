@@ -27,7 +27,7 @@ fn row(server: &dyn Inspect) -> Row {
     let unless_zero = |number: u64| if number == 0 { String::new() } else { number.to_string() };
     let last = server.last_non_empty();
     Row::new()
-        .text("role", if server.leads() { "leader" } else { "follower" })
+        .text("leads", if server.leads() { "yes" } else { "no" })
         .text("ballot", unless_zero(server.ballot_number()))
         .text("executed", server.last_executed())
         .text("cleared", unless_zero(server.first_non_cleared().saturating_sub(1)))

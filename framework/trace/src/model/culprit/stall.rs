@@ -51,10 +51,12 @@ impl Model {
         // The path to a missed goal stops early, so its messages may still arrive.
         let stops_early =
             file.verdict.is_absence() && !self.has_timed_out() || file.verdict.kind == "goal-lost";
+        let is_quiet = round == 0 && self.has_timed_out();
         let is_cut =
             |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
-        let is_active =
-            |address: &str| stops_early || file.node(address).is_some_and(|node| active.contains(&node));
+        let is_active = |address: &str| {
+            stops_early || is_quiet || file.node(address).is_some_and(|node| active.contains(&node))
+        };
         let mut found = self.undelivered(*cycle.start());
         if stops_early {
             let dropped = self.lost(self.len());
@@ -82,6 +84,8 @@ impl Model {
         // A test drops all messages at once, and the older ones are mostly routine.
         let latest = found.iter().filter_map(|(_, stall)| stall.sent).max();
         found.retain(|(_, stall)| !stops_early || stall.sent == latest);
+        let has_no_copy = found.first().is_some_and(|(evidence, _)| *evidence == Evidence::Lost);
+        found.retain(|(evidence, _)| !has_no_copy || *evidence != Evidence::LostCopy);
         let mut kinds = BTreeSet::new();
         found.retain(|(_, stall)| kinds.insert(&self.message(stall.message).kind));
         let (mut lost, unanswered): (Vec<_>, Vec<_>) =
@@ -298,6 +302,9 @@ mod tests {
             ("run".to_owned(), "time-up".to_owned(), 0);
         assert_eq!(Model::new(file.clone()).suspect_events(), [2, 3]);
         assert_eq!(stalls(file.clone()), [(1, None)]);
+        let mut unheard = TraceFile { steps: file.steps[2..].to_vec(), ..file.clone() };
+        unheard.start.network = vec![0];
+        assert_eq!(stalls(unheard), [(0, None)]);
         file.search.found_len = 30_000;
         assert_eq!(Model::new(file).culprit(), None);
     }

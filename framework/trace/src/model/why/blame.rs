@@ -5,11 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tracefile::fit;
+
 use super::super::Model;
 use super::super::diff;
 use super::super::field::{self, Field, Found};
 use crate::file::BlamedField;
-use crate::text::fit;
 
 /// The longest text of a value, in characters.
 const TEXT_MAX: usize = 200;
