@@ -9,6 +9,7 @@ use framework::testing::predicate::Rule;
 use framework::testing::{Event, HandlerFault, guard};
 use runner::{FailureKind, TimedEvent, Wait};
 use search::{Budget, Settings, State, Trace, Verdict};
+use trace::Model;
 use trace::file::TraceFile;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
@@ -101,6 +102,17 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             last_change(run.trace()).into_iter().for_each(|line| failure.say(line));
             if let Some(trace) = repeatable(test, run) {
                 let file = save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
+                if let Some((file, wrong)) =
+                    file.as_ref().and_then(|file| Some((file, file.wrong_step()?.event)))
+                {
+                    let model = Model::new(file.clone());
+                    let sentences =
+                        file.events().nth(wrong - 1).map(|event| model.sentence(event, COMMAND_MAX));
+                    failure.events.splice(
+                        ..0,
+                        sentences.map(|it| format!("The first wrong step is event {wrong}: {it}")),
+                    );
+                }
                 if file.is_some_and(|file| file.steps.iter().any(|step| !step.log.is_empty())) {
                     failure.say("The viewer shows what the handlers printed, under each step.");
                 }

@@ -8,6 +8,8 @@ use crate::file::{Happening, Timer};
 
 /// The largest number of crashes that are described.
 const CRASHES_MAX: usize = 2;
+/// The largest number of crashes among which they are chosen.
+const COMPARED_MAX: usize = 50;
 
 /// The difference between a node before its crash and after its restart.
 pub(crate) struct Loss {
@@ -22,17 +24,25 @@ pub(crate) struct Loss {
 }
 
 impl Model {
-    /// The losses in the last crashes up to a step, at most one for each node.
+    /// The losses in the crashes up to a step, at most one for each node. Those count first that are at the node of the wrong step, that
+    /// lost something, and that are near the wrong step or else the end.
     pub(crate) fn losses(&self, until: usize) -> Vec<Loss> {
         let has_crashed = |step: &usize| {
             self.step(*step).is_some_and(|step| matches!(step.event, Happening::Crash { .. }))
                 && self.acting(*step).is_some_and(|node| self.is_running(node, step - 1))
         };
-        let mut known = BTreeSet::new();
-        let last = (1..=until).rev().filter(has_crashed).filter(|step| known.insert(self.acting(*step)));
+        let wrong = self.file().wrong_step().map(|wrong| self.step_called(wrong.event));
+        let mut crashes: Vec<usize> = (1..=until).filter(has_crashed).collect();
+        crashes.sort_by_key(|crash| crash.abs_diff(wrong.unwrap_or(until)));
         let mut losses: Vec<Loss> =
-            last.take(CRASHES_MAX).filter_map(|crash| self.loss(crash, until)).collect();
-        losses.reverse();
+            crashes.into_iter().take(COMPARED_MAX).filter_map(|crash| self.loss(crash, until)).collect();
+        losses.sort_by_key(|loss| {
+            (wrong.is_some_and(|wrong| self.acting(wrong) != self.acting(loss.crash)), loss.fields.is_empty())
+        });
+        let mut known = BTreeSet::new();
+        losses.retain(|loss| known.insert(self.acting(loss.crash)));
+        losses.truncate(CRASHES_MAX);
+        losses.sort_by_key(|loss| loss.crash);
         losses
     }
 
@@ -110,5 +120,9 @@ mod tests {
         let loss = &model.losses(3)[0];
         let fields: Vec<_> = loss.fields.iter().map(|(part, more)| (part.path(), *more)).collect();
         assert_eq!((loss.restart, fields), (Some(3), vec![("log", 2)]));
+
+        let mut again = model.file().clone();
+        again.steps.extend_from_within(..);
+        assert_eq!(Model::new(again).losses(6)[0].crash, 1, "the second crash loses nothing");
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::Model;
 use super::why::Blamed;
-use crate::file::{Happening, MessageId, Truth, WrongStep};
+use crate::file::{Happening, MessageId, Step, Truth, WrongStep};
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
@@ -57,7 +57,7 @@ impl Model {
         if self.has_timed_out() {
             return Some(self.stalls()).filter(|stalls| !stalls.is_empty()).map(Culprit::Stalled);
         }
-        let last = self.failing_step().filter(|step| *step > 0)?;
+        let last = self.failing_step().filter(|step| *step > 0 && !self.blames_many_results())?;
         let client = self.acting(last).filter(|node| self.is_client(*node));
         // A reply from before the client's command cannot be the answer, so it is the client that should have ignored it.
         let may_answer = |sender: &usize| {
@@ -85,20 +85,30 @@ impl Model {
         file.is_of_run() && file.verdict.kind == "time-up" && !self.is_cut()
     }
 
+    /// Whether the steps have the failure themselves, and not only the verdict of a run.
+    fn records_failure(&self) -> bool {
+        let file = self.file();
+        let is_broken = file.predicates.iter().any(|it| it.name == file.verdict.name)
+            && self.predicates().first().is_some_and(|row| row.first_finding().is_some());
+        // A predicate that panics has a reason and no truth.
+        let has_panicked = |truth: &Truth| truth.holds.is_none() && !truth.reason.is_empty();
+        let has_fault = |step: &Step| step.fault.is_some() || step.truth.iter().any(has_panicked);
+        !file.is_of_run() || is_broken || self.step(self.len()).is_some_and(has_fault)
+    }
+
+    /// Whether a run was judged afterwards, and many results conflict. The check may then have run out of steps before it found the
+    /// first conflict, so the last of them need not be a wrong one.
+    pub(crate) fn blames_many_results(&self) -> bool {
+        !self.records_failure() && self.file().verdict.blame.len() > 2
+    }
+
     /// The step that shows the failure; `None` if no step of the trace does.
     ///
     /// A test may judge the results of a run afterwards, and only a part of a long run is saved. Then the last step means nothing, and the
     /// failure shows where the blamed fields got their values.
     pub fn failing_step(&self) -> Option<usize> {
         let file = self.file();
-        let is_recorded = file.predicates.iter().any(|it| it.name == file.verdict.name)
-            && self.predicates().first().is_some_and(|row| row.first_finding().is_some());
-        // A predicate that panics has a reason and no truth.
-        let has_panicked = |truth: &Truth| truth.holds.is_none() && !truth.reason.is_empty();
-        let has_fault = self
-            .step(self.len())
-            .is_some_and(|step| step.fault.is_some() || step.truth.iter().any(has_panicked));
-        if !file.is_of_run() || is_recorded || has_fault {
+        if self.records_failure() {
             return Some(self.first_violation()).filter(|_| !file.verdict.is_absence());
         }
         let blamed = Blamed::all(self, &file.verdict.blame, self.len());

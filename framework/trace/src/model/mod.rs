@@ -287,7 +287,7 @@ impl Model {
     }
 
     /// The number of the event that delivered the last copy of a step's message, if that has now arrived more often than it was sent.
-    pub fn first_arrival(&self, step: usize) -> Option<usize> {
+    pub fn repeated_arrival(&self, step: usize) -> Option<usize> {
         let find = || {
             let (mut copies, mut first, mut duplicates) =
                 (vec![0_usize; self.file.messages.len()], BTreeMap::new(), BTreeMap::new());

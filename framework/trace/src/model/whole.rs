@@ -31,7 +31,9 @@ impl Model {
         file.marks.splice(..0, marks);
         file.steps.splice(..0, steps);
         file.history.clear();
-        file.search.found_len = file.search.found_len.saturating_add(count);
+        // The length of a run includes its history already.
+        file.search.found_len =
+            file.search.found_len.saturating_add(if file.is_of_run() { 0 } else { count });
         Self { staged: Some(Box::new(staged)), pictures: OnceLock::from(pictures), ..Self::new(file) }
     }
 

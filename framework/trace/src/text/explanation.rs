@@ -137,16 +137,24 @@ impl Explanation {
             None if file.verdict.kind == "goal-not-found" => {
                 own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();
             }
-            None if model.is_cut() => {
+            None if model.is_cut() => {}
+            None if last.is_some() && model.blames_many_results() => {
+                own.event = None;
                 own.remarks.push(format!(
-                    "the failure came later: the trace has only the first {} events",
-                    file.event_count()
+                    "the conflicting results have all arrived by event {}; any of them may be the wrong one",
+                    last.unwrap_or_default()
                 ));
             }
             None if last.is_none() && !file.verdict.is_absence() => {
                 own.remarks.push("none of the saved steps shows where this happened".to_owned());
             }
             _ => {}
+        }
+        if model.is_cut() {
+            own.remarks.push(format!(
+                "the failure came later: the trace has only the first {} events",
+                file.event_count()
+            ));
         }
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
@@ -340,6 +348,9 @@ mod tests {
         let since = model.why().blamed[0].since;
         assert!(since < model.len());
         assert_eq!(Explanation::of(&model).unwrap().event, Some(since));
+        trace.verdict.blame = vec![trace.verdict.blame[0].clone(); 3];
+        assert_eq!(Explanation::of(&Model::new(trace.clone())).unwrap().event, None);
+        assert!(said(&trace, Path::new("")).contains("any of them may be the wrong one"));
         trace.verdict.blame.clear();
         assert!(said(&trace, Path::new("")).contains("the trace has only the first 5 events"));
         trace.search.found_len = 5;
