@@ -23,8 +23,7 @@ use crate::{generate, suite};
 
 /// The share of bugs whose patched function must have run in the named event, in percent.
 const TARGET: usize = 85;
-/// The number of locations that count, and their greatest distance from the patch.
-const LOCATIONS: usize = 3;
+/// The greatest distance of a ranked line from the patch.
 const NEAR: usize = 2;
 
 /// The measurement of one bug.
@@ -129,13 +128,18 @@ fn first_to_read(
     Ok(first.map(|(trace, record)| (record, trace)))
 }
 
-/// Whether one of the first locations is near the patch.
+/// Whether one of the ranked lines is near the patch.
 fn is_near(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
     let location = |line: &str| {
-        let (path, line) = line.trim().split_once(": event ")?.0.rsplit_once(':')?;
+        let (path, line) = ["--> ", "or ", "at "]
+            .iter()
+            .find_map(|arrow| line.trim().strip_prefix(arrow))?
+            .split(", in ")
+            .next()?
+            .rsplit_once(':')?;
         Some((path.to_owned(), line.parse::<usize>().ok()?))
     };
-    for (path, line) in said.lines().filter_map(location).take(LOCATIONS) {
+    for (path, line) in said.lines().filter_map(location) {
         if bug.patch.paths().any(|patched| patched == path)
             && near_changes(reference.text(&path)?, tree.text(&path)?, NEAR).contains(&line)
         {

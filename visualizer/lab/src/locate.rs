@@ -7,7 +7,6 @@ use clap::{Arg, ArgMatches, Command, value_parser};
 use explainer::{Build, Tools};
 use shell::{Console, ExitCode, Problem, Workspace};
 use trace::file::{Site, SiteKind};
-use trace::model::line::Line;
 use trace::{Model, TraceFile, code, text};
 
 /// The columns of a line in the block of a graded test.
@@ -46,15 +45,10 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
     let mut explained = explainer::explain(trace, Some(&path), &root, &build);
     explained.problem.take().map_or(Ok(()), Err)?;
     let model = explained.model.staged();
-    let mut lines: Vec<String> = match build {
-        Build::Local => [executed(model, &root, console.width), ranked(model, &root, console.width)].concat(),
-        _ => explained
-            .explanation
-            .iter()
-            .flat_map(|it| it.source(BLOCK_WIDTH))
-            .map(|line| Line::text(&line))
-            .collect(),
-    };
+    // The grader puts the output into a block of its feedback.
+    let mut lines =
+        if matches!(build, Build::Local) { executed(model, &root, console.width) } else { Vec::new() };
+    lines.extend(explained.explanation.iter().flat_map(|it| it.source(BLOCK_WIDTH)).map(|line| line.text()));
     if let Some(other) = matches.get_one::<PathBuf>("against") {
         let first = explained.first_difference(&console.here.join(other), &root)?;
         lines.extend([
@@ -83,16 +77,6 @@ fn executed(model: &Model, root: &Path, width: usize) -> Vec<String> {
             text::fit(&format!("{number:>5} | {}", line.replace('\t', "    ")), width)
         }));
     }
-    lines
-}
-
-fn ranked(model: &Model, root: &Path, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new(), "Places to look first, which are a guess:".to_owned()];
-    for (number, site) in code::suspects(model) {
-        lines.push(text::fit(&format!("  {site}: event {number}, {}", site.action()), text::UNCUT));
-        let source = code::source(root, &site.file).unwrap_or_default();
-        let line = source.lines().nth(site.line.wrapping_sub(1));
-        lines.extend(line.map(|line| text::fit(&format!("      {}", line.trim()), width)));
-    }
+    lines.push(String::new());
     lines
 }

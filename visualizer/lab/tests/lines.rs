@@ -41,7 +41,12 @@ fn counters_show_the_lines_that_ran_and_those_that_did_not() {
     file.set_wrong_step(Some(&trace::file::WrongStep::new(1, "a rule", "the server answered")));
     file.save(&trace).unwrap();
     let places = lab(&["locate", trace.to_str().unwrap()]);
-    assert!(places.contains("event 1, on_message") && places.contains("Pong"), "{places}");
+    assert!(
+        places.starts_with("The lines that ran in event 1:")
+            && places.contains("handler of event 1")
+            && places.contains("Pong"),
+        "{places}"
+    );
     let sites = TraceFile::load(&trace).unwrap().sites();
     assert!(sites.iter().all(|sites| sites.iter().any(|site| site.executed().count() > 0)), "{sites:?}");
 }
