@@ -160,11 +160,10 @@ fn differences(file: &TraceFile, from: &[NodeState], to: &[NodeState]) -> Vec<St
 fn now_and_then(model: &Model, change: &FieldChange) -> String {
     let or_nothing = |text: &str| if text.is_empty() { "nothing".to_owned() } else { text.to_owned() };
     let name = model.field_name(&change.field);
-    if let Some(item) = change.item() {
-        return format!(
-            "  {name} {} {item} now",
-            if change.sign == Sign::Added { "lacks" } else { "also has" }
-        );
+    match (change.item(), change.sign) {
+        (Some(item), Sign::Added) => return format!("  {name} had an extra {item} when it was recorded"),
+        (Some(item), _) => return format!("  {name} has an extra {item} now"),
+        (None, _) => {}
     }
     format!("  {name} is {} now, and was {}", or_nothing(&change.before), or_nothing(&change.after))
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use super::scan::{self, Function};
 use super::{digest, is_of_lab, source};
-use crate::file::{Happening, Site, SiteKind, Sites, TraceFile, relative_path};
+use crate::file::{Happening, Site, SiteKind, Sites, Timer, TraceFile, relative_path};
 
 /// The largest number of source files that are read.
 const FILES_MAX: usize = 300;
@@ -31,7 +31,13 @@ pub fn complete(trace: &mut TraceFile, root: &Path) {
         Site { function, digest: digests.get(&*site.file).cloned().unwrap_or_default(), ..site.clone() }
     };
     let (mut known, mut all) = (BTreeMap::new(), Vec::new());
-    for (event, effects) in trace.events().zip(&recorded) {
+    let after = trace.history.iter().map(|_| None).chain(trace.steps.iter().map(|step| step.after.as_ref()));
+    let (earlier, none) = (trace.earlier().unwrap_or_default().steps, Sites::default());
+    let after = earlier.iter().map(|step| step.after.as_ref()).chain(after.skip(earlier.len()));
+    for ((event, effects), after) in trace.events().zip(&recorded).zip(after) {
+        // A handler that stops at a choice has its effects only when it runs again.
+        let is_undone = after.is_some_and(|after| after.timers.iter().any(Timer::is_choice));
+        let effects = if is_undone { &none } else { effects };
         let call = Call::of(trace, event);
         let completed = known.entry((call, effects)).or_insert_with(|| {
             let handler = match call.candidates(&functions, trace, &recorded)[..] {

@@ -139,7 +139,7 @@ impl Model {
                     sending.or_else(|| steps.find(is_timer)).map(|step| self.number(step))
                 };
                 let of = |stall: &Stall| [stall.ignored.or_else(|| retry(stall)), stall.sent];
-                stalls.iter().flat_map(of).flatten().chain([last]).collect()
+                stalls.iter().flat_map(of).flatten().collect()
             }
         };
         // A short counterexample has a restart only because the failure needs it: the node may have lost something.

@@ -126,6 +126,10 @@ impl Explanation {
             Some(Culprit::Stalled(stalls)) => {
                 own.event = stalls.first().and_then(|stall| stall.ignored);
                 own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
+                own.remarks.extend(match code::first_event(model) {
+                    Some(event) => Some(format!("{silence}event {event} is only a guess")),
+                    None => file.is_judged().then(|| "no rule names a wrong step".to_owned()),
+                });
             }
             Some(Culprit::Reply(sender)) => {
                 own.event = Some(sender);

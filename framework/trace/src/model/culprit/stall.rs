@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::Stall;
-use crate::file::{Happening, Message, MessageId};
+use crate::file::{Happening, Message, MessageId, Timer};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -51,11 +51,13 @@ impl Model {
         // The path to a missed goal stops early, so its messages may still arrive.
         let stops_early =
             file.verdict.is_absence() && !self.has_timed_out() || file.verdict.kind == "goal-lost";
-        let is_quiet = round == 0 && self.has_timed_out();
         let is_cut =
             |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
+        // A node without timers is silent by itself, and need not be cut off.
+        let is_silent =
+            |node: usize| self.state(node, self.len()).up && self.state(node, self.len()).timers.is_empty();
         let is_active = |address: &str| {
-            stops_early || is_quiet || file.node(address).is_some_and(|node| active.contains(&node))
+            stops_early || file.node(address).is_some_and(|node| active.contains(&node) || is_silent(node))
         };
         let mut found = self.undelivered(*cycle.start());
         if stops_early {
@@ -142,10 +144,13 @@ impl Model {
 
     /// For each kind and link whose messages achieve nothing in the cycle, the arrival since which that is so.
     fn ignored(&self, cycle: &RangeInclusive<usize>) -> Vec<(Evidence, Stall)> {
-        let is_silent = |step: usize| self.step(step).is_some_and(|step| step.sent.is_empty());
+        let is_silent = |step: usize| {
+            self.end_of_handler(step).and_then(|end| self.step(end)).is_some_and(|end| end.sent.is_empty())
+        };
         let is_unchanged = |step: usize| {
             self.acting(step)
-                .is_some_and(|node| self.state(node, step - 1).fields == self.state(node, step).fields)
+                .zip(self.end_of_handler(step))
+                .is_some_and(|(node, end)| self.state(node, step - 1).fields == self.state(node, end).fields)
         };
         let links: BTreeSet<_> =
             self.deliveries().filter(|(step, _)| cycle.contains(step)).map(|(_, id)| self.link(id)).collect();
@@ -159,7 +164,9 @@ impl Model {
             };
             // A reply that makes its receiver send more is not a request.
             let is_request = of_kind().any(|(_, id)| {
-                self.file().steps.iter().any(|step| step.event.timer().is_some() && step.sent.contains(&id))
+                self.file().steps.iter().any(|step| {
+                    step.event.timer().is_some_and(|timer| !timer.is_choice()) && step.sent.contains(&id)
+                })
             });
             // A follower may forward a client's message.
             let is_clients = |id: MessageId| {
@@ -185,6 +192,13 @@ impl Model {
             (!is_polling).then(|| (Evidence::Unanswered, self.stall(id, Some(step))))
         });
         judged.collect()
+    }
+
+    /// The step that has the effects of a step's handler: a later one if the handler reaches a choice.
+    fn end_of_handler(&self, step: usize) -> Option<usize> {
+        let node = self.acting(step)?;
+        let mut steps = std::iter::successors(Some(step), |step| self.next_of_node(*step));
+        steps.find(|step| !self.state(node, *step).timers.iter().any(Timer::is_choice))
     }
 
     /// Whether a node has a role that is called `Leader` after a step, in a field of its own or of a node that it wraps.
@@ -234,7 +248,7 @@ mod tests {
     use framework::testing::Value;
 
     use super::*;
-    use crate::file::{NodeInfo, NodeState, Step, Timer, TraceFile};
+    use crate::file::{NodeInfo, NodeState, Step, TraceFile};
 
     /// A livelock of the nodes `a` and `b`, which are in term 2. A step is the message that it receives, or a timer of `a`, and those
     /// that it sends. The last two steps repeat.
@@ -296,11 +310,34 @@ mod tests {
     }
 
     #[test]
+    fn a_sender_that_has_gone_silent_is_not_taken_to_be_cut_off() {
+        let file = livelock(&[(Some(0), &[1]), (None, &[]), (None, &[])]);
+        assert_eq!(stalls(file), [(1, None)]);
+    }
+
+    #[test]
+    fn a_stall_without_a_message_blames_no_event() {
+        assert_eq!(Model::new(livelock(&[(None, &[]), (None, &[])])).suspect_events(), [0; 0]);
+    }
+
+    #[test]
+    fn an_answer_after_a_choice_is_an_answer() {
+        let mut file = livelock(&[(None, &[0]), (Some(0), &[]), (None, &[1]), (Some(1), &[])]);
+        let choice =
+            Timer { min_ns: 0, max_ns: u64::MAX - 2, ..file.steps[0].event.timer().unwrap().clone() };
+        file.steps[2].event = Happening::Timer { node: "b".to_owned(), timer: choice.clone() };
+        file.verdict.round = 4;
+        assert_eq!(stalls(file.clone()), [(0, Some(2))]);
+        file.steps[1].after.as_mut().unwrap().timers.push(choice);
+        assert_eq!(stalls(file), []);
+    }
+
+    #[test]
     fn a_run_that_has_gone_quiet_names_what_it_lost_unless_it_was_cut() {
         let mut file = livelock(&[(None, &[0]), (Some(0), &[1]), (None, &[])]);
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
             ("run".to_owned(), "time-up".to_owned(), 0);
-        assert_eq!(Model::new(file.clone()).suspect_events(), [2, 3]);
+        assert_eq!(Model::new(file.clone()).suspect_events(), [2]);
         assert_eq!(stalls(file.clone()), [(1, None)]);
         let mut unheard = TraceFile { steps: file.steps[2..].to_vec(), ..file.clone() };
         unheard.start.network = vec![0];

@@ -95,8 +95,8 @@ fn last_changes(model: &Model, node: usize, step: usize) -> String {
         .map(|change| {
             let (path, cut) = (field::shown(&change.field.path), |text| fit(text, CHANGE_MAX));
             match (change.before.as_str(), change.after.as_str()) {
-                (before, "") if change.item().is_some() => format!("{path} without {}", cut(before)),
-                (_, after) if change.item().is_some() => format!("{path} with {}", cut(after)),
+                (before, "") if change.item().is_some() => format!("{path} - {}", cut(before)),
+                (_, after) if change.item().is_some() => format!("{path} + {}", cut(after)),
                 (before, "") => format!("{path} no longer {}", cut(before)),
                 (_, after) => format!("{path} {}", cut(after)),
             }
