@@ -20,7 +20,7 @@ const LAST_EVENTS: usize = 30;
 /// The time after which a replay is given up.
 const TIME_LIMIT: Duration = Duration::from_secs(120);
 
-/// What an event did, by the names of its effects.
+/// The effects of an event, by name.
 pub(crate) type Effects = BTreeMap<String, String>;
 
 /// The number of events whose handlers returned. One that failed is not run again.

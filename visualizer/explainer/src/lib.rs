@@ -23,7 +23,7 @@ pub use target::{packages, target};
 /// The way to get the program of a trace with coverage counters.
 #[derive(Clone, Debug)]
 pub enum Build {
-    /// There is none, so the explanation has only the handler and its effects.
+    /// Nothing is built, so the explanation has only the handler and its effects.
     Never,
     /// Cargo builds it in the workspace.
     Local,

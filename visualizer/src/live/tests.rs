@@ -251,7 +251,7 @@ impl Lab for Changed {
         })
     }
     fn rules(&self, _: &LabOptions, _: &System) -> Vec<Rule> {
-        vec![Rule::new("nobody writes", |path, event| {
+        vec![Rule::new("no client writes", |path, event| {
             path.received(event).map(|_| Breach::at(event, "it was written"))
         })]
     }

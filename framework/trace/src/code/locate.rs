@@ -20,7 +20,7 @@ pub fn locate(trace: &mut TraceFile, effects: Vec<Vec<Site>>, root: &Path) {
     complete(trace, root);
 }
 
-/// Adds the handler of each event to a trace that was just recorded, unless several functions in the workspace `root` could be it.
+/// Adds the handler of each event to a newly recorded trace, if exactly one function in the workspace `root` matches.
 pub fn complete(trace: &mut TraceFile, root: &Path) {
     let (recorded, files) = (trace.sites(), sources(trace, root));
     let functions = functions(&files);

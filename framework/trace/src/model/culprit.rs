@@ -79,7 +79,7 @@ impl Model {
             && self.failing_step().is_none()
     }
 
-    /// Whether the trace ends where a run has waited in vain.
+    /// Whether the trace ends where a run has timed out.
     fn has_timed_out(&self) -> bool {
         let file = self.file();
         file.is_of_run() && file.verdict.kind == "time-up" && !self.is_cut()

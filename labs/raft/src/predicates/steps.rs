@@ -59,7 +59,7 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
         let reason = if term > before.current_term() && after.voted_for() == Some(server) {
             let voters = group.latest_configuration(before);
             format!(
-                "{server} began term {term} and became its leader at once, but its own vote is no majority of {voters}"
+                "{server} began term {term} and became its leader at once, but its own vote is not a majority of {voters}"
             )
         } else {
             format!("{server} became leader in term {term}, in which it was not a candidate")
