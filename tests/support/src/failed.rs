@@ -40,6 +40,8 @@ pub(crate) struct Failure {
     pub(crate) trace: Option<String>,
     /// The number of its steps.
     pub(crate) steps: Option<usize>,
+    /// The client whose unanswered command the saved steps of a run show.
+    pub(crate) waiting: Option<String>,
     /// A key that equal failures of different students share, without addresses and numbers.
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
@@ -59,6 +61,7 @@ impl Failure {
             events: Vec::new(),
             trace: None,
             steps: None,
+            waiting: None,
             cluster: None,
             replayed: false,
             stage: None,

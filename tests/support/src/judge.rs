@@ -6,7 +6,7 @@ use framework::testing::Predicate;
 use search::record::record;
 use search::{Budget, CanFinish, FinishAnswer, Results, Settings, State, Trap, Verdict};
 use trace::TraceFile;
-use trace::file::Origin;
+use trace::file::{BlamedField, Origin};
 use trace::numbers::counted;
 use trace::text::{self, Layout, fit};
 
@@ -279,6 +279,8 @@ pub(crate) fn save_trace(
             _ => name,
         };
         file.verdict.reason.clone_from(&failure.message);
+        let blamed = |node: &String| BlamedField { node: node.clone(), field: "results".to_owned() };
+        file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }
     replayer::explain(&mut file, results.trace.as_ref()?, &context.rules, context.supervision);
     file.set_test(context.test_origin());

@@ -86,7 +86,7 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     match shown {
         Some(Shown { verdict, trace, repeated }) => {
             let file = match repeated {
-                None => save_end(&mut failure, test, &settings, verdict, trace),
+                None => save_end(&mut failure, test, &settings, (verdict, trace), None),
                 Some((rules, steps)) => {
                     failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
                     let context = Context { rules, ..test.context.clone() };
@@ -99,9 +99,19 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
         None => {
             situation(run).iter().for_each(|line| failure.say(line));
             failure.events = events_that_matter(run, test.context.width);
-            last_change(run.trace()).into_iter().for_each(|line| failure.say(line));
-            if let Some(trace) = repeatable(test, run) {
-                let file = save_end(&mut failure, test, &settings, Verdict::BudgetSpent(Budget::Time), trace);
+            if let Some(runner::Note { at, text, .. }) = last_note(run.trace()) {
+                failure
+                    .say(format!("The last change to the network or the nodes, at {}: {text}.", time(*at)));
+            }
+            let wait = awaited(run);
+            if let Some(trace) = repeatable(test, run, wait.map_or(STEPS_MAX, |(_, end)| end)) {
+                let file = save_end(
+                    &mut failure,
+                    test,
+                    &settings,
+                    (Verdict::BudgetSpent(Budget::Time), trace),
+                    wait,
+                );
                 if let Some((file, wrong)) =
                     file.as_ref().and_then(|file| Some((file, file.wrong_step()?.event)))
                 {
@@ -181,7 +191,7 @@ fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verdict) -> Opt
     if until_result.is_none() && (run.trace().left_out > 0 || run.trace().len() > REPEATED_MAX) {
         return None;
     }
-    let mut trace = until_result.or_else(|| repeatable(test, run))?;
+    let mut trace = until_result.or_else(|| repeatable(test, run, STEPS_MAX))?;
     if test.avoided.get().is_some() {
         // Shortening would run the fatal handler.
         return Some(Shown { verdict, trace, repeated: None });
@@ -272,27 +282,48 @@ fn first_violation(trace: &Trace, verdict: &mut Verdict, settings: &Settings) ->
     Some(bad)
 }
 
-/// The events of the run. Of one that is too long to be repeated, only the beginning.
-fn repeatable(test: &RunTest, run: &runner::Failure) -> Option<Trace> {
+/// The client whose wait has failed a run, and the number of events to save so that the steps begin with that wait. If the test has
+/// changed the network or the nodes since, they begin there.
+fn awaited(run: &runner::Failure) -> Option<(Address, usize)> {
+    let trace = run.trace();
+    let (wait, since) = match run.kind() {
+        FailureKind::Waited { wait, .. } => (wait, wait.since),
+        FailureKind::TimeUp { outcome, .. } => {
+            let wait =
+                run.waits().iter().find(|wait| outcome.blame().iter().any(|it| it.node == wait.client))?;
+            (wait, last_note(trace).map_or(wait.since, |note| note.at.max(wait.since)))
+        }
+        _ => return None,
+    };
+    let first = trace.events().take(REPEATED_MAX).position(|timed| timed.at >= since)?;
+    let during =
+        trace.events().skip(first).take(STEPS_MAX).take_while(|it| !wait.answered || it.at < wait.until);
+    Some((wait.client, first + during.count()))
+}
+
+/// The events of the run. Of one that is too long to be repeated, only the `first` ones.
+fn repeatable(test: &RunTest, run: &runner::Failure, first: usize) -> Option<Trace> {
     let start = State::supervised(&run.trace().system, test.context.supervision).ok()?;
     let found_len = run.trace().len();
-    let count = if found_len > REPEATED_MAX { STEPS_MAX } else { found_len };
+    let count = if found_len > REPEATED_MAX { first } else { found_len };
     let events = run.trace().events().take(count).map(|timed| timed.event.clone()).collect();
     Some(Trace { start, events, found_len })
 }
 
 /// Saves the last steps of a trace. The events before them are in the file, too, without their effects. If the first wrong step is
 /// among those, it is what a reader needs: the steps then begin before it, and a run that shows no violation ends soon after it.
+/// Without a wrong step, the steps are those of the [`awaited`] command, if there is one.
 fn save_end(
     failure: &mut Failure,
     test: &RunTest,
     settings: &Settings,
-    verdict: Verdict,
-    mut trace: Trace,
+    (verdict, mut trace): (Verdict, Trace),
+    wait: Option<(Address, usize)>,
 ) -> Option<TraceFile> {
     let mut steps = STEPS_MAX;
     let Context { rules, supervision, .. } = &test.context;
-    let unseen = &trace.events[..trace.events.len().saturating_sub(STEPS_MAX)];
+    let unseen =
+        &trace.events[..trace.events.len().saturating_sub(if wait.is_some() { 0 } else { STEPS_MAX })];
     if let Some(wrong) = replayer::first_wrong_step(trace.start.clone(), unseen, rules, supervision) {
         if matches!(verdict, Verdict::BudgetSpent(_)) {
             trace.events.truncate(wrong.event + STEPS_MAX / 2);
@@ -301,6 +332,9 @@ fn save_end(
                 .filter(|all| *all <= REACH_MAX)
                 .unwrap_or(steps);
         }
+    } else if let Some((client, end)) = wait {
+        trace.events.truncate(end);
+        failure.waiting = Some(client.to_string());
     }
     save_steps(failure, &test.context, settings, (verdict, trace), steps)
 }
@@ -368,12 +402,11 @@ fn situation(run: &runner::Failure) -> Vec<String> {
 }
 
 /// The last change that the test made to the network or to the nodes.
-fn last_change(trace: &runner::Trace) -> Option<String> {
+fn last_note(trace: &runner::Trace) -> Option<&runner::Note> {
     // A trace that is cut off has a note of its own about that, the first one past its events.
     let end =
         trace.notes.iter().position(|note| trace.left_out > 0 && note.after_events >= trace.len() as u64);
-    let (_, note) = trace.notes.iter().enumerate().rfind(|(place, _)| Some(*place) != end)?;
-    Some(format!("The last change to the network or the nodes, at {}: {}.", time(note.at), note.text))
+    Some(trace.notes.iter().enumerate().rfind(|(place, _)| Some(*place) != end)?.1)
 }
 
 /// The last event of each kind, and how often there was one. The last events of a run without a violation are mostly

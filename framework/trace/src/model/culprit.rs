@@ -1,5 +1,6 @@
 //! The events at which to look for the bug: the first that broke a rule, else those that the failure points to.
 
+mod chain;
 mod stall;
 
 use std::collections::BTreeSet;
@@ -34,8 +35,10 @@ pub struct Stall {
     pub message: MessageId,
     /// The event that sent it last; `None` if that was before the first step.
     pub sent: Option<usize>,
-    /// The event since which it arrives without an answer; `None` if it never arrived.
+    /// The event since which it arrives without an answer, or in which it ends a chain; `None` if it never arrived.
     pub ignored: Option<usize>,
+    /// The waiting client, if this is the deepest of the new messages that its command has caused.
+    pub waiting: Option<usize>,
 }
 
 impl Model {
@@ -54,7 +57,7 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
-        if self.has_timed_out() {
+        if self.has_timed_out() || file.is_of_run() && self.command_chain().is_some() {
             return Some(self.stalls()).filter(|stalls| !stalls.is_empty()).map(Culprit::Stalled);
         }
         let last = self.failing_step().filter(|step| *step > 0 && !self.blames_many_results())?;
@@ -75,7 +78,7 @@ impl Model {
         let file = self.file();
         file.is_of_run()
             && file.search.found_len > file.event_count()
-            && file.verdict.blame.is_empty()
+            && (file.verdict.blame.is_empty() || file.verdict.is_absence())
             && self.failing_step().is_none()
     }
 
@@ -108,8 +111,11 @@ impl Model {
     /// failure shows where the blamed fields got their values.
     pub fn failing_step(&self) -> Option<usize> {
         let file = self.file();
+        if file.verdict.is_absence() {
+            return None;
+        }
         if self.records_failure() {
-            return Some(self.first_violation()).filter(|_| !file.verdict.is_absence());
+            return Some(self.first_violation());
         }
         let blamed = Blamed::all(self, &file.verdict.blame, self.len());
         let of_fields =

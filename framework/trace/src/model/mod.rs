@@ -78,7 +78,7 @@ pub struct Model {
     sites: OnceLock<Vec<Sites>>,
     /// For each step the steps that set the timers which are pending after it.
     timers_set: OnceLock<Vec<Vec<usize>>>,
-    /// For each step that delivers a duplicate, the number of the event in which its message first arrived.
+    /// For each step that delivers a duplicate, the number of the event that delivered the last copy of its message.
     duplicates: OnceLock<BTreeMap<usize, usize>>,
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,

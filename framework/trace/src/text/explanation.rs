@@ -77,6 +77,7 @@ impl Place {
     /// The words before the [location](Self::location) where it is the only one shown. Only a line that ran gets an arrow.
     pub fn lead(&self) -> &'static str {
         match (self.is_ranked(), self.has_run) {
+            (false, _) if self.site.kind == SiteKind::Handler => "handler: ",
             (false, _) => "--> ",
             (true, true) => "look first --> ",
             (true, false) => "look first at ",

@@ -1,7 +1,7 @@
 //! Finds the messages that may be why progress has stopped.
 //!
 //! Most messages of a livelock have no effect, and rightly so. The telling ones are a lost message that nothing has replaced, and then a
-//! request that is no longer answered.
+//! request that is no longer answered. If a client waits, they are those of its [chain](super::chain).
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -38,7 +38,7 @@ impl Model {
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
             (0, "livelock") => (self.len() - self.stage_start()).div_ceil(2),
-            (0, "time-up")
+            (0, "time-up" | "waited")
                 if (0..self.nodes()).any(|node| !self.state(node, self.len()).timers.is_empty()) =>
             {
                 self.len().div_ceil(2)
@@ -49,8 +49,8 @@ impl Model {
         let steps = if round == 0 { 1..=self.len() } else { cycle.clone() };
         let active: BTreeSet<usize> = steps.filter_map(|step| self.acting(step)).collect();
         // The path to a missed goal stops early, so its messages may still arrive.
-        let stops_early =
-            file.verdict.is_absence() && !self.has_timed_out() || file.verdict.kind == "goal-lost";
+        let stops_early = file.verdict.is_absence() && !file.is_of_run() || file.verdict.kind == "goal-lost";
+        let chain = self.command_chain().filter(|_| !stops_early);
         let is_cut =
             |message: &Message| file.network.links_off.contains(&(message.from.clone(), message.to.clone()));
         // A node without timers is silent by itself, and need not be cut off.
@@ -72,6 +72,8 @@ impl Model {
                 && (file.verdict.kind == "stuck" || !is_cut(message))
                 && !self.is_stale(stall.message)
                 && !self.is_of_won_election(stall)
+                // Of a part of a run, the rest may be routine.
+                && (!self.is_cut() || chain.as_ref().is_some_and(|chain| chain.contains(stall.message)))
         });
         let behind =
             file.verdict.blame.iter().map(|blame| &blame.node).find(|node| !self.is_client_address(node));
@@ -90,8 +92,14 @@ impl Model {
         found.retain(|(evidence, _)| !has_no_copy || *evidence != Evidence::LostCopy);
         let mut kinds = BTreeSet::new();
         found.retain(|(_, stall)| kinds.insert(&self.message(stall.message).kind));
-        let (mut lost, unanswered): (Vec<_>, Vec<_>) =
+        let (mut lost, mut unanswered): (Vec<_>, Vec<_>) =
             found.into_iter().map(|(_, stall)| stall).partition(|stall| stall.ignored.is_none());
+        let kind = |stall: &Stall| &self.message(stall.message).kind;
+        let end = chain.and_then(|chain| self.dead_end(&chain));
+        if let Some(end) = end.filter(|end| lost.iter().all(|lost| kind(lost) != kind(end))) {
+            unanswered.retain(|stall| kind(stall) != kind(&end));
+            unanswered.insert(0, end);
+        }
         lost.truncate(MESSAGES_MAX - usize::from(!unanswered.is_empty()));
         lost.into_iter().chain(unanswered).take(MESSAGES_MAX).collect()
     }
@@ -106,12 +114,12 @@ impl Model {
     }
 
     /// The messages that arrive, each with its step.
-    fn deliveries(&self) -> impl DoubleEndedIterator<Item = (usize, MessageId)> {
+    pub(super) fn deliveries(&self) -> impl DoubleEndedIterator<Item = (usize, MessageId)> {
         (1..=self.len()).filter_map(|step| Some((step, self.step(step)?.event.message()?)))
     }
 
     /// `ignored` is the step in which the message arrived.
-    fn stall(&self, message: MessageId, ignored: Option<usize>) -> Stall {
+    pub(super) fn stall(&self, message: MessageId, ignored: Option<usize>) -> Stall {
         let steps = &self.file().steps;
         let before = &steps[..ignored.map_or(steps.len(), |step| step - 1)];
         let sent = before.iter().rposition(|step| step.sent.contains(&message));
@@ -119,6 +127,7 @@ impl Model {
             message,
             sent: sent.map(|at| self.number(at + 1)),
             ignored: ignored.map(|step| self.number(step)),
+            waiting: None,
         }
     }
 
@@ -147,11 +156,6 @@ impl Model {
         let is_silent = |step: usize| {
             self.end_of_handler(step).and_then(|end| self.step(end)).is_some_and(|end| end.sent.is_empty())
         };
-        let is_unchanged = |step: usize| {
-            self.acting(step)
-                .zip(self.end_of_handler(step))
-                .is_some_and(|(node, end)| self.state(node, step - 1).fields == self.state(node, end).fields)
-        };
         let links: BTreeSet<_> =
             self.deliveries().filter(|(step, _)| cycle.contains(step)).map(|(_, id)| self.link(id)).collect();
         let judged = links.into_iter().filter_map(|link| {
@@ -174,7 +178,7 @@ impl Model {
                     self.file().messages.iter().filter(|other| other.value == self.message(id).value);
                 copies.any(|copy| self.is_client_address(&copy.from))
             };
-            let is_idle = |step| is_silent(step) && is_unchanged(step);
+            let is_idle = |step| is_silent(step) && self.is_unchanged(step);
             let (step, id) = if of_kind().any(|(_, id)| is_clients(id)) {
                 let (step, id) = since(&is_idle)?;
                 // A leader rightly ignores the copies of a request that it has taken.
@@ -194,15 +198,22 @@ impl Model {
         judged.collect()
     }
 
+    /// Whether a step's handler leaves the fields of its node as they are.
+    pub(super) fn is_unchanged(&self, step: usize) -> bool {
+        self.acting(step)
+            .zip(self.end_of_handler(step))
+            .is_some_and(|(node, end)| self.state(node, step - 1).fields == self.state(node, end).fields)
+    }
+
     /// The step that has the effects of a step's handler: a later one if the handler reaches a choice.
-    fn end_of_handler(&self, step: usize) -> Option<usize> {
+    pub(super) fn end_of_handler(&self, step: usize) -> Option<usize> {
         let node = self.acting(step)?;
         let mut steps = std::iter::successors(Some(step), |step| self.next_of_node(*step));
         steps.find(|step| !self.state(node, *step).timers.iter().any(Timer::is_choice))
     }
 
     /// Whether a node has a role that is called `Leader` after a step, in a field of its own or of a node that it wraps.
-    fn leads(&self, address: &str, step: usize) -> bool {
+    pub(super) fn leads(&self, address: &str, step: usize) -> bool {
         let Some(node) = self.file().node(address) else { return false };
         let own = self.fields(self.state(node, step).fields);
         own.iter().chain(own.iter().flat_map(|(_, inner)| self.fields(*inner))).any(|(_, value)| {
@@ -221,7 +232,7 @@ impl Model {
             && ends.iter().any(has_won)
     }
 
-    fn fields(&self, value: ValueId) -> &[(String, ValueId)] {
+    pub(super) fn fields(&self, value: ValueId) -> &[(String, ValueId)] {
         match self.pool().entry(value) {
             Some(Entry::Record(_, fields)) => fields,
             _ => &[],
