@@ -54,14 +54,30 @@ pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
         bug.patch.apply(&mut tree).with_context(|| bug.name.clone())?;
         tree.sync(&place.work, &is_built)?;
         let out = root.join("target/handout-bugs/located").join(&bug.lab).join(&bug.name);
-        let Some((record, trace)) = first_to_read(bug, named, &place, suite, &out)? else {
+        let mut read = None;
+        for (record, trace) in in_reading_order(bug, named, &place, suite, &out)? {
+            let mut locate = Command::new(&lab);
+            locate
+                .arg("locate")
+                .arg(trace)
+                .arg("--against")
+                .arg(&references[&bug.part])
+                .current_dir(&place.work);
+            let output = locate
+                .env("CARGO_TARGET_DIR", place.scratch.join("target-0"))
+                .stdin(Stdio::null())
+                .output()?;
+            // A suite begins with an error that points at code, if it has one.
+            if output.status.success() {
+                read = Some((record, output));
+                break;
+            }
+            read.get_or_insert((record, output));
+        }
+        let Some((record, output)) = read else {
             say(format!("{}: no search or run fails with a trace", bug.name));
             continue;
         };
-        let mut locate = Command::new(&lab);
-        locate.arg("locate").arg(trace).arg("--against").arg(&references[&bug.part]).current_dir(&place.work);
-        let output =
-            locate.env("CARGO_TARGET_DIR", place.scratch.join("target-0")).stdin(Stdio::null()).output()?;
         let said = String::from_utf8_lossy(&output.stdout);
         fs::write(out.join("located.txt"), said.as_bytes())?;
         let events =
@@ -101,14 +117,14 @@ fn build(cargo: &Cargo, kind: &str, name: &str) -> Result<PathBuf> {
     program.ok_or_else(|| anyhow!("`{name}` does not compile:\n{}", built.stderr_tail(20)))
 }
 
-/// Runs the suite. Returns the failure that a student reads first, and its trace: one with a wrong step, then a violation, then a short one.
-fn first_to_read(
+/// Runs the suite. Returns its failures with their traces: those with a wrong step first, then violations, then short ones.
+fn in_reading_order(
     bug: &Bug,
     named: bool,
     place: &Place,
     suite: &Suite,
     out: &Path,
-) -> Result<Option<(Record, PathBuf)>> {
+) -> Result<Vec<(Record, PathBuf)>> {
     let program = build(&place.cargo(), "--test", &suite.name).with_context(|| bug.name.clone())?;
     fs::create_dir_all(out)?;
     let only: Vec<String> = bug.kills.iter().filter(|_| named).map(|kill| kill.test.clone()).collect();
@@ -116,16 +132,17 @@ fn first_to_read(
     let failures = records
         .into_iter()
         .filter(|record| record.verdict == Judgement::Fail && record.kind != Some(Kind::Unit));
-    let traced = failures.filter_map(|record| Some((out.join(record.trace.as_ref()?), record)));
+    let mut traced: Vec<_> =
+        failures.filter_map(|record| Some((record.clone(), out.join(record.trace?)))).collect();
     let has_wrong_step = |trace: &Path| {
         let json =
             fs::read(trace).ok().and_then(|json| serde_json::from_slice::<serde_json::Value>(&json).ok());
         json.is_some_and(|json| json["wrong"].is_object())
     };
-    let first = traced.min_by_key(|(trace, record)| {
+    traced.sort_by_cached_key(|(record, trace)| {
         (!has_wrong_step(trace), record.cause.as_deref() != Some("violated"), record.steps, record.number)
     });
-    Ok(first.map(|(trace, record)| (record, trace)))
+    Ok(traced)
 }
 
 /// Whether one of the ranked lines is near the patch.
@@ -158,18 +175,21 @@ fn ran_patch(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<boo
     for (path, ran) in
         said.lines().filter_map(function).filter(|(path, _)| bug.patch.paths().any(|it| it == *path))
     {
-        let changed = near_changes(reference.text(path)?, tree.text(path)?, 1);
-        let mut functions = Functions(Vec::new());
-        functions.visit_file(&syn::parse_file(tree.text(path)?)?);
-        if functions
-            .0
-            .iter()
-            .any(|lines| lines.contains(&ran) && changed.iter().any(|line| lines.contains(line)))
-        {
+        if is_patched(reference.text(path)?, tree.text(path)?, ran)? {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// Whether the function around a line of `new` differs from `old`.
+fn is_patched(old: &str, new: &str, line: usize) -> Result<bool> {
+    let (changed, mut functions) = (near_changes(old, new, 1), Functions(Vec::new()));
+    functions.visit_file(&syn::parse_file(new)?);
+    Ok(functions
+        .0
+        .iter()
+        .any(|lines| lines.contains(&line) && changed.iter().any(|line| lines.contains(line))))
 }
 
 /// The lines of each function's body.
@@ -233,6 +253,14 @@ fn summarize(all: &[Located]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_function_has_the_patch_if_one_of_its_lines_changed() {
+        let old = "fn a() {\n    one();\n}\n\n\nfn b() {\n    two();\n}\n";
+        let new = old.replace("two", "three");
+        assert!(!is_patched(old, &new, 2).unwrap());
+        assert!(is_patched(old, &new, 6).unwrap());
+    }
 
     #[test]
     fn two_lines_on_each_side_of_a_change_are_near() {

@@ -34,7 +34,7 @@ pub(super) fn add(
     let public = || grade.tests.iter().filter(|record| !grader.grading.is_hidden(&grade.suite, &record.test));
     let wanted: BTreeSet<String> = public()
         .filter(|record| {
-            lacks_lines(record) && cluster::explained_by(&grade.suite, record, public()).is_none()
+            has_suspect(record) && cluster::explained_by(&grade.suite, record, public()).is_none()
         })
         .map(|record| record.test.clone())
         .collect();
@@ -66,7 +66,7 @@ pub(super) fn add(
 }
 
 /// Whether the lines that ran would add to a failure. The location of a handler's own fault is exact.
-fn lacks_lines(record: &Record) -> bool {
+fn has_suspect(record: &Record) -> bool {
     let is_exact = |cause: &str| cause.starts_with("handler-") || cause == "nondeterministic";
     record.trace.is_some()
         && !record.cause.as_deref().is_some_and(is_exact)

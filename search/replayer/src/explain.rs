@@ -22,8 +22,8 @@ const EXPLORED_MAX: usize = 3_000;
 /// The description of the rules for a supervisor.
 const RULES: &str = "the explaining rules";
 
-/// Adds to the `file` of a `trace` what only the process with the nodes can know: the handlers as they were compiled, and the first event
-/// that breaks a rule, if any. The events of earlier stages count, too.
+/// Adds to the `file` of a `trace` its handlers, which are found by name in the source, and the first event that breaks a rule, if any.
+/// The events of earlier stages count, too.
 pub fn explain(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervision: &'static Supervision) {
     add_handlers(file);
     judge(file, trace, rules, supervision);

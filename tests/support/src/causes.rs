@@ -12,7 +12,7 @@ use crate::diagnosis::{Diagnosis, short_name};
 /// A test that did not pass.
 pub(crate) type Failing<'a> = (&'a TestRecord, &'a Diagnosis);
 
-/// The explanation of each cause: those with a wrong step first, and among them the one that loses most points.
+/// The explanation of each cause: those with a wrong step first, then those that point at code, and among equals the one that loses most points.
 /// `has_events` says whether the events of the failures were printed.
 pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> Vec<Line> {
     let mut best = failing.to_vec();
@@ -28,7 +28,8 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     };
     best.sort_by_key(|(record, diagnosis)| {
         let same = of_cause(diagnosis);
-        (!diagnosis.is_named, record.steps.is_none(), Reverse((lost(&same), same.len())))
+        let says_little = (record.steps.is_none(), !diagnosis.has_code, clarity(record).0);
+        ((!diagnosis.is_named).then_some(says_little), Reverse((lost(&same), same.len())))
     });
     let mut lines = Vec::new();
     for (record, diagnosis) in &best {
@@ -70,7 +71,7 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
 
 /// Less is better. A named wrong step says most.
 fn rank((record, diagnosis): Failing<'_>) -> impl Ord {
-    (!diagnosis.is_named, record.steps.is_none(), !diagnosis.is_located, clarity(record))
+    (!diagnosis.is_named, record.steps.is_none(), !diagnosis.is_located, !diagnosis.has_code, clarity(record))
 }
 
 /// The order of the failures with one cause, the clearest first.

@@ -28,6 +28,8 @@ pub(crate) struct Diagnosis {
     pub(crate) cause: String,
     /// Whether a rule names the wrong step.
     pub(crate) is_named: bool,
+    /// Whether it names a handler or a line.
+    pub(crate) has_code: bool,
     /// Whether the locations are ranked.
     pub(crate) is_located: bool,
     /// Whether `cargo lab locate` can list the lines that ran.
@@ -71,9 +73,9 @@ impl Diagnoser<'_> {
         let explain = |build| Some(explainer::explain(file.clone()?, path.as_deref(), root, &build));
         let mut explained = explain(Build::Never);
         let cause = cause(&failure, explained.as_ref().and_then(|it| it.explanation.as_ref()));
-        let lacks_lines =
-            file.as_ref().is_some_and(explainer::lacks_lines) && failure.cause != "nondeterministic";
-        if let Some(locator) = self.locator.filter(|_| lacks_lines) {
+        let has_suspect =
+            file.as_ref().is_some_and(explainer::has_suspect) && failure.cause != "nondeterministic";
+        if let Some(locator) = self.locator.filter(|_| has_suspect) {
             locator.if_clearest(&cause, clarity(record), || {
                 locating();
                 explained = explain(Build::Local);
@@ -97,8 +99,9 @@ impl Diagnoser<'_> {
             cause,
             head,
             is_named: explanation.rule.is_some(),
+            has_code: explanation.handler.is_some() || !explanation.places.is_empty(),
             is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
-            has_lines: lacks_lines,
+            has_lines: has_suspect,
             explanation: explanation.lines(model.as_ref(), WIDTH.min(self.width)),
             facts: fold(facts),
             events: fold(failure.events),

@@ -54,8 +54,8 @@ pub struct Explained {
     effects: Vec<Effects>,
 }
 
-/// Whether a replay with coverage counters would add to the explanation of a trace.
-pub fn lacks_lines(trace: &TraceFile) -> bool {
+/// Whether the trace of a lab has a suspect event, whose lines a replay with coverage counters can find.
+pub fn has_suspect(trace: &TraceFile) -> bool {
     trace.is_of_a_lab() && !Model::new(trace.clone()).suspect_events().is_empty()
 }
 
@@ -81,7 +81,7 @@ fn add_lines(
 ) -> Result<Vec<Effects>, Problem> {
     let tools = match build {
         Build::Never => return Ok(Vec::new()),
-        _ if !lacks_lines(trace) => {
+        _ if !has_suspect(trace) => {
             let problem = "no event of this trace is to blame, or its failure already has an exact location";
             return Err((ExitCode::Usage, problem.to_owned()));
         }

@@ -1,6 +1,6 @@
 //! Prints a trace that a driver has found, with its explanation.
 
-use explainer::{Build, Found, explain, lacks_lines};
+use explainer::{Build, Found, explain, has_suspect};
 use shell::{Console, Standalone, Workspace};
 use trace::text::Layout;
 
@@ -12,7 +12,7 @@ use trace::text::Layout;
 pub fn print_found(found: Found, may_build: bool, console: &mut Console<'_>) -> std::io::Result<()> {
     let Found { report, trace, saved } = found;
     console.print(&report)?;
-    let can_locate = saved.is_some() && Standalone::get().is_none() && lacks_lines(&trace);
+    let can_locate = saved.is_some() && Standalone::get().is_none() && has_suspect(&trace);
     // Without rules, the event to look at is too uncertain to make everybody wait for a build.
     let build = if may_build && can_locate && trace.is_judged() { Build::Local } else { Build::Never };
     if console.progress && matches!(build, Build::Local) {
