@@ -179,6 +179,16 @@ mod tests {
     }
 
     #[test]
+    fn a_handler_that_stops_at_a_choice_has_no_effects_yet() {
+        let mut trace = crate::sample::violated();
+        let choice = Timer { value: 0, kind: "Choice".to_owned(), min_ns: 0, max_ns: u64::MAX - 2 };
+        trace.steps[0].after.as_mut().unwrap().timers.push(choice);
+        let send = vec![Site::new(SiteKind::Send, "src/a.rs", 2, String::new())];
+        locate(&mut trace, vec![send; 2], tempfile::tempdir().unwrap().path());
+        assert_eq!([trace.sites()[0].len(), trace.sites()[1].len()], [0, 1]);
+    }
+
+    #[test]
     fn a_handler_is_named_only_if_no_other_function_could_be_it() {
         let server = "impl<A> Node for Server<A> {\n    fn on_message(&mut self) {}\n}";
         let other = "impl Server { fn on_message() {} }\nimpl Node for Other { fn on_message() {} }";

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::Model;
 use super::why::Blamed;
-use crate::file::{Happening, MessageId, Step, Truth, WrongStep};
+use crate::file::{Happening, MessageId, Step, Timer, Truth, WrongStep};
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
@@ -58,7 +58,8 @@ impl Model {
             return Some(Culprit::Stalled(self.stalls()));
         }
         if self.has_timed_out() || file.is_of_run() && self.command_chain().is_some() {
-            return Some(self.stalls()).filter(|stalls| !stalls.is_empty()).map(Culprit::Stalled);
+            let stalls = self.stalls();
+            return (!stalls.is_empty() || self.last_retry().is_some()).then_some(Culprit::Stalled(stalls));
         }
         let last = self.failing_step().filter(|step| *step > 0 && !self.blames_many_results())?;
         let client = self.acting(last).filter(|node| self.is_client(*node));
@@ -132,20 +133,8 @@ impl Model {
             Some(Culprit::Last(event)) => [event].into_iter().chain(self.sender_of(event)).collect(),
             Some(Culprit::Reply(sender)) => vec![sender, last],
             Some(Culprit::Stalled(stalls)) => {
-                // A lost message is the network's doing; the bug is in the timer handler that does not send it again.
-                let retry = |stall: &Stall| {
-                    let sender = self.file().node(&self.message(stall.message).from);
-                    let is_timer =
-                        |step: &usize| self.step(*step).is_some_and(|step| step.event.timer().is_some());
-                    let mut steps = (1..=self.len()).rev().filter(|step| self.acting(*step) == sender);
-                    let sending = steps
-                        .clone()
-                        .filter(is_timer)
-                        .find(|step| !self.file().steps[step - 1].sent.is_empty());
-                    sending.or_else(|| steps.find(is_timer)).map(|step| self.number(step))
-                };
-                let of = |stall: &Stall| [stall.ignored.or_else(|| retry(stall)), stall.sent];
-                stalls.iter().flat_map(of).flatten().collect()
+                let of = |stall: &Stall| [stall.ignored.or_else(|| self.missed_retry(stall)), stall.sent];
+                self.last_retry().into_iter().chain(stalls.iter().flat_map(of).flatten()).collect()
             }
         };
         // A short counterexample has a restart only because the failure needs it: the node may have lost something.
@@ -157,6 +146,23 @@ impl Model {
         let mut known = BTreeSet::new();
         events.retain(|event| *event > 0 && known.insert(*event));
         events
+    }
+
+    /// A lost message is the network's doing, so the suspect is a later timer of its sender: the last that sends something, or the last.
+    fn missed_retry(&self, stall: &Stall) -> Option<usize> {
+        let sent = stall.sent.map_or(0, |sent| self.step_called(sent));
+        let timers = self.timeouts(self.ends(stall.message).0?).filter(|step| *step > sent);
+        let step = timers.max_by_key(|step| !self.file().steps[step - 1].sent.is_empty())?;
+        Some(self.number(step))
+    }
+
+    /// The steps in which a timer that a node has set fires.
+    fn timeouts(&self, node: usize) -> impl Iterator<Item = usize> {
+        let is_own = |timer: &Timer| timer.kind != "NextCommand" && !timer.is_choice() && !timer.is_action();
+        self.steps_of(node)
+            .iter()
+            .copied()
+            .filter(move |step| self.file().steps[step - 1].event.timer().is_some_and(is_own))
     }
 
     /// Whether the event of a number is a restart.

@@ -104,6 +104,14 @@ mod tests {
     }
 
     #[test]
+    fn a_whole_run_is_not_taken_to_be_cut() {
+        let mut file = sample::explained();
+        (file.search.strategy, file.search.found_len) = ("run".to_owned(), 5);
+        file.verdict.kind = "time-up".to_owned();
+        assert!(!Model::whole(file).is_cut());
+    }
+
+    #[test]
     fn effects_of_other_events_count_as_missing() {
         let mut file = sample::explained();
         file.history.swap(0, 1);

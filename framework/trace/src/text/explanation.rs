@@ -125,8 +125,12 @@ impl Explanation {
                 (own.sentence, own.rule, own.event) = (wrong.reason, Some(wrong.rule), Some(wrong.event));
             }
             Some(Culprit::Stalled(stalls)) => {
-                own.event = stalls.first().and_then(|stall| stall.ignored);
+                let retry = model.last_retry();
+                own.event = retry.or(stalls.first().and_then(|stall| stall.ignored));
                 own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
+                own.remarks.extend(retry.map(|event| {
+                    format!("event {event} is the waiting client's last timeout; it has no timer left")
+                }));
                 own.remarks.extend(match code::first_event(model) {
                     Some(event) => Some(format!("{silence}event {event} is only a guess")),
                     None => file.is_judged().then(|| "no rule names a wrong step".to_owned()),
@@ -337,10 +341,23 @@ mod tests {
         for kind in [SiteKind::Suspect, SiteKind::Handler, SiteKind::Callee, SiteKind::Write] {
             let mut trace = sample::explained();
             trace.set_sites(&[[].into(), [].into(), [Site::new(kind, "a.rs", 7, "Write".to_owned())].into()]);
+            let own = Explanation::of(&Model::whole(trace.clone())).unwrap();
+            assert!(own.places.iter().all(|place| !place.lead().contains("-->")));
             let text = said(&trace, Path::new(""));
             assert!(!text.contains("-->") && !text.contains("handler of"), "{text}");
             assert_eq!(text.contains(" at a.rs:7"), kind == SiteKind::Suspect, "{text}");
         }
+    }
+
+    #[test]
+    fn a_handler_gets_no_arrow() {
+        let mut trace = sample::explained();
+        trace.set_sites(&[
+            [].into(),
+            [].into(),
+            [Site::new(SiteKind::Handler, "a.rs", 7, String::new())].into(),
+        ]);
+        assert_eq!(Explanation::of(&Model::whole(trace)).unwrap().handler.unwrap().lead(), "handler: ");
     }
 
     #[test]

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::Stall;
-use crate::file::MessageId;
+use crate::file::{MessageId, Timer};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -24,10 +24,24 @@ impl Chain {
 }
 
 impl Model {
-    /// The chain of the client that the verdict blames, if it has no result for its last command.
-    pub(super) fn command_chain(&self) -> Option<Chain> {
+    /// The client that the verdict blames, if it has no result for its last command.
+    fn waiting_client(&self) -> Option<usize> {
         let mut blamed = self.file().verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
-        let client = blamed.find(|node| self.is_waiting(*node, self.len()))?;
+        blamed.find(|node| self.is_waiting(*node, self.len()))
+    }
+
+    /// The number of the last timeout of the waiting client, if it came during the wait, and the client has no timer left.
+    pub(crate) fn last_retry(&self) -> Option<usize> {
+        let client = self.waiting_client()?;
+        let last = self.timeouts(client).last()?;
+        let end = self.state(client, self.len());
+        let is_during = self.commands_sent(client, last - 1) == self.commands_sent(client, self.len());
+        (is_during && end.up && end.timers.iter().all(Timer::is_action)).then(|| self.number(last))
+    }
+
+    /// The chain of the waiting client.
+    pub(super) fn command_chain(&self) -> Option<Chain> {
+        let client = self.waiting_client()?;
         let is_current =
             |step: &usize| self.commands_sent(client, *step) == self.commands_sent(client, self.len());
         let mut depths = BTreeMap::new();
@@ -52,7 +66,9 @@ impl Model {
         Some(Chain { client, depths })
     }
 
-    /// The deepest message of a chain. Of several, one that changed its receiver, then one that reached a leader, then the first.
+    /// The deepest message of a chain. Of several, one that changed its receiver, then one that reached a leader.
+    ///
+    /// If it changes nothing, its last arrival counts: the first may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain) -> Option<Stall> {
         let deepest = chain.depths.values().max()?;
         let ends = chain.depths.iter().filter(|(_, depth)| *depth == deepest);
@@ -61,14 +77,14 @@ impl Model {
                 let arrivals = self.arrivals(*id).iter().copied();
                 let rank =
                     |step: usize| (self.is_unchanged(step), !self.leads(&self.message(*id).to, step - 1));
-                let arrival = arrivals.min_by_key(|step| (rank(*step), *step));
+                let arrival = arrivals.rev().min_by_key(|step| rank(*step));
                 ((arrival.is_none(), arrival.map(rank), arrival), *id, arrival)
             })
             .min()?;
         // The saved part of a run may end while the command is still making progress.
         let is_late = |step: usize| self.is_cut() && 4 * step > 3 * self.len();
         let stall = Stall { waiting: Some(chain.client), ..self.stall(id, arrival) };
-        (!is_late(arrival.or(self.first_sent(id))?)).then_some(stall)
+        (!is_late(self.arrivals(id).first().copied().or(self.first_sent(id))?)).then_some(stall)
     }
 
     /// Whether a node is a client that has sent more commands than it has results.
@@ -91,5 +107,94 @@ impl Model {
             level = fields.iter().map(|(_, value)| *value).collect();
             fields.iter().any(|(name, _)| name == "command")
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::testing::Value;
+
+    use super::*;
+    use crate::file::{BlamedField, Happening, Message, NodeInfo, NodeState, Step, TraceFile};
+
+    const REQUEST: MessageId = 0;
+    const FORWARD: MessageId = 1;
+    const POLL: MessageId = 2;
+    const NEWS: MessageId = 3;
+
+    /// A run that has timed out while the client `c` waits. A step is the message that it receives, or a timer of `c`, and those that it
+    /// sends.
+    fn run(steps: &[(Option<MessageId>, &[MessageId])]) -> TraceFile {
+        let mut file = TraceFile::default();
+        let mut record = |name: &str, fields: &[(&str, Value)]| {
+            let fields = fields.iter().map(|(name, value)| ((*name).to_owned(), value.clone())).collect();
+            file.pool.add(&Value::Record { name: name.to_owned(), fields })
+        };
+        let timer = Timer { value: record("Retry", &[]), kind: "Retry".to_owned(), min_ns: 1, max_ns: 1 };
+        let state = |fields| NodeState { fields, timers: vec![timer.clone()], durable: None, up: true };
+        let client =
+            state(record("ClientWorker", &[("results", Value::List(vec![])), ("sent", Value::Int(1))]));
+        let server = state(record("Server", &[]));
+        let messages = [
+            ("c", "a", "Request", "command"),
+            ("a", "b", "Forward", "command"),
+            ("c", "b", "Poll", "view"),
+            ("b", "c", "News", "view"),
+        ];
+        let messages = messages.map(|(from, to, kind, field)| Message {
+            from: from.to_owned(),
+            to: to.to_owned(),
+            kind: kind.to_owned(),
+            value: record(kind, &[(field, Value::Int(1))]),
+        });
+        file.messages = messages.into();
+        file.nodes = ["c", "a", "b"]
+            .map(|name| NodeInfo { address: name.to_owned(), type_name: "Node".to_owned() })
+            .into();
+        file.start.nodes = vec![client, server.clone(), server];
+        for (received, sent) in steps {
+            let retry = || Happening::Timer { node: "c".to_owned(), timer: timer.clone() };
+            let event = received.map_or_else(retry, |message| Happening::Deliver { message });
+            let after = file.start.nodes[file.node(file.node_of(&event)).unwrap()].clone();
+            file.steps.push(Step { sent: sent.to_vec(), after: Some(after), ..Step::of(event) });
+        }
+        (file.search.strategy, file.verdict.kind) = ("run".to_owned(), "time-up".to_owned());
+        file.verdict.blame = vec![BlamedField { node: "c".to_owned(), field: "results".to_owned() }];
+        file
+    }
+
+    fn end(file: TraceFile) -> Option<(MessageId, Option<usize>)> {
+        let stalls = Model::new(file).stalls();
+        stalls.iter().find(|stall| stall.waiting == Some(0)).map(|stall| (stall.message, stall.ignored))
+    }
+
+    #[test]
+    fn a_chain_ends_with_its_deepest_message() {
+        let round: [(_, &[_]); 3] = [(None, &[REQUEST]), (Some(REQUEST), &[FORWARD]), (Some(FORWARD), &[])];
+        let mut file = run(&[round, round].concat());
+        assert_eq!(end(file.clone()), Some((FORWARD, Some(6))));
+        file.verdict.blame.clear();
+        assert_eq!(end(file), None);
+    }
+
+    #[test]
+    fn a_client_that_gives_up_is_the_first_suspect() {
+        let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[]), (None, &[])]);
+        assert_eq!(Model::new(file.clone()).suspect_events(), [2, 1]);
+        file.steps[2].after.as_mut().unwrap().timers.clear();
+        assert_eq!(Model::new(file).suspect_events(), [3, 2, 1]);
+    }
+
+    #[test]
+    fn polling_is_no_part_of_a_chain() {
+        let round: [(_, &[_]); 3] = [(None, &[REQUEST, POLL]), (Some(POLL), &[NEWS]), (Some(NEWS), &[])];
+        assert_eq!(end(run(&[round, round].concat())), Some((REQUEST, None)));
+    }
+
+    #[test]
+    fn a_chain_that_still_grows_where_a_run_is_cut_has_no_end() {
+        let mut file = run(&[(None, &[]), (None, &[]), (None, &[REQUEST]), (Some(REQUEST), &[FORWARD])]);
+        file.search.found_len = 30_000;
+        assert_eq!(Model::new(file).culprit(), None);
     }
 }
