@@ -265,6 +265,17 @@ fn events_are_printed_for_a_single_test_or_on_request() {
 }
 
 #[test]
+fn the_trace_of_a_timeout_shows_the_command_that_is_not_answered() {
+    let record = whole().records.iter().find(|record| record.test.starts_with("t38")).unwrap();
+    let file = trace::TraceFile::load(&whole().root.join(record.trace.as_ref().unwrap())).unwrap();
+    assert!(file.history.len() >= 599 && file.event_count() < 1_500, "{}", file.event_count());
+    let block = record.block.join(" ");
+    let block = block.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(block.contains("server1 receives Ask(301) from client1"), "{block}");
+    assert!(block.contains("waiting: the longest chain of new messages from client1's command"), "{block}");
+}
+
+#[test]
 fn traces_can_be_stepped_through() {
     for record in whole().records.iter().filter(|record| record.trace.is_some()) {
         let path = whole().root.join(record.trace.as_ref().unwrap());

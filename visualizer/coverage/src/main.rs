@@ -84,13 +84,9 @@ fn write(
             let source = sources.entry(file.clone()).or_insert_with(|| {
                 fs::read_to_string(file).unwrap_or_default().lines().map(str::to_owned).collect()
             });
-            // The brace that ends a branch does not make the `else` after it run.
-            let end = source
-                .get(lines.line_end.wrapping_sub(1))
-                .and_then(|line| line.split_at_checked(lines.column_end.saturating_sub(1)));
-            let is_before_else =
-                end.is_some_and(|(own, rest)| own.trim() == "}" && rest.trim_start().starts_with("else"));
-            let last = lines.line_end - usize::from(is_before_else);
+            let end = source.get(lines.line_end.wrapping_sub(1));
+            let last =
+                lines.line_end - usize::from(end.is_some_and(|end| is_before_else(end, lines.column_end)));
             if lines.line_start <= last {
                 writeln!(out, "{index}\t{count}\t{}\t{last}\t{}", lines.line_start, file.display())?;
             }
@@ -110,5 +106,22 @@ fn evaluate(counter: Counter, function: &FunctionRecordV3, counters: &[i64]) -> 
                 [expression.lhs, expression.rhs].map(|side| evaluate(side, function, counters));
             if kind == ExprKind::Add { left + right } else { left - right }
         }),
+    }
+}
+
+/// Whether a region that ends before a column has only the brace of `} else`, which does not make that line run.
+fn is_before_else(line: &str, column: usize) -> bool {
+    let parts = line.split_at_checked(column.saturating_sub(1));
+    parts.is_some_and(|(own, rest)| own.trim() == "}" && rest.trim_start().starts_with("else"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_brace_before_an_else_is_left_out() {
+        assert!(is_before_else("    } else if x {", 6));
+        assert!(!is_before_else("    } else if x {", 16) && !is_before_else("    }", 6));
     }
 }

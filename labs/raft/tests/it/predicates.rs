@@ -478,6 +478,8 @@ fn leaders_were_candidates() {
     step_fails(&predicate, fake(1, "").stands(), fake(2, "").leads());
     step_fails(&predicate, fake(1, "").leads(), fake(2, "").leads());
     step_holds(&predicate, fake(1, ""), fake(2, "").among(&[1]).leads());
+    let at_once = step_fails(&predicate, fake(1, ""), fake(2, "").among(&[1, 2]).votes(1).leads());
+    assert!(at_once.starts_with("server1 began term 2 and became its leader at once"), "{at_once}");
     step_fails(&predicate, fake(1, ""), fake(2, "").among(&[1, 2]).leads());
 }
 
