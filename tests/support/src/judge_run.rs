@@ -295,9 +295,10 @@ fn awaited(run: &runner::Failure) -> Option<(Address, usize)> {
         }
         _ => return None,
     };
+    // A response or a crash ends a wait, and the client then waits for another command.
+    let is_open = !wait.answered && wait.until >= run.at();
     let first = trace.events().take(REPEATED_MAX).position(|timed| timed.at >= since)?;
-    let during =
-        trace.events().skip(first).take(STEPS_MAX).take_while(|it| !wait.answered || it.at < wait.until);
+    let during = trace.events().skip(first).take(STEPS_MAX).take_while(|it| is_open || it.at < wait.until);
     Some((wait.client, first + during.count()))
 }
 

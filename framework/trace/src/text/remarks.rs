@@ -38,13 +38,19 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
         (label::abridged(model.pool(), message.value, MESSAGE_MAX), &message.from, &message.to);
     let sent = stall.sent.map_or("earlier".to_owned(), |event| format!("in event {event}"));
     let is_dropped = model.lost(model.len()).contains(&stall.message);
-    if let Some(client) = stall.waiting.map(|client| model.address(client)) {
+    if let Some(client) = stall.waiting {
         let end = match stall.ignored {
             Some(event) => format!("what {to} gets from {from} in event {event}"),
             None => format!("what {from} last sends {to} {sent}, which never arrives in this trace"),
         };
+        let since = if model.waits_since_history(client) {
+            format!("from event {} on, ", model.number(1))
+        } else {
+            String::new()
+        };
+        let client = model.address(client);
         return format!(
-            "waiting: the longest chain of new messages from {client}'s command ends with {end}: {text}"
+            "waiting: {since}the longest chain of new messages from {client}'s command ends with {end}: {text}"
         );
     }
     match stall.ignored {

@@ -24,8 +24,11 @@ impl Chain {
 }
 
 impl Model {
-    /// The client that the verdict blames, if it has no result for its last command.
+    /// The client that a verdict about progress blames, if it has no result for its last command.
     fn waiting_client(&self) -> Option<usize> {
+        if !matches!(self.file().verdict.kind.as_str(), "time-up" | "waited" | "livelock" | "stuck") {
+            return None;
+        }
         let mut blamed = self.file().verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
         blamed.find(|node| self.is_waiting(*node, self.len()))
     }
@@ -33,6 +36,9 @@ impl Model {
     /// The number of the last timeout of the waiting client, if it came during the wait, and the client has no timer left.
     pub(crate) fn last_retry(&self) -> Option<usize> {
         let client = self.waiting_client()?;
+        if let Some(whole) = self.with_earlier_steps() {
+            return whole.last_retry();
+        }
         let last = self.timeouts(client).last()?;
         let end = self.state(client, self.len());
         let is_during = self.commands_sent(client, last - 1) == self.commands_sent(client, self.len());
@@ -87,6 +93,11 @@ impl Model {
         (!is_late(self.arrivals(id).first().copied().or(self.first_sent(id))?)).then_some(stall)
     }
 
+    /// Whether a client invoked its last command in an event whose effects the trace lacks.
+    pub(crate) fn waits_since_history(&self, client: usize) -> bool {
+        !self.history().is_empty() && self.commands_sent(client, 0) == self.commands_sent(client, self.len())
+    }
+
     /// Whether a node is a client that has sent more commands than it has results.
     fn is_waiting(&self, node: usize, step: usize) -> bool {
         let field = |wanted: &str| {
@@ -116,6 +127,8 @@ mod tests {
 
     use super::*;
     use crate::file::{BlamedField, Happening, Message, NodeInfo, NodeState, Step, TraceFile};
+    use crate::model::culprit::Culprit;
+    use crate::text::Explanation;
 
     const REQUEST: MessageId = 0;
     const FORWARD: MessageId = 1;
@@ -183,6 +196,22 @@ mod tests {
         assert_eq!(Model::new(file.clone()).suspect_events(), [2, 1]);
         file.steps[2].after.as_mut().unwrap().timers.clear();
         assert_eq!(Model::new(file).suspect_events(), [3, 2, 1]);
+    }
+
+    #[test]
+    fn a_client_with_a_wrong_result_does_not_wait_for_its_next_one() {
+        let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[FORWARD])]);
+        file.verdict.kind = "violated".to_owned();
+        assert!(!matches!(Model::new(file).culprit(), Some(Culprit::Stalled(_))));
+    }
+
+    #[test]
+    fn a_chain_that_began_before_the_steps_is_said_to_be_a_part() {
+        let said = |file: &TraceFile| Explanation::of(&Model::whole(file.clone())).unwrap().remarks.remove(0);
+        let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[])]);
+        assert!(said(&file).starts_with("waiting: the longest chain"));
+        file.history = vec![Happening::Deliver { message: REQUEST }];
+        assert!(said(&file).starts_with("waiting: from event 2 on, the longest chain"));
     }
 
     #[test]

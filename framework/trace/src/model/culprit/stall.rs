@@ -32,8 +32,8 @@ impl Model {
     /// The messages to look at, the likeliest first. Nodes outside the cycle are partitioned away, so their messages do not count.
     pub(crate) fn stalls(&self) -> Vec<Stall> {
         let file = self.file();
-        if file.earlier().is_some_and(|earlier| !earlier.steps.is_empty()) {
-            return Self::whole(file.clone()).stalls();
+        if let Some(whole) = self.with_earlier_steps() {
+            return whole.stalls();
         }
         let round = match (file.verdict.round, file.verdict.kind.as_str()) {
             // A run that makes no progress need not repeat a state; its second half stands for the cycle.
@@ -102,6 +102,14 @@ impl Model {
         }
         lost.truncate(MESSAGES_MAX - usize::from(!unanswered.is_empty()));
         lost.into_iter().chain(unanswered).take(MESSAGES_MAX).collect()
+    }
+
+    /// The [whole](Self::whole) model, if it has more steps than this one.
+    pub(super) fn with_earlier_steps(&self) -> Option<Self> {
+        self.file()
+            .earlier()
+            .filter(|earlier| !earlier.steps.is_empty())
+            .map(|_| Self::whole(self.file().clone()))
     }
 
     fn is_client_address(&self, address: &str) -> bool {
