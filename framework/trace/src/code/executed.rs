@@ -39,7 +39,10 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
     // Otherwise the design is not in the student's files, or is not marked as a solution.
     let is_students = of_suspects.into_iter().any(|file| students.contains(file) && is_of_lab(file, lab));
     let priority = |file: &str| (!is_students || students.contains(file)).then(|| is_of_lab(file, lab));
-    let events = || executed.iter().filter(|(number, _)| **number != Counting::RESTART);
+    // Counters assume that every branch is left at its end, so those of a handler that stopped at a choice are wrong.
+    let returned: Vec<_> =
+        executed.iter().filter(|(number, _)| model.completion(**number) == Some(**number)).collect();
+    let events = || returned.iter().copied();
     for (number, ran) in events() {
         let Some(old) = all.get_mut(number.wrapping_sub(1)) else { continue };
         let has_run = |file: &str, line: usize| has(ran, file, line);

@@ -143,6 +143,10 @@ impl Model {
             .filter(|_| last <= SHORT)
             .and_then(|first| (1..*first).rfind(|it| self.is_restart(*it)));
         events.extend(restart);
+        // A handler that reaches a choice runs again when that is made.
+        for event in &mut events {
+            *event = self.completion(*event).unwrap_or(*event);
+        }
         let mut known = BTreeSet::new();
         events.retain(|event| *event > 0 && known.insert(*event));
         events
@@ -163,6 +167,19 @@ impl Model {
             .iter()
             .copied()
             .filter(move |step| self.file().steps[step - 1].event.timer().is_some_and(is_own))
+    }
+
+    /// The number of the event in which the handler of an event returns: a later one if it reaches a choice, and `None` if the trace ends
+    /// or the node crashes before that is made.
+    pub(crate) fn completion(&self, number: usize) -> Option<usize> {
+        let file = self.file();
+        let mut later = (1..).zip(file.events()).skip(number.checked_sub(1)?);
+        let node = file.node_of(later.next()?.1);
+        let own = later.filter(|(_, event)| file.node_of(event) == node);
+        let choices = own.take_while(|(_, event)| event.timer().is_some_and(Timer::is_choice));
+        let last = choices.last().map_or(number, |(last, _)| last);
+        let after = self.step(self.step_called(last)).and_then(|step| step.after.as_ref());
+        (!after.is_some_and(|after| after.timers.iter().any(Timer::is_choice))).then_some(last)
     }
 
     /// Whether the event of a number is a restart.

@@ -82,11 +82,12 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
     let verdict = &file.verdict;
     let failing = file.steps.iter().any(|step| step.fault.is_some());
     let steps = file.steps.len();
+    let is_cut = verdict.is_absence() && file.is_of_run() && file.search.found_len > file.event_count();
     let truth = |step: usize| {
         let here = if failing {
             file.steps.get(step.wrapping_sub(1)).is_some_and(|s| s.fault.is_some())
         } else {
-            step == steps && verdict.kind != EXPLORED
+            step == steps && verdict.kind != EXPLORED && !is_cut
         };
         if here {
             let blame: Vec<BlamedField> = verdict.blame.clone();

@@ -131,7 +131,7 @@ impl Explanation {
                 own.remarks.extend(retry.map(|event| {
                     format!("event {event} is the waiting client's last timeout; it has no timer left")
                 }));
-                own.remarks.extend(match code::first_event(model) {
+                own.remarks.extend(match own.event.or(code::first_event(model)) {
                     Some(event) => Some(format!("{silence}event {event} is only a guess")),
                     None => file.is_judged().then(|| "no rule names a wrong step".to_owned()),
                 });

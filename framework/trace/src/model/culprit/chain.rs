@@ -1,112 +1,130 @@
 //! Follows the command of a waiting client through the messages that it causes, to where they stop.
 //!
-//! A stalled system still sends messages, but only those that it has sent before. So the chain has only messages that are new: those of
-//! the client, those that their receivers send in turn, and so on. Its deepest message is as far as the command got.
+//! A stalled system still sends messages, but only those that it has sent before. So a chain has only messages that are new since the
+//! command was invoked: those of the client, those that their receivers send in turn, and so on. The deepest is as far as the command got.
 
 use std::collections::BTreeMap;
 
 use super::Stall;
-use crate::file::{MessageId, Timer};
+use crate::file::{Happening, MessageId, Timer};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
 /// The messages that an unanswered command has caused.
 pub(super) struct Chain {
     client: usize,
-    /// For each message, the number of messages on the way to it.
-    depths: BTreeMap<MessageId, usize>,
+    invoked: usize,
+    messages: BTreeMap<MessageId, Caused>,
+}
+
+/// A message of a chain.
+struct Caused {
+    /// The number of messages on the way to it.
+    depth: usize,
+    /// The step that first sends it.
+    sent: usize,
+    has_arrived: bool,
+    /// The steps in which it arrives and causes no new message.
+    ends: Vec<usize>,
 }
 
 impl Chain {
     pub(super) fn contains(&self, id: MessageId) -> bool {
-        self.depths.contains_key(&id)
+        self.messages.contains_key(&id)
+    }
+
+    fn add(&mut self, id: MessageId, depth: usize, sent: usize) {
+        self.messages.entry(id).or_insert(Caused { depth, sent, has_arrived: false, ends: Vec::new() });
     }
 }
 
 impl Model {
-    /// The client that a verdict about progress blames, if it has no result for its last command.
-    fn waiting_client(&self) -> Option<usize> {
-        if !matches!(self.file().verdict.kind.as_str(), "time-up" | "waited" | "livelock" | "stuck") {
+    /// The waiting client that a verdict about progress blames, and the step that invoked its command; 0 if that was earlier.
+    pub(crate) fn wait(&self) -> Option<(usize, usize)> {
+        let verdict = &self.file().verdict;
+        if !matches!(verdict.kind.as_str(), "time-up" | "waited" | "livelock" | "stuck") {
             return None;
         }
-        let mut blamed = self.file().verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
-        blamed.find(|node| self.is_waiting(*node, self.len()))
+        let mut blamed = verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
+        let client = blamed.find(|node| self.is_waiting(*node, self.len()))?;
+        let invokes = |step: &usize| {
+            self.commands_sent(client, step - 1) != self.commands_sent(client, *step)
+                || matches!(self.file().steps[step - 1].event, Happening::Restart { .. })
+        };
+        Some((client, self.steps_of(client).iter().copied().rfind(invokes).unwrap_or(0)))
     }
 
     /// The number of the last timeout of the waiting client, if it came during the wait, and the client has no timer left.
     pub(crate) fn last_retry(&self) -> Option<usize> {
-        let client = self.waiting_client()?;
+        self.wait()?;
         if let Some(whole) = self.with_earlier_steps() {
             return whole.last_retry();
         }
-        let last = self.timeouts(client).last()?;
-        let end = self.state(client, self.len());
-        let is_during = self.commands_sent(client, last - 1) == self.commands_sent(client, self.len());
-        (is_during && end.up && end.timers.iter().all(Timer::is_action)).then(|| self.number(last))
+        let (client, invoked) = self.wait()?;
+        let last = self.timeouts(client).last().filter(|last| *last > invoked)?;
+        self.state(client, self.len()).timers.iter().all(Timer::is_action).then(|| self.number(last))
     }
 
     /// The chain of the waiting client.
     pub(super) fn command_chain(&self) -> Option<Chain> {
-        let client = self.waiting_client()?;
-        let is_current =
-            |step: &usize| self.commands_sent(client, *step) == self.commands_sent(client, self.len());
-        let mut depths = BTreeMap::new();
-        let own = self.steps_of(client).iter().copied().filter(is_current);
-        let initial = self.file().start.network.iter().filter(|id| self.ends(**id).0 == Some(client));
-        let initial = initial.filter(|_| self.history().is_empty() && is_current(&0));
-        let requests: Vec<MessageId> =
-            initial.chain(own.flat_map(|step| &self.file().steps[step - 1].sent)).copied().collect();
-        // A client may also poll for a view or a configuration.
-        let has_command = |id: &MessageId| self.has_command(self.message(*id).value);
-        let is_known = requests.iter().any(has_command);
-        depths.extend(requests.into_iter().filter(|id| !is_known || has_command(id)).map(|id| (id, 1)));
-        for (step, id) in self.deliveries() {
-            let (Some(depth), Some(end)) = (depths.get(&id).copied(), self.end_of_handler(step)) else {
-                continue;
-            };
-            for sent in self.file().steps[end - 1].sent.iter().filter(|id| self.first_sent(**id) == Some(end))
-            {
-                depths.entry(*sent).or_insert(depth + 1);
+        let (client, invoked) = self.wait()?;
+        let mut first_sent = BTreeMap::new();
+        for step in invoked..=self.len() {
+            let initial = if self.history().is_empty() { &self.file().start.network[..] } else { &[] };
+            for id in self.step(step).map_or(initial, |step| &step.sent) {
+                first_sent.entry(*id).or_insert(step);
             }
         }
-        Some(Chain { client, depths })
+        let mut requests: Vec<_> =
+            first_sent.iter().filter(|(id, _)| self.ends(**id).0 == Some(client)).collect();
+        // A client may also poll for a view or a configuration.
+        let has_command = |(id, _): &(&MessageId, &usize)| self.has_command(self.message(**id).value);
+        if requests.iter().any(has_command) {
+            requests.retain(has_command);
+        }
+        let mut chain = Chain { client, invoked, messages: BTreeMap::new() };
+        requests.into_iter().for_each(|(id, step)| chain.add(*id, 1, *step));
+        for (step, id) in self.deliveries() {
+            let Some(caused) = chain.messages.get_mut(&id).filter(|caused| caused.sent < step) else {
+                continue;
+            };
+            let end = self.end_of_handler(step).unwrap_or(step);
+            let new = self.file().steps[end - 1].sent.iter().filter(|id| first_sent[*id] == end);
+            let depth = caused.depth + 1;
+            caused.has_arrived = true;
+            caused.ends.extend(new.clone().next().is_none().then_some(step));
+            new.for_each(|id| chain.add(*id, depth, end));
+        }
+        Some(chain)
     }
 
-    /// The deepest message of a chain. Of several, one that changed its receiver, then one that reached a leader.
+    /// The deepest end of a chain among the messages that count. Of several, one that changed its receiver, then one that reached a leader.
     ///
-    /// If it changes nothing, its last arrival counts: the first may have come before the receiver was ready.
-    pub(super) fn dead_end(&self, chain: &Chain) -> Option<Stall> {
-        let deepest = chain.depths.values().max()?;
-        let ends = chain.depths.iter().filter(|(_, depth)| *depth == deepest);
-        let (_, id, arrival) = ends
-            .map(|(id, _)| {
-                let arrivals = self.arrivals(*id).iter().copied();
-                let rank =
-                    |step: usize| (self.is_unchanged(step), !self.leads(&self.message(*id).to, step - 1));
-                let arrival = arrivals.rev().min_by_key(|step| rank(*step));
-                ((arrival.is_none(), arrival.map(rank), arrival), *id, arrival)
-            })
-            .min()?;
+    /// Of a message's arrivals, the last counts: the first may have come before the receiver was ready.
+    pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
+        let current = chain.messages.iter().filter(|(id, _)| counts(**id));
+        let ends = current.filter_map(|(id, caused)| {
+            let rank =
+                |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
+            let end = caused.ends.iter().copied().rev().min_by_key(rank);
+            let order = (usize::MAX - caused.depth, end.is_none(), end.as_ref().map(rank), end);
+            (end.is_some() || !caused.has_arrived).then_some((order, *id, end, caused.sent))
+        });
+        let (_, id, end, sent) = ends.min()?;
         // The saved part of a run may end while the command is still making progress.
-        let is_late = |step: usize| self.is_cut() && 4 * step > 3 * self.len();
-        let stall = Stall { waiting: Some(chain.client), ..self.stall(id, arrival) };
-        (!is_late(self.arrivals(id).first().copied().or(self.first_sent(id))?)).then_some(stall)
+        let is_late = self.is_cut() && 4 * (sent - chain.invoked) > 3 * (self.len() - chain.invoked);
+        (!is_late).then(|| Stall { waiting: Some(chain.client), ..self.stall(id, end) })
     }
 
-    /// Whether a client invoked its last command in an event whose effects the trace lacks.
-    pub(crate) fn waits_since_history(&self, client: usize) -> bool {
-        !self.history().is_empty() && self.commands_sent(client, 0) == self.commands_sent(client, self.len())
-    }
-
-    /// Whether a node is a client that has sent more commands than it has results.
+    /// Whether a node is a running client that has sent more commands than it has results.
     fn is_waiting(&self, node: usize, step: usize) -> bool {
+        let state = self.state(node, step);
         let field = |wanted: &str| {
-            let (_, value) =
-                self.fields(self.state(node, step).fields).iter().find(|(name, _)| name == wanted)?;
-            self.pool().entry(*value)
+            self.pool().entry(self.fields(state.fields).iter().find(|(name, _)| name == wanted)?.1)
         };
         let counts = (field("sent"), field("results"));
-        self.is_client(node)
+        state.up
+            && self.is_client(node)
             && matches!(counts, (Some(Entry::Int(sent)), Some(Entry::List(results))) if *sent > results.len() as i128)
     }
 
@@ -209,9 +227,26 @@ mod tests {
     fn a_chain_that_began_before_the_steps_is_said_to_be_a_part() {
         let said = |file: &TraceFile| Explanation::of(&Model::whole(file.clone())).unwrap().remarks.remove(0);
         let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[])]);
-        assert!(said(&file).starts_with("waiting: the longest chain"));
+        assert!(said(&file).starts_with("waiting: a chain"));
         file.history = vec![Happening::Deliver { message: REQUEST }];
-        assert!(said(&file).starts_with("waiting: from event 2 on, the longest chain"));
+        assert!(said(&file).starts_with("waiting: from event 2 on, a chain"));
+    }
+
+    #[test]
+    fn equal_messages_from_before_the_command_are_no_part_of_its_chain() {
+        let mut file =
+            run(&[(None, &[REQUEST]), (Some(REQUEST), &[FORWARD]), (None, &[REQUEST]), (Some(REQUEST), &[])]);
+        file.steps[2].event = Happening::Restart { node: "c".to_owned() };
+        assert_eq!(end(file), Some((REQUEST, Some(4))));
+    }
+
+    #[test]
+    fn a_search_does_not_tell_a_lost_message_from_an_ignored_one() {
+        let mut file = run(&[(None, &[REQUEST, POLL]), (Some(POLL), &[NEWS]), (None, &[REQUEST])]);
+        (file.search.strategy, file.verdict.kind, file.verdict.round) =
+            ("bfs".to_owned(), "livelock".to_owned(), 1);
+        let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
+        assert!(said.contains("in event 3, which is lost or has no effect: Request"), "{said}");
     }
 
     #[test]

@@ -95,7 +95,10 @@ impl Model {
         let (mut lost, mut unanswered): (Vec<_>, Vec<_>) =
             found.into_iter().map(|(_, stall)| stall).partition(|stall| stall.ignored.is_none());
         let kind = |stall: &Stall| &self.message(stall.message).kind;
-        let end = chain.and_then(|chain| self.dead_end(&chain));
+        // A run may wait for a node that is cut off, whereas a livelock has to progress without it.
+        let counts =
+            |id| !self.is_stale(id) && (file.verdict.kind != "livelock" || is_active(&self.message(id).to));
+        let end = chain.and_then(|chain| self.dead_end(&chain, counts));
         if let Some(end) = end.filter(|end| lost.iter().all(|lost| kind(lost) != kind(end))) {
             unanswered.retain(|stall| kind(stall) != kind(&end));
             unanswered.insert(0, end);
@@ -348,7 +351,11 @@ mod tests {
         file.verdict.round = 4;
         assert_eq!(stalls(file.clone()), [(0, Some(2))]);
         file.steps[1].after.as_mut().unwrap().timers.push(choice);
-        assert_eq!(stalls(file), []);
+        let model = Model::new(file.clone());
+        assert_eq!([1, 2, 3].map(|event| model.completion(event)), [Some(1), Some(3), Some(3)]);
+        assert_eq!(stalls(file.clone()), []);
+        file.steps.truncate(2);
+        assert_eq!(Model::new(file).completion(2), None);
     }
 
     #[test]
