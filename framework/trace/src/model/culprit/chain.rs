@@ -244,7 +244,7 @@ mod tests {
     fn a_search_does_not_tell_a_lost_message_from_an_ignored_one() {
         let mut file = run(&[(None, &[REQUEST, POLL]), (Some(POLL), &[NEWS]), (None, &[REQUEST])]);
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
-            ("bfs".to_owned(), "livelock".to_owned(), 1);
+            ("bfs".to_owned(), "stuck".to_owned(), 0);
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
         assert!(said.contains("in event 3, which is lost or has no effect: Request"), "{said}");
     }
