@@ -342,7 +342,7 @@ fn a_filter_and_a_list_work_as_usual() {
         (output.status.code(), text(&output))
     };
     let (code, list) = run(&["--list", "--format", "terse"]);
-    assert_eq!((code, list.lines().count()), (Some(0), 37));
+    assert_eq!((code, list.lines().count()), (Some(0), 38));
     assert_eq!(list.lines().next(), Some("t01_unit_passes: test"));
     let (code, output) = run(&["t12"]);
     assert_eq!(code, Some(0), "{output}");
