@@ -149,8 +149,15 @@ pub fn system<D: Design>(design: &D, layout: Layout) -> Result<System, SystemErr
 /// Returns the picture of the servers in a failure: the configuration of each, and the shards that it serves.
 fn picture<S: Node + Inspect>() -> Picture {
     let row = |server: &S| {
-        let served = (1..=SHARDS).filter(|shard| server.serves(*shard));
-        let cells = served.map(|shard| Cell::at(shard.into(), "x").hue(1));
+        // A shard that no server has must get a column, too.
+        let cell = |shard: u16| {
+            if server.serves(shard) {
+                Cell::at(shard.into(), "x").hue(1)
+            } else {
+                Cell::at(shard.into(), " ")
+            }
+        };
+        let cells = (1..=SHARDS).map(cell);
         Row::new().text("configuration", server.configuration()).cells("shards", cells)
     };
     Picture::of(row).with_legend("[x] serves the shard")

@@ -28,7 +28,7 @@ fn row(server: &dyn Inspect) -> Row {
     let last = server.last_non_empty();
     Row::new()
         .text("leads", if server.leads() { "yes" } else { "no" })
-        .text("ballot", unless_zero(server.ballot_number()))
+        .text("ballot no.", unless_zero(server.ballot_number()))
         .text("executed", server.last_executed())
         .text("cleared", unless_zero(server.first_non_cleared().saturating_sub(1)))
         .cells("slots", (last.saturating_sub(Row::CELLS_MAX as u64 - 1).max(1)..=last).filter_map(cell))

@@ -87,7 +87,12 @@ impl<N: Node + Inspect> Group<N> {
         };
         let accepted = path.events_at(server, number - 1).rev().take_while(has_it).last();
         let ballot = |at: usize, node: Address| Some(path.after(at).node::<N>(node)?.ballot_number());
-        if sender != server && accepted.is_some_and(|at| ballot(sent, sender) > ballot(at, server)) {
+        // The acceptor may have failed to note the ballot of the leader whose command it accepted.
+        let chosen_under = |at: usize| {
+            let proposed = path.received(at).and_then(|(message, sent)| ballot(sent, message.from));
+            ballot(at, server).max(proposed)
+        };
+        if sender != server && accepted.is_some_and(|at| ballot(sent, sender) > chosen_under(at)) {
             let reason = format!(
                 "{sender} proposed {} in slot {slot} under a later ballot than {}, which is chosen there (P2b)",
                 describe(after, slot),

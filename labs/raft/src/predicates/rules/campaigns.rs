@@ -93,7 +93,7 @@ pub(super) fn successor_has_the_log(servers: &Servers<'_, '_>, number: usize) ->
 }
 
 /// The objection that rests on what a request says about its sender's log.
-const IS_AHEAD: &str = "its log is more up to date";
+const IS_AHEAD: &str = "its own log is more up to date";
 
 /// The reason for which a server had to refuse a pre-vote.
 fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect) -> Option<&'static str> {
