@@ -441,7 +441,7 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     shown.sort_by_key(|(place, ..)| *place);
     let mut lines = vec!["The last event of each kind:".to_owned()];
     lines.extend(shown.into_iter().map(|(place, count, timed)| {
-        let times = if count > 1 { format!(" ({} times)", grouped(count)) } else { String::new() };
+        let times = if count > 1 { format!(" (the last of {})", grouped(count)) } else { String::new() };
         let start = format!("{:>10}  ", time(timed.at));
         let room = width.saturating_sub(start.len() + times.len());
         let first = trace.is_first_start(place).then(|| format!("{} starts", timed.event.node()));

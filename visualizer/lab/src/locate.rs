@@ -66,7 +66,8 @@ fn executed(model: &Model, root: &Path, width: usize) -> Vec<String> {
     let mut ran: Vec<&Site> = model.sites(event).iter().filter(|site| site.kind == SiteKind::Ran).collect();
     let own: BTreeSet<String> = code::students_files(root, ran.iter().map(|site| site.file.clone()));
     ran.retain(|site| own.is_empty() || own.contains(&site.file));
-    let mut lines = vec![format!("The lines that ran in event {event}:")];
+    let known = if ran.is_empty() { " are not known." } else { ":" };
+    let mut lines = vec![format!("The lines that ran in event {event}{known}")];
     for site in ran {
         lines.push(text::one_line(&format!("{site}, in {}", site.function)));
         let source = code::source(root, &site.file).unwrap_or_default();

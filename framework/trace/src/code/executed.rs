@@ -39,9 +39,15 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
     // Otherwise the design is not in the student's files, or is not marked as a solution.
     let is_students = of_suspects.into_iter().any(|file| students.contains(file) && is_of_lab(file, lab));
     let priority = |file: &str| (!is_students || students.contains(file)).then(|| is_of_lab(file, lab));
-    // Counters assume that every branch is left at its end, so those of a handler that stopped at a choice are wrong.
-    let returned: Vec<_> =
-        executed.iter().filter(|(number, _)| model.completion(**number) == Some(**number)).collect();
+    // Counters assume that every branch is left at its end, so they are wrong after a choice has stopped a handler. That may also have
+    // happened in a client's next command, if the worker tried it and rolled it back.
+    let whole = Model::whole(trace.clone());
+    let is_reliable = |(number, ran): &(&usize, &Executed)| {
+        let mut commands = functions.iter().filter(|function| function.name == "send_command");
+        let has_tried = commands.any(|it| it.body.iter().any(|token| has(ran, it.file, token.line)));
+        model.completion(**number) == Some(**number) && !(has_tried && whole.invokes_nothing(**number))
+    };
+    let returned: Vec<_> = executed.iter().filter(is_reliable).collect();
     let events = || returned.iter().copied();
     for (number, ran) in events() {
         let Some(old) = all.get_mut(number.wrapping_sub(1)) else { continue };
@@ -210,6 +216,22 @@ impl Node {
         assert_eq!(listed[0], (19, "weigh runs this line".to_owned()));
         let ran: Vec<_> = model.sites(2).iter().flat_map(Site::executed).collect();
         assert_eq!(ran, [7..=7, 10..=15, 19..=19]);
+    }
+
+    #[test]
+    fn a_command_that_was_rolled_back_leaves_no_lines() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("a.rs"), "fn send_command() {\n    choose();\n}\n").unwrap();
+        let has_lines = |name: &str| {
+            let mut trace = crate::sample::violated();
+            let client = trace.node(trace.node_of(&trace.steps[1].event)).unwrap();
+            let fields = framework::testing::Value::Record { name: name.to_owned(), fields: Vec::new() };
+            trace.start.nodes[client].fields = trace.pool.add(&fields);
+            let ran = Executed::from([("a.rs".to_owned(), [2].into())]);
+            add_executed(&mut trace, &BTreeMap::from([(2, ran)]), dir.path());
+            !trace.sites()[1].is_empty()
+        };
+        assert_eq!([has_lines("Server"), has_lines("ClientWorker")], [true, false]);
     }
 
     #[test]

@@ -199,6 +199,13 @@ impl Model {
         matches!(fields, Some(Entry::Record(name, _)) if name == "ClientWorker" || name == "InteractiveClient")
     }
 
+    /// Whether the event of a number is known to be one of a client that begins no command in it.
+    pub(crate) fn invokes_nothing(&self, number: usize) -> bool {
+        let step = self.step_called(number);
+        let client = self.acting(step).filter(|node| self.is_client(*node) && !self.is_restart(number));
+        client.is_some_and(|node| self.commands_sent(node, step - 1) == self.commands_sent(node, step))
+    }
+
     /// The number of commands that a client has sent after a step, as a value of the pool.
     fn commands_sent(&self, client: usize, step: usize) -> Option<ValueId> {
         let Entry::Record(_, fields) = self.pool().entry(self.state(client, step).fields)? else {

@@ -159,6 +159,12 @@ impl Explanation {
             }
             _ => {}
         }
+        if let Some((event, end)) = own.event.and_then(|event| Some((event, model.completion(event)?)))
+            && event != end
+        {
+            own.remarks
+                .push(format!("event {event} reaches a choice, and its handler returns in event {end}"));
+        }
         if model.is_cut() {
             own.remarks.push(format!(
                 "the failure came later: the trace has only the first {} events",

@@ -37,28 +37,29 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
     let (text, from, to) =
         (label::abridged(model.pool(), message.value, MESSAGE_MAX), &message.from, &message.to);
     let sent = stall.sent.map_or("earlier".to_owned(), |event| format!("in event {event}"));
-    // An exhaustive search also leaves out a message that arrives without any effect.
-    let may_be_ignored = !model.lost(model.len()).contains(&stall.message)
-        && (file.verdict.kind == "stuck" || file.search.strategy == "bfs");
+    let is_dropped = model.lost(model.len()).contains(&stall.message);
+    // A search also leaves out a message that arrives without any effect.
+    let may_be_ignored = !is_dropped && !file.is_of_run();
     let is_down = file.node(to).is_some_and(|node| !model.state(node, model.len()).up);
     let text = if is_down { format!("{text}; {to} is down at the end") } else { text };
     if let Some(client) = stall.waiting {
         let fate = if may_be_ignored { "is lost or has no effect" } else { "does not arrive in this trace" };
         let end = match stall.ignored {
-            Some(event) => format!("what {to} gets from {from} in event {event}"),
+            Some(event) => {
+                format!("what {to} gets from {from} in event {event}, which causes no new message")
+            }
             None => format!("what {from} sends {to} {sent}, which {fate}"),
         };
-        let is_part = model.wait() == Some((client, 0)) && !model.history().is_empty();
-        let since = if is_part { format!("from event {} on, ", model.number(1)) } else { String::new() };
-        let client = model.address(client);
-        return format!(
-            "waiting: {since}a chain of new messages from {client}'s command ends with {end}: {text}"
-        );
+        return format!("waiting: {}'s command leads to {end}: {text}", model.address(client));
     }
     match stall.ignored {
         Some(event) => format!(
             "unanswered: in event {event}, {to} sends nothing when it gets what {from} sent {sent}: {text}"
         ),
+        // The path to a missed goal may end before the sender could repeat it.
+        None if is_dropped && file.verdict.kind.starts_with("goal-") => {
+            format!("lost: the test has dropped what {from} sent {to} {sent}: {text}")
+        }
         None if may_be_ignored => {
             format!(
                 "lost or ignored: what {from} sent {to} {sent} has no effect, and is not sent there again in this trace: {text}"

@@ -3,6 +3,7 @@
 //! A stalled system still sends messages, but only those that it has sent before. So a chain has only messages that are new since the
 //! command was invoked: those of the client, those that their receivers send in turn, and so on. The deepest is as far as the command got.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::Stall;
@@ -40,7 +41,7 @@ impl Chain {
 
 impl Model {
     /// The waiting client that a verdict about progress blames, and the step that invoked its command; 0 if that was earlier.
-    pub(crate) fn wait(&self) -> Option<(usize, usize)> {
+    fn wait(&self) -> Option<(usize, usize)> {
         let verdict = &self.file().verdict;
         if !matches!(verdict.kind.as_str(), "time-up" | "waited" | "livelock" | "stuck") {
             return None;
@@ -100,14 +101,14 @@ impl Model {
 
     /// The deepest end of a chain among the messages that count. Of several, one that changed its receiver, then one that reached a leader.
     ///
-    /// Of a message's arrivals, the last counts: the first may have come before the receiver was ready.
+    /// Of equal arrivals the last counts: the first may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
         let current = chain.messages.iter().filter(|(id, _)| counts(**id));
         let ends = current.filter_map(|(id, caused)| {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
             let end = caused.ends.iter().copied().rev().min_by_key(rank);
-            let order = (usize::MAX - caused.depth, end.is_none(), end.as_ref().map(rank), end);
+            let order = (Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
             (end.is_some() || !caused.has_arrived).then_some((order, *id, end, caused.sent))
         });
         let (_, id, end, sent) = ends.min()?;
@@ -221,15 +222,6 @@ mod tests {
         let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[FORWARD])]);
         file.verdict.kind = "violated".to_owned();
         assert!(!matches!(Model::new(file).culprit(), Some(Culprit::Stalled(_))));
-    }
-
-    #[test]
-    fn a_chain_that_began_before_the_steps_is_said_to_be_a_part() {
-        let said = |file: &TraceFile| Explanation::of(&Model::whole(file.clone())).unwrap().remarks.remove(0);
-        let mut file = run(&[(None, &[REQUEST]), (Some(REQUEST), &[])]);
-        assert!(said(&file).starts_with("waiting: a chain"));
-        file.history = vec![Happening::Deliver { message: REQUEST }];
-        assert!(said(&file).starts_with("waiting: from event 2 on, a chain"));
     }
 
     #[test]

@@ -95,11 +95,12 @@ impl Model {
         let (mut lost, mut unanswered): (Vec<_>, Vec<_>) =
             found.into_iter().map(|(_, stall)| stall).partition(|stall| stall.ignored.is_none());
         let kind = |stall: &Stall| &self.message(stall.message).kind;
+        let value = |stall: &Stall| self.message(stall.message).value;
         // A run may wait for a node that is cut off, whereas a livelock has to progress without it.
         let counts =
             |id| !self.is_stale(id) && (file.verdict.kind != "livelock" || is_active(&self.message(id).to));
         let end = chain.and_then(|chain| self.dead_end(&chain, counts));
-        if let Some(end) = end.filter(|end| lost.iter().all(|lost| kind(lost) != kind(end))) {
+        if let Some(end) = end.filter(|end| lost.iter().all(|lost| value(lost) != value(end))) {
             unanswered.retain(|stall| kind(stall) != kind(&end));
             unanswered.insert(0, end);
         }
