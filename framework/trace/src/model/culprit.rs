@@ -152,12 +152,18 @@ impl Model {
         events
     }
 
-    /// A lost message is the network's doing, so the suspect is a later timer of its sender: the last that sends something, or the last.
+    /// A lost message is the network's doing, so the suspect is a later event of its sender. For a client's answer that is the last
+    /// request of the client; otherwise the last timeout that sends something, or the last timeout.
     fn missed_retry(&self, stall: &Stall) -> Option<usize> {
-        let sent = stall.sent.map_or(0, |sent| self.step_called(sent));
-        let timers = self.timeouts(self.ends(stall.message).0?).filter(|step| *step > sent);
-        let step = timers.max_by_key(|step| !self.file().steps[step - 1].sent.is_empty())?;
-        Some(self.number(step))
+        let (sent, (from, to)) =
+            (stall.sent.map_or(0, |sent| self.step_called(sent)), self.ends(stall.message));
+        let is_to_client = to.is_some_and(|node| self.is_client(node));
+        let mut requests = self
+            .deliveries()
+            .filter(|(step, id)| is_to_client && *step > sent && self.ends(*id) == (to, from));
+        let timers = self.timeouts(from?).filter(|step| *step > sent);
+        let timer = timers.max_by_key(|step| !self.file().steps[step - 1].sent.is_empty());
+        Some(self.number(requests.next_back().map(|(step, _)| step).or(timer)?))
     }
 
     /// The steps in which a timer that a node has set fires.

@@ -4,7 +4,7 @@
 //! command was invoked: those of the client, those that their receivers send in turn, and so on. The deepest is as far as the command got.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Stall;
 use crate::file::{Happening, MessageId, Timer};
@@ -79,27 +79,40 @@ impl Model {
         let mut requests: Vec<_> =
             first_sent.iter().filter(|(id, _)| self.ends(**id).0 == Some(client)).collect();
         // A client may also poll for a view or a configuration.
-        let has_command = |(id, _): &(&MessageId, &usize)| self.has_command(self.message(**id).value);
-        if requests.iter().any(has_command) {
-            requests.retain(has_command);
-        }
+        let command = requests.iter().find_map(|(id, _)| self.command_in(**id));
+        requests.retain(|(id, _)| command.is_none() || self.command_in(**id).is_some());
         let mut chain = Chain { client, invoked, messages: BTreeMap::new() };
         requests.into_iter().for_each(|(id, step)| chain.add(*id, 1, *step));
-        for (step, id) in self.deliveries() {
-            let Some(caused) = chain.messages.get_mut(&id).filter(|caused| caused.sent < step) else {
-                continue;
+        // For each node, the greatest depth that has reached it.
+        let mut reached = vec![0; self.nodes()];
+        for step in invoked + 1..=self.len() {
+            let (Some(node), Some(end)) = (self.acting(step), self.end_of_handler(step)) else { continue };
+            let received = self.file().steps[step - 1].event.message();
+            let mut new: Vec<MessageId> = self.file().steps[end - 1].sent.clone();
+            new.retain(|id| first_sent[id] == end);
+            let caused =
+                received.and_then(|id| chain.messages.get_mut(&id)).filter(|caused| caused.sent < step);
+            let depth = if let Some(caused) = caused {
+                caused.has_arrived = true;
+                caused.ends.extend(new.is_empty().then_some(step));
+                reached[node] = caused.depth.max(reached[node]);
+                new.retain(|id| !self.is_for_others(*id, client));
+                caused.depth
+            } else {
+                // A server may queue the command, and pass it on or answer it in another event.
+                let is_asked = received.is_some_and(|id| self.ends(id).0 == Some(client));
+                let answers =
+                    |id| self.ends(id).1 == Some(client) && !is_asked && self.first_sent(id) == Some(end);
+                let carries = |id| command.is_some_and(|command| self.parts(id).contains(&command));
+                new.retain(|id| reached[node] > 0 && node != client && (answers(*id) || carries(*id)));
+                reached[node]
             };
-            let end = self.end_of_handler(step).unwrap_or(step);
-            let new = self.file().steps[end - 1].sent.iter().filter(|id| first_sent[*id] == end);
-            let depth = caused.depth + 1;
-            caused.has_arrived = true;
-            caused.ends.extend(new.clone().next().is_none().then_some(step));
-            new.for_each(|id| chain.add(*id, depth, end));
+            new.into_iter().for_each(|id| chain.add(id, depth + 1, end));
         }
         Some(chain)
     }
 
-    /// The deepest end of a chain among the messages that count. Of several, one that changed its receiver, then one that reached a leader.
+    /// The answer to the client, else the deepest end of a chain, among the messages that count. Of several, one that changed its receiver, then one that reached a leader.
     ///
     /// Of equal arrivals the last counts: the first may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
@@ -108,7 +121,10 @@ impl Model {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
             let end = caused.ends.iter().copied().rev().min_by_key(rank);
-            let order = (Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
+            // An immediate answer may be a refusal by a server that is not the one to ask.
+            let is_answer = self.ends(*id).1 == Some(chain.client) && caused.depth > 2;
+            let order =
+                (!is_answer, Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
             (end.is_some() || !caused.has_arrived).then_some((order, *id, end, caused.sent))
         });
         let (_, id, end, sent) = ends.min()?;
@@ -129,14 +145,33 @@ impl Model {
             && matches!(counts, (Some(Entry::Int(sent)), Some(Entry::List(results))) if *sent > results.len() as i128)
     }
 
-    /// Whether a message has a field for a command, at its top or one or two levels below.
-    fn has_command(&self, message: ValueId) -> bool {
-        let mut level = vec![message];
-        (0..3).any(|_| {
-            let fields: Vec<_> = level.iter().flat_map(|value| self.fields(*value)).collect();
-            level = fields.iter().map(|(_, value)| *value).collect();
-            fields.iter().any(|(name, _)| name == "command")
-        })
+    /// A message's value and all values inside it.
+    fn parts(&self, id: MessageId) -> BTreeSet<ValueId> {
+        let (mut parts, mut open) = (BTreeSet::new(), vec![self.message(id).value]);
+        while let Some(value) = open.pop() {
+            if let Some(entry) = self.pool().entry(value).filter(|_| parts.insert(value)) {
+                entry.with_parts(&mut |part| {
+                    open.push(part);
+                    part
+                });
+            }
+        }
+        parts
+    }
+
+    /// The outermost record in a message that has a field `command`. Parts come before their whole in the pool.
+    fn command_in(&self, id: MessageId) -> Option<ValueId> {
+        self.parts(id).into_iter().rfind(|part| self.fields(*part).iter().any(|(name, _)| name == "command"))
+    }
+
+    /// Whether a message goes to, or mentions, other clients and not this one.
+    fn is_for_others(&self, id: MessageId, client: usize) -> bool {
+        let named = self.parts(id).into_iter().filter_map(|part| match self.pool().entry(part)? {
+            Entry::Address(address) => self.file().node(address),
+            _ => None,
+        });
+        let clients: Vec<usize> = named.chain(self.ends(id).1).filter(|node| self.is_client(*node)).collect();
+        !clients.is_empty() && !clients.contains(&client)
     }
 }
 
@@ -153,6 +188,8 @@ mod tests {
     const FORWARD: MessageId = 1;
     const POLL: MessageId = 2;
     const NEWS: MessageId = 3;
+    const REPLY: MessageId = 4;
+    const TICK: MessageId = 5;
 
     /// A run that has timed out while the client `c` waits. A step is the message that it receives, or a timer of `c`, and those that it
     /// sends.
@@ -172,6 +209,8 @@ mod tests {
             ("a", "b", "Forward", "command"),
             ("c", "b", "Poll", "view"),
             ("b", "c", "News", "view"),
+            ("a", "c", "Reply", "result"),
+            ("b", "a", "Tick", "view"),
         ];
         let messages = messages.map(|(from, to, kind, field)| Message {
             from: from.to_owned(),
@@ -239,6 +278,33 @@ mod tests {
             ("bfs".to_owned(), "stuck".to_owned(), 0);
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
         assert!(said.contains("in event 3, which is lost or has no effect: Request"), "{said}");
+    }
+
+    #[test]
+    fn a_chain_goes_on_where_a_server_has_queued_the_command() {
+        let queued: [(_, &[_]); 3] = [(None, &[REQUEST]), (Some(REQUEST), &[]), (Some(TICK), &[REPLY])];
+        let steps =
+            [&queued[..], &[(Some(REPLY), &[]), (None, &[REQUEST]), (Some(REQUEST), &[REPLY])]].concat();
+        assert_eq!(end(run(&steps)), Some((REPLY, Some(4))));
+    }
+
+    #[test]
+    fn the_suspect_of_a_lost_answer_is_the_repeated_request() {
+        let retry: [(_, &[_]); 2] = [(None, &[REQUEST]), (Some(REQUEST), &[])];
+        let file = run(&[[(None, &[REQUEST][..]), (Some(REQUEST), &[REPLY])], retry, retry].concat());
+        assert_eq!(Model::new(file).suspect_events()[..2], [6, 2]);
+    }
+
+    #[test]
+    fn a_chain_does_not_lead_to_another_client() {
+        let mut file = run(&[
+            (None, &[REQUEST]),
+            (Some(REQUEST), &[FORWARD]),
+            (Some(FORWARD), &[]),
+            (Some(REQUEST), &[]),
+        ]);
+        file.start.nodes[2] = file.start.nodes[0].clone();
+        assert_eq!(end(file), Some((REQUEST, Some(4))));
     }
 
     #[test]
