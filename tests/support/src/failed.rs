@@ -5,6 +5,7 @@ use std::error::Error;
 use format::Judgement;
 use search::StepError;
 use serde::{Deserialize, Serialize};
+use trace::file::WrongStep;
 use trace::text::folded;
 
 /// The columns after which a sentence continues on the next line.
@@ -42,6 +43,8 @@ pub(crate) struct Failure {
     pub(crate) steps: Option<usize>,
     /// The client whose unanswered command the saved steps of a run show.
     pub(crate) waiting: Option<String>,
+    /// The first wrong step of a run. Its rule may need events that come after the saved ones.
+    pub(crate) wrong: Option<WrongStep>,
     /// A key that equal failures of different students share, without addresses and numbers.
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
@@ -62,6 +65,7 @@ impl Failure {
             trace: None,
             steps: None,
             waiting: None,
+            wrong: None,
             cluster: None,
             replayed: false,
             stage: None,

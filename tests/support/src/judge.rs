@@ -283,6 +283,9 @@ pub(crate) fn save_trace(
         file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }
     replayer::explain(&mut file, results.trace.as_ref()?, &context.rules, context.supervision);
+    if let Some(wrong) = &failure.wrong {
+        file.set_wrong_step(Some(wrong));
+    }
     file.set_test(context.test_origin());
     failure.trace = context.save_trace(&file);
     // With those of earlier stages: somebody has to read them, too.

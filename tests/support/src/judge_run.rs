@@ -29,6 +29,8 @@ const STEPS_MIN: usize = 10;
 const REACH_MAX: usize = 3_000;
 /// The greatest length of a run that is repeated, to shorten it or to save its end.
 const REPEATED_MAX: usize = 20_000;
+/// The number of first events of a longer run that the rules judge.
+const JUDGED_MAX: usize = 4_000;
 /// The time limit for shortening, as a multiple of the time limit of a handler: for machines that are very slow.
 const SHORTEN_HANDLER_TIMES: u32 = 2;
 /// The number of events that are shown of a run without a violation.
@@ -104,7 +106,9 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
                     .say(format!("The last change to the network or the nodes, at {}: {text}.", time(*at)));
             }
             let wait = awaited(run);
-            if let Some(trace) = repeatable(test, run, wait.map_or(STEPS_MAX, |(_, end)| end)) {
+            if let Some(trace) =
+                repeatable(test, run, wait.map_or(JUDGED_MAX, |(_, end)| end.max(JUDGED_MAX)))
+            {
                 let file = save_end(
                     &mut failure,
                     test,
@@ -323,19 +327,24 @@ fn save_end(
 ) -> Option<TraceFile> {
     let mut steps = STEPS_MAX;
     let Context { rules, supervision, .. } = &test.context;
-    let unseen =
-        &trace.events[..trace.events.len().saturating_sub(if wait.is_some() { 0 } else { STEPS_MAX })];
-    if let Some(wrong) = replayer::first_wrong_step(trace.start.clone(), unseen, rules, supervision) {
-        if matches!(verdict, Verdict::BudgetSpent(_)) {
-            trace.events.truncate(wrong.event + STEPS_MAX / 2);
-        } else {
+    let is_violation = !matches!(verdict, Verdict::BudgetSpent(_));
+    let unseen = &trace.events[..trace.events.len().saturating_sub(if is_violation { STEPS_MAX } else { 0 })];
+    match (replayer::first_wrong_step(trace.start.clone(), unseen, rules, supervision), wait) {
+        (Some(wrong), _) if is_violation => {
             steps = Some(trace.events.len() - wrong.event + STEPS_MIN)
                 .filter(|all| *all <= REACH_MAX)
                 .unwrap_or(steps);
         }
-    } else if let Some((client, end)) = wait {
-        trace.events.truncate(end);
-        failure.waiting = Some(client.to_string());
+        (Some(wrong), _) => {
+            trace.events.truncate(STEPS_MAX.max(wrong.event + STEPS_MAX / 2));
+            failure.wrong = Some(wrong);
+        }
+        (None, Some((client, end))) => {
+            trace.events.truncate(end);
+            failure.waiting = Some(client.to_string());
+        }
+        (None, None) if !is_violation && trace.found_len > REPEATED_MAX => trace.events.truncate(STEPS_MAX),
+        (None, None) => {}
     }
     save_steps(failure, &test.context, settings, (verdict, trace), steps)
 }
@@ -378,7 +387,12 @@ fn save_steps(
 fn situation(run: &runner::Failure) -> Vec<String> {
     let mut lines = Vec::new();
     if let FailureKind::Waited { wait, .. } = run.kind() {
-        lines.push(format!("From {} to {} {wait}.", time(wait.since), time(wait.until)));
+        lines.push(format!(
+            "{} waited from {} to {}; {wait}.",
+            wait.client,
+            time(wait.since),
+            time(wait.until)
+        ));
     } else {
         for wait in run.waits().iter().take(WAITS_SHOWN) {
             let Wait { client, since, .. } = wait;

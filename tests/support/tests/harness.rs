@@ -276,6 +276,16 @@ fn the_trace_of_a_timeout_shows_the_command_that_is_not_answered() {
 }
 
 #[test]
+fn a_wrong_step_is_kept_although_its_rule_fires_after_the_saved_events() {
+    let record = whole().records.iter().find(|record| record.test.starts_with("t39")).unwrap();
+    let block = record.block.join("\n");
+    assert!(
+        block.contains("error: it began early") && block.contains("The first wrong step is event 3"),
+        "{block}"
+    );
+}
+
+#[test]
 fn traces_can_be_stepped_through() {
     for record in whole().records.iter().filter(|record| record.trace.is_some()) {
         let path = whole().root.join(record.trace.as_ref().unwrap());
@@ -342,11 +352,11 @@ fn a_filter_and_a_list_work_as_usual() {
         (output.status.code(), text(&output))
     };
     let (code, list) = run(&["--list", "--format", "terse"]);
-    assert_eq!((code, list.lines().count()), (Some(0), 38));
+    assert_eq!((code, list.lines().count()), (Some(0), 39));
     assert_eq!(list.lines().next(), Some("t01_unit_passes: test"));
     let (code, output) = run(&["t12"]);
     assert_eq!(code, Some(0), "{output}");
-    assert!(output.contains("36 filtered out; 10/10 points"), "{output}");
+    assert!(output.contains("38 filtered out; 10/10 points"), "{output}");
     let (code, output) = run(&["passes", "--skip", "search", "--test-threads", "2"]);
     assert_eq!(code, Some(0));
     assert!(output.contains("2 passed; 0 failed"), "{output}");

@@ -102,7 +102,8 @@ impl Model {
         let end = chain.and_then(|chain| self.dead_end(&chain, counts));
         if let Some(end) = end.filter(|end| lost.iter().all(|lost| value(lost) != value(end))) {
             unanswered.retain(|stall| kind(stall) != kind(&end));
-            unanswered.insert(0, end);
+            // A message to a node that is cut off says less than one that is ignored.
+            unanswered.insert(if end.ignored.is_some() { 0 } else { unanswered.len().min(1) }, end);
         }
         lost.truncate(MESSAGES_MAX - usize::from(!unanswered.is_empty()));
         lost.into_iter().chain(unanswered).take(MESSAGES_MAX).collect()
@@ -192,7 +193,10 @@ impl Model {
             };
             let is_idle = |step| is_silent(step) && self.is_unchanged(step);
             let (step, id) = if of_kind().any(|(_, id)| is_clients(id)) {
-                let (step, id) = since(&is_idle)?;
+                // Earlier commands may have been answered, and a follower rightly ignores all.
+                let (_, last) = of_kind().rfind(|(_, id)| self.link(*id) == link)?;
+                let is_last = |step: usize| self.file().steps[step - 1].event.message() == Some(last);
+                let (step, id) = since(&|step| is_last(step) && self.leads(link[1], step) && is_idle(step))?;
                 // A leader rightly ignores the copies of a request that it has taken.
                 let is_new = self.deliveries().all(|(step, other)| other != id || is_idle(step));
                 let is_duty = is_new && cycle.clone().all(|step| self.leads(link[1], step));
@@ -408,6 +412,9 @@ mod tests {
         file.start.nodes[1].fields = client;
         assert_eq!(stalls(file.clone()), [(3, None)]);
         elect(&mut file, 0);
-        assert_eq!(stalls(file), [(3, None), (1, Some(4))]);
+        assert_eq!(stalls(file.clone()), [(3, None), (1, Some(4))]);
+        file.messages.push(Message { value: file.messages[3].value, ..file.messages[1].clone() });
+        file.steps.insert(0, Step { event: Happening::Deliver { message: 4 }, ..file.steps[3].clone() });
+        assert_eq!(stalls(file).last(), Some(&(1, Some(5))), "an earlier command is not the unanswered one");
     }
 }
