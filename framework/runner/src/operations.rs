@@ -97,7 +97,8 @@ impl fmt::Display for Wait {
         }
         let sent: u64 = self.exchanged.iter().map(|(_, to, _)| to.sent).sum();
         let all_arrived: u64 = self.exchanged.iter().map(|(_, to, _)| arrived(to)).sum();
-        write!(f, "it sent {sent} messages to {}, of which {all_arrived} arrived", list(&asked))?;
+        let plural = if sent == 1 { "" } else { "s" };
+        write!(f, "it sent {sent} message{plural} to {}, of which {all_arrived} arrived", list(&asked))?;
         let (answered, silent): (Vec<_>, Vec<_>) =
             self.exchanged.iter().filter(|(_, to, _)| arrived(to) > 0).partition(|(.., from)| from.sent > 0);
         for (node, _, from) in answered {

@@ -279,7 +279,7 @@ pub(crate) fn save_trace(
             _ => name,
         };
         file.verdict.reason.clone_from(&failure.message);
-        let blamed = |node: &String| BlamedField { node: node.clone(), field: "results".to_owned() };
+        let blamed = |node: &String| BlamedField { node: node.clone(), field: "sent".to_owned() };
         file.verdict.blame.extend(failure.waiting.iter().map(blamed));
     }
     replayer::explain(&mut file, results.trace.as_ref()?, &context.rules, context.supervision);

@@ -37,7 +37,7 @@ pub struct Stall {
     pub sent: Option<usize>,
     /// The event since which it arrives without an answer, or in which it ends a chain; `None` if it never arrived.
     pub ignored: Option<usize>,
-    /// The waiting client, if this is the deepest of the new messages that its command has caused.
+    /// The waiting client, if this is as far as its command got.
     pub waiting: Option<usize>,
 }
 

@@ -69,6 +69,12 @@ impl Place {
         Self { site: site.clone(), event, code: None, has_run }
     }
 
+    fn of_handler(model: &Model, event: usize) -> Option<Self> {
+        // With a subject, it is a match arm that an older release inferred.
+        let is_handler = |site: &&Site| site.kind == SiteKind::Handler && site.subject.is_empty();
+        model.sites(event).iter().find(is_handler).map(|site| Self::of(model, event, site))
+    }
+
     /// Whether a ranking chose the line, which is a guess.
     pub fn is_ranked(&self) -> bool {
         self.site.kind == SiteKind::Suspect
@@ -162,14 +168,13 @@ impl Explanation {
         if let Some((event, end)) = own.event.and_then(|event| Some((event, model.completion(event)?)))
             && event != end
         {
+            own.handler = own.handler.or_else(|| Place::of_handler(model, event));
             own.remarks
                 .push(format!("event {event} reaches a choice, and its handler returns in event {end}"));
         }
         if model.is_cut() {
-            own.remarks.push(format!(
-                "the failure came later: the trace has only the first {} events",
-                file.event_count()
-            ));
+            own.remarks
+                .push(format!("the run went on: the trace has only the first {} events", file.event_count()));
         }
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
@@ -178,9 +183,8 @@ impl Explanation {
 
     fn add_functions(&mut self, model: &Model, event: usize) {
         let sites = model.sites(event);
-        // With a subject, it is a match arm that an older release inferred.
-        let handler = sites.iter().find(|site| site.kind == SiteKind::Handler && site.subject.is_empty());
-        self.handler = handler.map(|site| Place::of(model, event, site));
+        self.handler = Place::of_handler(model, event);
+        let handler = self.handler.as_ref().map(|place| &place.site);
         let is_handler =
             |site: &Site| handler.is_some_and(|it| (&it.file, &it.function) == (&site.file, &site.function));
         let mut ran: Vec<&Site> =

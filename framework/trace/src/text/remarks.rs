@@ -58,7 +58,7 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
         ),
         // The path to a missed goal may end before the sender could repeat it.
         None if is_dropped && file.verdict.kind.starts_with("goal-") => {
-            format!("lost: the test has dropped what {from} sent {to} {sent}: {text}")
+            format!("lost: what {from} sent {to} {sent} was dropped: {text}")
         }
         None if may_be_ignored => {
             format!(

@@ -112,9 +112,10 @@ impl Model {
         Some(chain)
     }
 
-    /// The answer to the client, else the deepest end of a chain, among the messages that count. Of several, one that changed its receiver, then one that reached a leader.
+    /// The answer to the client, else the deepest end of a chain, among the messages that count.
     ///
-    /// Of equal arrivals the last counts: the first may have come before the receiver was ready.
+    /// Ties go to one that changed its receiver, then to one that reached a leader, then to the last arrival: the first
+    /// may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
         let current = chain.messages.iter().filter(|(id, _)| counts(**id));
         let ends = current.filter_map(|(id, caused)| {
