@@ -172,9 +172,17 @@ impl Explanation {
             own.remarks
                 .push(format!("event {event} reaches a choice, and its handler returns in event {end}"));
         }
+        if file.verdict.kind == "livelock" && file.search.found_len > file.event_count() {
+            own.remarks.push(
+                "the trace is shortened: it leaves out deliveries and timeouts without a lasting effect"
+                    .to_owned(),
+            );
+        }
         if model.is_cut() {
-            own.remarks
-                .push(format!("the run went on: the trace has only the first {} events", file.event_count()));
+            own.remarks.push(format!(
+                "the run continues: the trace has only the first {} events",
+                file.event_count()
+            ));
         }
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
@@ -388,6 +396,15 @@ mod tests {
         trace.search.found_len = 5;
         let text = said(&trace, Path::new(""));
         assert!(text.contains("none of the saved steps shows") && !text.contains("event 5:"), "{text}");
+    }
+
+    #[test]
+    fn a_shortened_livelock_says_that_it_leaves_events_out() {
+        let mut trace = sample::violated();
+        (trace.verdict.kind, trace.verdict.round) = ("livelock".to_owned(), 2);
+        assert!(said(&trace, Path::new("")).contains("the trace is shortened"));
+        trace.search.found_len = trace.steps.len();
+        assert!(!said(&trace, Path::new("")).contains("the trace is shortened"));
     }
 
     #[test]
