@@ -365,7 +365,7 @@ fn a_filter_and_a_list_work_as_usual() {
     assert!(output.contains("1 passed; 0 failed"), "{output}");
     let (code, output) = run(&["no_such_test"]);
     assert_eq!(code, Some(0));
-    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 37 filtered out"), "{output}");
+    assert!(output.contains("0 passed; 0 failed; 0 ignored; 0 measured; 39 filtered out"), "{output}");
 }
 
 #[test]
