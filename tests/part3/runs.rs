@@ -337,7 +337,9 @@ fn repartitions<D: Design + Default>(
     let answered = Predicate::new("every client gets a response when all links work again", move |view| {
         let waiting =
             view.workers().find(|worker| before.get(&worker.address()) == Some(&worker.result_count()));
-        waiting.map_or_else(Outcome::holds, |worker| Outcome::fails(format!("{} got none", worker.address())))
+        let client = waiting.map(|worker| worker.address());
+        client
+            .map_or_else(Outcome::holds, |it| Outcome::fails(format!("{it} got none")).blaming(it, "results"))
     });
     run.wait_for(&answered, secs(5))?;
     linearizable(&run)
