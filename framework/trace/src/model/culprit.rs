@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use super::Model;
 use super::why::Blamed;
-use crate::file::{Happening, MessageId, Step, Timer, Truth, WrongStep};
+use crate::file::{Happening, MessageId, Step, Timer, TraceFile, Truth, WrongStep};
 use crate::values::{Entry, ValueId};
 
 /// The largest number of events of a counterexample that is taken to have no needless ones.
@@ -39,6 +39,11 @@ pub struct Stall {
     pub ignored: Option<usize>,
     /// The waiting client, if this is as far as its command got.
     pub waiting: Option<usize>,
+}
+
+/// Whether a trace has fewer events than its run.
+pub(super) fn goes_on(file: &TraceFile) -> bool {
+    file.is_of_run() && file.search.found_len > file.event_count()
 }
 
 impl Model {
@@ -77,8 +82,7 @@ impl Model {
     /// Whether the trace is only the beginning of a run, whose failure came later.
     pub(crate) fn is_cut(&self) -> bool {
         let file = self.file();
-        file.is_of_run()
-            && file.search.found_len > file.event_count()
+        goes_on(file)
             && (file.verdict.blame.is_empty() || file.verdict.is_absence())
             && self.failing_step().is_none()
     }
@@ -179,7 +183,7 @@ impl Model {
     /// or the node crashes before that is made.
     pub(crate) fn completion(&self, number: usize) -> Option<usize> {
         let file = self.file();
-        let mut later = (1..).zip(file.events()).skip(number.checked_sub(1)?);
+        let mut later = (number..).map_while(|number| Some((number, self.event(number)?)));
         let node = file.node_of(later.next()?.1);
         let own = later.filter(|(_, event)| file.node_of(event) == node);
         let choices = own.take_while(|(_, event)| event.timer().is_some_and(Timer::is_choice));
@@ -188,9 +192,20 @@ impl Model {
         (!after.is_some_and(|after| after.timers.iter().any(Timer::is_choice))).then_some(last)
     }
 
+    /// The same for a step.
+    fn end_of_handler(&self, step: usize) -> Option<usize> {
+        self.completion(self.number(step)).map(|end| self.step_called(end))
+    }
+
+    /// The event with a number.
+    pub(crate) fn event(&self, number: usize) -> Option<&Happening> {
+        let earlier = self.history().get(number.checked_sub(1)?);
+        earlier.or_else(|| Some(&self.step(number - self.history().len())?.event))
+    }
+
     /// Whether the event of a number is a restart.
     pub(crate) fn is_restart(&self, number: usize) -> bool {
-        matches!(self.file().events().nth(number.wrapping_sub(1)), Some(Happening::Restart { .. }))
+        matches!(self.event(number), Some(Happening::Restart { .. }))
     }
 
     /// The step at which viewers open: the first wrong one if the trace has its effects, else the violation.
@@ -231,7 +246,7 @@ mod tests {
     use framework::testing::Value;
 
     use super::*;
-    use crate::file::{Message, NodeInfo, NodeState, Step, TraceFile};
+    use crate::file::{Message, NodeInfo, NodeState};
 
     /// A server answers a request, and the client fails when it gets the reply for the last of several times.
     fn culprit(deliveries: i128) -> Option<Culprit> {

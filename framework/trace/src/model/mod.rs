@@ -85,6 +85,8 @@ pub struct Model {
     changing: OnceLock<picture::Changing>,
     /// The model of the last stage, if this one is [whole](Self::whole).
     staged: Option<Box<Self>>,
+    /// The reverse, which is built on demand.
+    whole: OnceLock<Option<Box<Self>>>,
 }
 
 impl Model {
@@ -149,6 +151,7 @@ impl Model {
             pictures,
             changing,
             staged: None,
+            whole: OnceLock::new(),
         }
     }
 

@@ -82,7 +82,7 @@ fn finding(file: &TraceFile, goal: bool) -> PredicateRow {
     let verdict = &file.verdict;
     let failing = file.steps.iter().any(|step| step.fault.is_some());
     let steps = file.steps.len();
-    let is_cut = verdict.is_absence() && file.is_of_run() && file.search.found_len > file.event_count();
+    let is_cut = verdict.is_absence() && super::culprit::goes_on(file);
     let truth = |step: usize| {
         let here = if failing {
             file.steps.get(step.wrapping_sub(1)).is_some_and(|s| s.fault.is_some())

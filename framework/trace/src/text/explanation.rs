@@ -320,7 +320,7 @@ fn folded(text: &str, width: usize, max: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::file::WrongStep;
+    use crate::file::{Happening, Timer, WrongStep};
     use crate::{TraceFile, sample};
 
     fn said(trace: &TraceFile, root: &Path) -> String {
@@ -428,5 +428,22 @@ mod tests {
         let mut trace = sample::violated();
         trace.verdict.kind = "goal-found".to_owned();
         assert_eq!(Explanation::of(&Model::new(trace)), None);
+    }
+
+    #[test]
+    fn a_handler_that_reaches_a_choice_is_shown_with_the_event_that_completes_it() {
+        let mut trace = sample::violated();
+        let mut after = trace.steps[2].after.clone().unwrap();
+        let choice = Timer { value: after.fields, kind: "Coin".to_owned(), min_ns: 0, max_ns: u64::MAX - 2 };
+        let node = trace.node_of(&trace.steps[2].event).to_owned();
+        trace.steps[3].event = Happening::Timer { node, timer: choice.clone() };
+        after.timers.push(choice);
+        trace.steps[2].after = Some(after);
+        trace.set_wrong_step(Some(&WrongStep::new(3, "rule", "it broke")));
+        let handler = Site::new(SiteKind::Handler, "a.rs", 7, String::new());
+        trace.set_sites(&[[].into(), [].into(), [handler].into()]);
+        let text = said(&trace, Path::new(""));
+        assert!(text.contains("handler of event 3: a.rs:7"), "{text}");
+        assert!(text.contains("event 3 reaches a choice, and its handler returns in event 4"), "{text}");
     }
 }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::Stall;
-use crate::file::{Happening, Message, MessageId, Timer};
+use crate::file::{Happening, Message, MessageId};
 use crate::model::Model;
 use crate::values::{Entry, ValueId};
 
@@ -110,11 +110,9 @@ impl Model {
     }
 
     /// The [whole](Self::whole) model, if it has more steps than this one.
-    pub(super) fn with_earlier_steps(&self) -> Option<Self> {
-        self.file()
-            .earlier()
-            .filter(|earlier| !earlier.steps.is_empty())
-            .map(|_| Self::whole(self.file().clone()))
+    pub(super) fn with_earlier_steps(&self) -> Option<&Self> {
+        let has_more = || self.file().earlier().is_some_and(|earlier| !earlier.steps.is_empty());
+        self.whole.get_or_init(|| has_more().then(|| Box::new(Self::whole(self.file().clone())))).as_deref()
     }
 
     fn is_client_address(&self, address: &str) -> bool {
@@ -221,13 +219,6 @@ impl Model {
             .is_some_and(|(node, end)| self.state(node, step - 1).fields == self.state(node, end).fields)
     }
 
-    /// The step that has the effects of a step's handler: a later one if the handler reaches a choice.
-    pub(super) fn end_of_handler(&self, step: usize) -> Option<usize> {
-        let node = self.acting(step)?;
-        let mut steps = std::iter::successors(Some(step), |step| self.next_of_node(*step));
-        steps.find(|step| !self.state(node, *step).timers.iter().any(Timer::is_choice))
-    }
-
     /// Whether a node has a role that is called `Leader` after a step, in a field of its own or of a node that it wraps.
     pub(super) fn leads(&self, address: &str, step: usize) -> bool {
         let Some(node) = self.file().node(address) else { return false };
@@ -275,7 +266,8 @@ mod tests {
     use framework::testing::Value;
 
     use super::*;
-    use crate::file::{NodeInfo, NodeState, Step, TraceFile};
+    use crate::file::{NodeInfo, NodeState, Step, Timer, TraceFile};
+    use crate::text::Explanation;
 
     /// A livelock of the nodes `a` and `b`, which are in term 2. A step is the message that it receives, or a timer of `a`, and those
     /// that it sends. The last two steps repeat.
@@ -352,9 +344,9 @@ mod tests {
         let mut file = livelock(&[(None, &[0]), (Some(0), &[]), (None, &[1]), (Some(1), &[])]);
         let choice =
             Timer { min_ns: 0, max_ns: u64::MAX - 2, ..file.steps[0].event.timer().unwrap().clone() };
-        file.steps[2].event = Happening::Timer { node: "b".to_owned(), timer: choice.clone() };
         file.verdict.round = 4;
         assert_eq!(stalls(file.clone()), [(0, Some(2))]);
+        file.steps[2].event = Happening::Timer { node: "b".to_owned(), timer: choice.clone() };
         file.steps[1].after.as_mut().unwrap().timers.push(choice);
         let model = Model::new(file.clone());
         assert_eq!([1, 2, 3].map(|event| model.completion(event)), [Some(1), Some(3), Some(3)]);
@@ -416,5 +408,16 @@ mod tests {
         file.messages.push(Message { value: file.messages[3].value, ..file.messages[1].clone() });
         file.steps.insert(0, Step { event: Happening::Deliver { message: 4 }, ..file.steps[3].clone() });
         assert_eq!(stalls(file).last(), Some(&(1, Some(5))), "an earlier command is not the unanswered one");
+    }
+
+    #[test]
+    fn remarks_say_that_a_message_was_dropped_or_that_its_receiver_is_down() {
+        let said = |file: &TraceFile| Explanation::of(&Model::new(file.clone())).unwrap().remarks.join("\n");
+        let mut file = livelock(&[(None, &[3]), (None, &[])]);
+        (file.verdict.kind, file.verdict.round) = ("goal-not-found".to_owned(), 0);
+        file.steps[0].lost = vec![3];
+        assert_eq!(said(&file), "lost: what a sent b in event 1 was dropped: Once { term: 2 }");
+        file.start.nodes[1].up = false;
+        assert!(said(&file).ends_with("Once { term: 2 }; b is down at the end"), "{}", said(&file));
     }
 }
