@@ -35,7 +35,7 @@ pub fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
 }
 
 /// Builds an instrumented target, such as `("test", "part3")`. Returns its program and the folder of its package.
-pub fn build(root: &Path, (kind, name): (&str, &str), whole: bool) -> Result<(PathBuf, PathBuf), Problem> {
+pub fn build(root: &Path, target: (&str, &str)) -> Result<(PathBuf, PathBuf), Problem> {
     let wrapper = root.join(FOLDER).join("rustc");
     let script = counters::wrapper();
     // Another command may be running it.
@@ -45,15 +45,8 @@ pub fn build(root: &Path, (kind, name): (&str, &str), whole: bool) -> Result<(Pa
             .and_then(|()| fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)))
             .map_err(internal("write the wrapper of rustc"))?;
     }
-    let mut cargo = cargo::command(root);
-    cargo
-        .env("RUSTC_WRAPPER", wrapper)
-        .arg("build")
-        .arg(format!("--{kind}={name}"))
-        .args(whole.then_some("--workspace"));
-    let packages = crate::packages(&root.join("labs"), 3);
-    cargo.args(packages.iter().flat_map(|package| counters::arguments(package)));
-    cargo::build(&mut cargo, name, Diagnostics::Hidden)
+    let mut cargo = crate::build_command(root, target, counters::arguments);
+    cargo::build(cargo.env("RUSTC_WRAPPER", wrapper), target.1, Diagnostics::Hidden)
 }
 
 /// Builds the reader of coverage data, and returns its program.

@@ -18,7 +18,7 @@ use trace::{Model, TraceFile, code};
 pub use answer::{Answer, Found};
 use counters::{FOLDER, Scratch};
 use executed::Effects;
-pub use target::{packages, target};
+pub use target::{build_command, target};
 
 /// The way to get the program of a trace with coverage counters.
 #[derive(Clone, Debug)]
@@ -87,7 +87,7 @@ fn add_lines(
         }
         Build::Local => {
             let (kind, name) = target(trace)?;
-            let (program, _) = counters::build(root, (kind, &name), trace.origin.lab == "etcd")?;
+            let (program, _) = counters::build(root, (kind, &name))?;
             &Tools { program, reader: counters::reader(root)?, folder: root.join(FOLDER) }
         }
         Build::Sandboxed(tools) => tools,

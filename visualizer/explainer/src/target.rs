@@ -1,9 +1,10 @@
-//! Names the cargo target that can run the events of a trace, and the packages of the labs.
+//! The cargo target that can run the events of a trace, and the command that builds it.
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
-use tools::{ExitCode, Problem};
+use tools::{ExitCode, Problem, cargo};
 use trace::TraceFile;
 use trace::file::TestOrigin;
 
@@ -21,8 +22,21 @@ pub fn target(trace: &TraceFile) -> Result<(&'static str, String), Problem> {
     Ok((kind, name))
 }
 
+/// The command that builds a target, with some options for each package of the labs.
+pub fn build_command<I: IntoIterator<Item = String>>(
+    root: &Path,
+    (kind, name): (&str, &str),
+    options: impl Fn(&str) -> I,
+) -> Command {
+    let mut cargo = cargo::command(root);
+    // That lab is not among the default members.
+    cargo.arg("build").arg(format!("--{kind}={name}")).args((name == "etcd-driver").then_some("--workspace"));
+    cargo.args(packages(&root.join("labs"), 3).iter().flat_map(|package| options(package)));
+    cargo
+}
+
 /// The names of the packages at most `depth` folders below one.
-pub fn packages(folder: &Path, depth: usize) -> Vec<String> {
+fn packages(folder: &Path, depth: usize) -> Vec<String> {
     let manifest = fs::read_to_string(folder.join("Cargo.toml")).unwrap_or_default();
     let name = manifest.lines().find_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
     let below = fs::read_dir(folder).into_iter().flatten().flatten().filter(|_| depth > 0);

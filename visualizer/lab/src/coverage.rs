@@ -56,7 +56,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
 
 /// Runs a suite and adds the counts of its lab. Returns whether all tests passed.
 fn measure(root: &Path, suite: &str, tests: &[&String], counts: &mut Counts) -> Result<bool, Problem> {
-    let (program, package) = counters::build(root, ("test", suite), false)?;
+    let (program, package) = counters::build(root, ("test", suite))?;
     let scratch = Scratch::within(&root.join(FOLDER))?;
     let mut command = process::Command::new(&program);
     command.args(tests).current_dir(&package).stdin(Stdio::null()).stdout(Stdio::null());

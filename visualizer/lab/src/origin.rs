@@ -44,17 +44,11 @@ pub(crate) fn build(
     };
     let root = found.map_err(|error| fail(error.to_string(), ExitCode::Usage))?.root;
     let (kind, name) = explainer::target(trace).map_err(|(code, problem)| fail(problem, code))?;
-    let mut cargo = cargo::command(&root);
-    // That lab is not among the default members.
-    cargo.arg("build").arg(format!("--{kind}={name}")).args((lab == "etcd").then_some("--workspace"));
-    if debug {
-        for package in explainer::packages(&root.join("labs"), 2) {
-            cargo.args(
-                ["debug=2", "opt-level=0"]
-                    .map(|setting| format!("--config=profile.dev.package.{package}.{setting}")),
-            );
-        }
-    }
-    let built = cargo::build(&mut cargo, &name, Diagnostics::Shown);
+    let settings = if debug { &["debug=2", "opt-level=0"][..] } else { &[] };
+    let options = |package: &str| {
+        Vec::from_iter(settings.iter().map(|it| format!("--config=profile.dev.package.{package}.{it}")))
+    };
+    let built =
+        cargo::build(&mut explainer::build_command(&root, (kind, &name), options), &name, Diagnostics::Shown);
     Ok(built.map_err(|(code, problem)| fail(problem + otherwise, code))?.0)
 }
