@@ -49,7 +49,7 @@ impl NearMiss {
             let holds = if part.holds == 0 { "none".to_owned() } else { grouped(part.holds) };
             let elsewhere = match part.asked {
                 0 | 1 => String::new(),
-                states => format!(" (what is wanted holds in {holds} of {})", counted(states, "state")),
+                states => format!(" (this condition is met in {holds} of {})", counted(states, "state")),
             };
             lines.push(format!("  {reason}{elsewhere}"));
         }
