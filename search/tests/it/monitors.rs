@@ -394,3 +394,36 @@ fn a_specification_that_panics_is_named() {
     assert!(text.starts_with("the predicate `odd` panicked: no result for 0"), "{text}");
     assert_eq!(results.trace.unwrap().events.len(), 2);
 }
+
+#[test]
+fn a_result_that_is_a_struct_around_an_enum_has_the_kind_of_the_struct() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Wrapped {
+        command: Command,
+    }
+
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Echo;
+
+    impl Node for Echo {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut ContextOf<Self>) {}
+        fn on_timer(&mut self, (): (), _: &mut ContextOf<Self>) {}
+    }
+
+    impl Client for Echo {
+        type Command = ();
+        type Response = Wrapped;
+
+        fn send_command(&mut self, (): (), _: &mut ContextOf<Self>) {}
+        fn response(&self) -> Option<Wrapped> {
+            Some(Wrapped { command: Command::Read })
+        }
+    }
+
+    let (mut system, client) = (System::new(), Address::client(1));
+    system.add_client(client, Echo, Workload::commands([()])).unwrap();
+    assert_eq!(State::initial(&system).unwrap().view().worker(client).unwrap().result_kind(0), "Wrapped");
+}
