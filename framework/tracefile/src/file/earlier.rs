@@ -51,8 +51,13 @@ impl TraceFile {
         fits.then_some(earlier)
     }
 
-    /// Replaces the [effects of the history](Self::earlier). They are left out if they are too large.
+    /// Replaces the [effects of the history](Self::earlier). If they are too large, the truth of predicates is left out, and then all.
     pub fn set_earlier(&mut self, earlier: Option<&Earlier>) {
         self.set_optional(EARLIER, earlier, EARLIER_MAX);
+        if let Some(mut earlier) = earlier.filter(|_| !self.unknown.contains_key(EARLIER)).cloned() {
+            earlier.start.truth.clear();
+            earlier.steps.iter_mut().for_each(|step| step.truth.clear());
+            self.set_optional(EARLIER, Some(earlier), EARLIER_MAX);
+        }
     }
 }

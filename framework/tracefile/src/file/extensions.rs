@@ -17,7 +17,7 @@ const LINKS: &str = "links";
 const WRONG: &str = "wrong";
 const CODE: &str = "code";
 /// The largest size of `code` in bytes, below the limit that readers have for all unknown fields.
-const CODE_MAX: usize = 352 << 10;
+const CODE_MAX: usize = 320 << 10;
 /// The largest number of locations of one event.
 const SITES_MAX: usize = 100;
 

@@ -8,17 +8,19 @@
 //! | 1 | nodes, messages, timers, durable state, the finding |
 //! | 2 | predicates and their truth in every state, crashes and restarts, what handlers logged, notes and bookmarks |
 //!
-//! The optional fields `test`, `links`, `wrong`, `code`, `clocks`, `picture` and `earlier` need no new version.
+//! The optional fields `test`, `links`, `wrong`, `code`, `clocks`, `picture`, `earlier`, `stages` and `disabled` need no new version.
 //!
 //! A file does not contain the name of the user, absolute paths, the environment or the time: students share these files.
 
 mod clocks;
+mod disabled;
 mod earlier;
 mod extensions;
 mod load;
 mod picture;
 #[cfg(test)]
 mod schema;
+mod stages;
 
 use std::collections::BTreeMap;
 
@@ -29,11 +31,13 @@ use serde::{Deserialize, Serialize};
 use crate::values::{ValueId, Values};
 
 pub use clocks::{Clocks, Span};
+pub use disabled::Disabled;
 pub use earlier::Earlier;
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep, relative_path};
 pub use load::TraceFileError;
 pub use load::embedded;
 pub use picture::{Cell, Column, Pictures, Row};
+pub use stages::Stage;
 
 /// The value of [`TraceFile::format`].
 const FORMAT: &str = "dstrace";
@@ -417,7 +421,7 @@ pub struct Start {
     pub nodes: Vec<NodeState>,
     /// The messages in the network.
     pub network: Vec<MessageId>,
-    /// The messages that a person dropped before the first step.
+    /// The messages of the network that were dropped before the first step. In a run, also those that have arrived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<MessageId>,
     /// The truth of each of [`TraceFile::predicates`]; may be empty.
@@ -533,7 +537,8 @@ pub struct Step {
     /// The messages that the node sent, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sent: Vec<MessageId>,
-    /// The messages that a person dropped after this step: they do not arrive unless they are sent again.
+    /// The messages that were dropped after this step: they do not arrive unless they are sent again. In a run, a message that the
+    /// step has sent stands only for that copy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<MessageId>,
     /// The failure of the handler.

@@ -14,6 +14,8 @@ fn the_schema_is_current() {
     let clocks = generator.subschema_for::<super::Clocks>();
     let picture = generator.subschema_for::<super::picture::StoredPictures>();
     let earlier = generator.subschema_for::<super::Earlier>();
+    let stages = generator.subschema_for::<Vec<super::Stage>>();
+    let disabled = generator.subschema_for::<Vec<super::Disabled>>();
     let mut schema = generator.into_root_schema_for::<TraceFile>();
     let properties = schema.get_mut("properties").unwrap();
     properties["test"] = test.into();
@@ -24,6 +26,8 @@ fn the_schema_is_current() {
     properties["clocks"] = clocks.into();
     properties["picture"] = picture.into();
     properties["earlier"] = earlier.into();
+    properties["stages"] = stages.into();
+    properties["disabled"] = disabled.into();
     let schema = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     if env::var_os("UPDATE_SCHEMA").is_some() {
         fs::write(concat!(env!("CARGO_MANIFEST_DIR"), "/src/file/schema.json"), &schema).unwrap();
