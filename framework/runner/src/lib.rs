@@ -116,5 +116,5 @@ pub use running::{Observer, Running, RunningHandler};
 pub use schedule::{Action, Schedule};
 pub use settings::{Check, Mode, Settings};
 pub use timers::Timers;
-pub use trace::{Note, TimedEvent, Trace};
+pub use trace::{Departure, Note, TimedEvent, Trace};
 pub use traffic::{Count, Traffic};

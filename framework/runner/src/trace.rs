@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use framework::testing::{Event, System};
+use framework::testing::{Envelope, Event, System};
 
 /// An event with the time at which it happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +26,18 @@ pub struct Note {
     pub text: String,
 }
 
+/// A copy of a message that has left the network. Events are counted from 1, and 0 is the start.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Departure {
+    /// The message.
+    pub envelope: Envelope,
+    /// The event that sent the copy.
+    pub sent: u64,
+    /// The number of events before its delivery; `None` if it was lost.
+    pub arrives_after: Option<u64>,
+}
+
 /// A run as a sequence of events: a path of the model, which can be replayed step by step.
 ///
 /// The initial state is that of [`system`](Self::system); each of [`events`](Self::events) may happen in the state that
@@ -42,13 +54,14 @@ pub struct Trace {
     /// [`Settings::trace_events_max`](crate::Settings::trace_events_max).
     pub left_out: u64,
     pub(crate) events: EventLog,
+    pub(crate) departures: Arc<Vec<Departure>>,
 }
 
 impl Trace {
     /// An empty trace, for a run that is not known.
     pub(crate) fn unknown(seed: u64) -> Self {
         let (notes, events) = (Vec::new(), EventLog::default());
-        Self { seed, system: System::new(), notes, left_out: 0, events }
+        Self { seed, system: System::new(), notes, left_out: 0, events, departures: Arc::default() }
     }
 
     /// The events that were kept, in the order in which they happened: all of them unless
@@ -67,6 +80,11 @@ impl Trace {
             .events()
             .take(index)
             .any(|timed| matches!(timed.event, Event::Crash { node: down, .. } if down == *node))
+    }
+
+    /// The copies that arrived or were lost during the first 25,000 events. Empty if links lose nothing.
+    pub fn departures(&self) -> &[Departure] {
+        &self.departures
     }
 
     /// The number of events that were kept.

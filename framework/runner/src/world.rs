@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
+use std::sync::Arc;
 use std::time::Duration;
 
 use framework::model::Input;
@@ -24,12 +25,14 @@ use crate::operations::{Operations, Wait};
 use crate::running::Running;
 use crate::schedule::{Action, Schedule};
 use crate::settings::{Check, Settings};
-use crate::trace::{EventLog, Note, TimedEvent, Trace};
+use crate::trace::{Departure, EventLog, Note, TimedEvent, Trace};
 use crate::traffic::{Slot, Traffic};
 
 /// A run has too many events as soon as one in so many of those that it may have are messages on their way: they would
 /// take all memory before they arrive.
 const ON_THEIR_WAY: u64 = 10;
+/// The number of events during which [departures](Trace::departures) are kept. A trace file has none of the later ones.
+const DEPARTURES_UNTIL: u64 = 25_000;
 
 /// A message that has not arrived yet.
 #[derive(Debug)]
@@ -40,6 +43,8 @@ pub(crate) struct Parcel {
     pub(crate) to: usize,
     pub(crate) envelope: Envelope,
     slot: Slot,
+    /// The number of the event that sent it.
+    sent: u64,
 }
 
 /// A running system.
@@ -86,6 +91,7 @@ struct Record {
     events_max: usize,
     left_out: u64,
     notes: Vec<Note>,
+    departures: Arc<Vec<Departure>>,
 }
 
 /// The invariants of a run, and the times of their checks.
@@ -117,6 +123,7 @@ impl World {
             events_max: settings.trace_events_max,
             left_out: 0,
             notes: Vec::new(),
+            departures: Arc::default(),
         };
         let checks = Checks {
             of_states: settings.invariants.iter().cloned().map(Memo::new).collect(),
@@ -180,6 +187,7 @@ impl World {
             notes: self.record.notes.clone(),
             left_out: self.record.left_out,
             events: self.record.events.clone(),
+            departures: Arc::clone(&self.record.departures),
         }
     }
 
@@ -326,7 +334,7 @@ impl World {
             waiting.push(parcel);
             return None;
         }
-        let Parcel { to, envelope, slot, .. } = parcel;
+        let Parcel { to, envelope, slot, sent, .. } = parcel;
         self.on_their_way -= 1;
         let arrives = self.may_arrive(envelope.from, to);
         if !arrives && !self.links.may_lose() {
@@ -334,6 +342,7 @@ impl World {
             return None;
         }
         let (envelope, slot) = self.queues.pop(envelope.from, envelope.to).unwrap_or((envelope, slot));
+        self.depart(&envelope, sent, arrives);
         let count = self.traffic.at(slot);
         if !arrives {
             count.lost += 1;
@@ -345,6 +354,16 @@ impl World {
         Some(self.begin(to, Some(Event::Deliver(envelope))))
     }
 
+    /// Records that a copy of a message arrives now, or is lost.
+    fn depart(&mut self, envelope: &Envelope, sent: u64, arrives: bool) {
+        if self.links.may_lose() && self.events_handled < DEPARTURES_UNTIL.min(self.record.events_max as u64)
+        {
+            let arrives_after = arrives.then_some(self.events_handled);
+            let departure = Departure { envelope: envelope.clone(), sent, arrives_after };
+            Arc::make_mut(&mut self.record.departures).push(departure);
+        }
+    }
+
     fn may_arrive(&self, from: Address, to: usize) -> bool {
         self.nodes[to].local().up && self.network.may_deliver(from, self.nodes[to].address)
     }
@@ -354,7 +373,8 @@ impl World {
         let mut parcels = Vec::new();
         for (envelope, slot) in std::mem::take(&mut self.blocked) {
             match self.find_any(envelope.to).filter(|to| self.may_arrive(envelope.from, *to)) {
-                Some(to) => parcels.push(Parcel { at: self.now, to, envelope, slot }),
+                // Only links that lose nothing block, and nobody asks when their messages were sent.
+                Some(to) => parcels.push(Parcel { at: self.now, to, envelope, slot, sent: 0 }),
                 None => self.blocked.push((envelope, slot)),
             }
         }
@@ -532,6 +552,7 @@ impl World {
                     self.blocked.push((envelope, slot));
                 } else {
                     self.traffic.at(slot).lost += 1;
+                    self.depart(&envelope, self.events_handled, false);
                 }
                 continue;
             };
@@ -542,13 +563,22 @@ impl World {
             let count = self.traffic.at(slot);
             count.lost += u64::from(copies.first.is_none());
             count.duplicated += u64::from(copies.second.is_some());
+            if copies.first.is_none() {
+                self.depart(&envelope, self.events_handled, false);
+            }
             for time in copies.first.into_iter().chain(copies.second) {
                 let mut at = self.now.saturating_add(time);
                 if self.links.keep_order() {
                     at = self.queues.push(&envelope, slot, at);
                 }
                 self.on_their_way += 1;
-                parcels.push(Parcel { at, to: receiver, envelope: envelope.clone(), slot });
+                parcels.push(Parcel {
+                    at,
+                    to: receiver,
+                    envelope: envelope.clone(),
+                    slot,
+                    sent: self.events_handled,
+                });
             }
         }
         (parcels, first_sent)
@@ -626,12 +656,13 @@ impl World {
                     return Ok(parcels);
                 }
                 self.note(action.to_string());
-                for Parcel { envelope, slot, .. } in self.nodes[i].paused.take().unwrap_or_default() {
+                for Parcel { envelope, slot, sent, .. } in self.nodes[i].paused.take().unwrap_or_default() {
                     self.on_their_way -= 1;
                     if !self.links.may_lose() {
                         self.blocked.push((envelope, slot));
                     } else {
                         self.queues.pop(envelope.from, envelope.to);
+                        self.depart(&envelope, sent, false);
                     }
                 }
                 parcels = self.happen(i, Some(Event::Crash { node: *address, during: None }));
