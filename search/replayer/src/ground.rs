@@ -112,9 +112,9 @@ impl Ground {
         if !job.way.history.is_empty() {
             // Messages may have been removed from the network between stages.
             let kept = resolver.envelopes(&job.way.start.network, &state);
-            state.drop_pending_messages();
-            state.undrop(|envelope| kept.binary_search(envelope).is_ok());
+            state.drop_messages(|envelope| !kept.contains(envelope));
         }
+        resolver.drop(&job.way.start.lost, &mut state);
         let mut walk = Walk { states: vec![state], events: Vec::new(), failed: None, stuck: None };
         for (i, step) in job.way.steps.iter().enumerate() {
             let here = walk.end();
@@ -125,8 +125,10 @@ impl Ground {
                     break;
                 }
             };
-            match here.step(&event, &self.delivery) {
-                Ok(next) => {
+            // The viewer decides whether an event may cross a partition.
+            match here.step(&event, &Delivery::default()) {
+                Ok(mut next) => {
+                    resolver.drop(&step.lost, &mut next);
                     walk.states.push(next);
                     walk.events.push(event);
                 }

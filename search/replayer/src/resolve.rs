@@ -57,12 +57,19 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// The envelopes in the network that correspond to these messages, sorted.
-    pub(super) fn envelopes(&mut self, messages: &[MessageId], state: &State) -> Vec<Envelope> {
-        let mut network = state.network();
+    /// The envelopes in the network that correspond to these messages.
+    pub(super) fn envelopes(&mut self, messages: &[MessageId], state: &State) -> BTreeSet<Envelope> {
         let wanted: BTreeSet<MessageId> = messages.iter().map(|id| self.first(*id)).collect();
-        network.retain(|envelope| self.number(envelope).is_some_and(|id| wanted.contains(&id)));
-        network
+        let is_wanted = |envelope: &Envelope| self.number(envelope).is_some_and(|id| wanted.contains(&id));
+        state.network().into_iter().filter(is_wanted).collect()
+    }
+
+    /// Takes these messages out of the network.
+    pub(super) fn drop(&mut self, messages: &[MessageId], state: &mut State) {
+        if !messages.is_empty() {
+            let dropped = self.envelopes(messages, state);
+            state.drop_messages(|envelope| dropped.contains(envelope));
+        }
     }
 
     fn envelope(&mut self, id: MessageId, state: &State) -> Result<Envelope, String> {

@@ -26,11 +26,7 @@ pub(super) fn search(
         ));
     }
     let mut start = walk.end().clone();
-    if !job.dropped.is_empty() {
-        let dropped = Resolver::new(&job.way).envelopes(&job.dropped, &start);
-        start.drop_pending_messages();
-        start.undrop(|envelope| dropped.binary_search(envelope).is_err());
-    }
+    Resolver::new(&job.way).drop(&job.dropped, &mut start);
     let holds =
         |predicate: &Predicate| guard::catch(|| predicate.check(&start.view()).is_ok()).unwrap_or(true);
     let mut settings = ground.settings(cancel);

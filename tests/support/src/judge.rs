@@ -262,6 +262,17 @@ pub(crate) fn save_trace(
     results: &Results,
     strategy: &str,
 ) -> Option<TraceFile> {
+    trace_file(failure, context, settings, results, strategy).inspect(|file| save(failure, context, file))
+}
+
+/// Records and explains the trace of a failure.
+pub(crate) fn trace_file(
+    failure: &Failure,
+    context: &Context,
+    settings: &Settings,
+    results: &Results,
+    strategy: &str,
+) -> Option<TraceFile> {
     if context.verdict_only {
         return None;
     }
@@ -287,10 +298,14 @@ pub(crate) fn save_trace(
         file.set_wrong_step(Some(wrong));
     }
     file.set_test(context.test_origin());
-    failure.trace = context.save_trace(&file);
+    Some(file)
+}
+
+/// Saves a trace, and notes it in its failure.
+pub(crate) fn save(failure: &mut Failure, context: &Context, file: &TraceFile) {
+    failure.trace = context.save_trace(file);
     // With those of earlier stages: somebody has to read them, too.
     failure.steps = failure.trace.as_ref().map(|_| file.history.len() + file.steps.len());
-    Some(file)
 }
 
 /// The events of a trace as text, and the fields to blame at its end.

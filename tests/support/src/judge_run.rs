@@ -65,11 +65,11 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     match shown {
         Some(Shown { verdict, trace, repeated }) => {
             let file = match repeated {
-                None => save_end(&mut failure, test, &settings, (verdict, trace), None),
+                None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace), None),
                 Some((rules, steps)) => {
                     failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
                     let context = Context { rules, ..test.context.clone() };
-                    save_steps(&mut failure, &context, &settings, (verdict, trace), steps)
+                    save_steps(&mut failure, (&context, run.trace()), &settings, (verdict, trace), steps)
                 }
             };
             failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
@@ -88,7 +88,7 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
             {
                 let file = save_end(
                     &mut failure,
-                    test,
+                    (test, run.trace()),
                     &settings,
                     (Verdict::BudgetSpent(Budget::Time), trace),
                     wait,

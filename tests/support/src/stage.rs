@@ -303,11 +303,12 @@ impl Stage<'_, ToGoal> {
                 }
             })
         };
-        let results = self.run(starts, search, &|stage, results| {
+        let mut results = self.run(starts, search, &|stage, results| {
             let mut failure = judge::goal_stage(stage, results)?;
             second_try.get().into_iter().flatten().for_each(|line| failure.say(line));
             Some(failure)
         })?;
+        results.goal_states.iter_mut().for_each(|state| state.end_stage(&self.name));
         let search::Verdict::GoalFound { goal } = results.verdict else {
             unreachable!("a goal stage passes only with a goal")
         };
@@ -335,11 +336,12 @@ impl Stage<'_, Perhaps> {
     ///
     /// Panics without a state to start from.
     pub fn from<S: Starts + ?Sized>(mut self, start: &S) -> Result<Option<Reached>, Failed> {
-        let results = self.run(
+        let mut results = self.run(
             start.states(),
             |settings| pursuit::seek(start.states(), settings, Need::Decision, None),
             &judge::optional_stage,
         )?;
+        results.goal_states.iter_mut().for_each(|state| state.end_stage(&self.name));
         Ok(match results.verdict {
             search::Verdict::GoalFound { goal } => {
                 Some(Reached { goal, states: results.goal_states, stats: results.stats })

@@ -306,6 +306,19 @@ fn traces_can_be_stepped_through() {
 }
 
 #[test]
+fn the_stages_of_a_test_are_the_chapters_of_its_trace() {
+    let traced = whole().records.iter().filter(|record| record.trace.is_some() && record.stages.len() > 1);
+    let mut most = 0;
+    for record in traced {
+        let trace = trace::TraceFile::load(&whole().root.join(record.trace.as_ref().unwrap())).unwrap();
+        let (chapters, mut names) = (trace.stages(), record.stages.iter().map(|stage| &stage.name));
+        assert!(chapters.iter().all(|chapter| names.any(|name| *name == chapter.name)), "{chapters:?}");
+        most = most.max(chapters.len());
+    }
+    assert!(most > 1);
+}
+
+#[test]
 fn every_process_of_a_test_is_ended() {
     record(11);
     let running = fs::read_dir("/proc").into_iter().flatten().filter_map(Result::ok).filter(|process| {

@@ -1,7 +1,9 @@
 //! Records the effects of the events that precede a trace.
 
-use framework::testing::Delivery;
-use tracefile::file::{Earlier, Start};
+use std::collections::BTreeSet;
+
+use framework::testing::{Delivery, Envelope};
+use tracefile::file::{Earlier, MessageId, Start, Step, Truth};
 
 use super::{Recorder, system_of};
 use crate::model::state::State;
@@ -13,23 +15,50 @@ impl Recorder<'_> {
     /// Repeats the events that led to a state. Returns `None` if a viewer could not join them to the steps that follow.
     pub(super) fn earlier(&mut self, end: &State) -> Option<Earlier> {
         let events = end.history();
-        let is_plain = !end.is_recorded && end.interrupted_inits == 0 && !end.links().consume();
+        let is_plain = !end.is_recorded && end.interrupted_inits == 0;
         if !is_plain || !(1..=EVENTS_MAX).contains(&events.len()) {
             return None;
         }
         let mut state = State::supervised(&system_of(end), self.asked.supervision).ok()?;
         let nodes = (0..state.addresses().len()).map(|i| self.node_state(state.local(i))).collect();
         let network = state.network().into_iter().map(|envelope| self.message(envelope)).collect();
+        let truth = self.begin(&state);
+        let start = Start { nodes, network, truth: self.of_earlier_stage(&truth), ..Start::default() };
+        let start = Start { lost: self.drop_as(end, &mut state), ..start };
         let (mut steps, mut pictures) = (Vec::new(), self.pictures_at(&state));
         for event in &events {
-            let next = state.step(event, &Delivery::default()).ok()?;
+            let mut next = state.step(event, &Delivery::default()).ok()?;
             let i = state.addresses().iter().position(|address| *address == event.node())?;
             let (step, sites) = self.effects(&state, event, &next, i);
-            steps.push(step);
+            let truth = self.advance(&state, event, &next);
+            steps.push(Step {
+                truth: self.of_earlier_stage(&truth),
+                lost: self.drop_as(end, &mut next),
+                ..step
+            });
             self.earlier_sites.push(sites);
             pictures.iter_mut().for_each(|pictures| pictures.steps.push(self.row(&next, i)));
             state = next;
         }
-        Some(Earlier::new(Start { nodes, network, ..Start::default() }, steps, pictures.as_ref()))
+        Some(Earlier::new(start, steps, pictures.as_ref()))
+    }
+
+    fn of_earlier_stage(&self, truth: &[Truth]) -> Vec<Truth> {
+        self.file
+            .predicates
+            .iter()
+            .zip(truth)
+            .map(|(predicate, truth)| predicate.in_earlier_stage(truth))
+            .collect()
+    }
+
+    /// Drops the messages that were dropped in this state on the way to `end`, and returns them.
+    fn drop_as(&mut self, end: &State, state: &mut State) -> Vec<MessageId> {
+        let here = end.past.drops.iter().filter(|(depth, _)| *depth == state.depth());
+        let dropped: BTreeSet<&Envelope> = here.map(|(_, envelope)| envelope).collect();
+        if !dropped.is_empty() {
+            state.drop_messages(|envelope| dropped.contains(envelope));
+        }
+        dropped.into_iter().map(|envelope| self.message(envelope.clone())).collect()
     }
 }

@@ -17,8 +17,9 @@ use framework::testing::{
 };
 use supervisor::{Activity, Supervision};
 use tracefile::file::{
-    BlamedField, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo, NodeState,
-    Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Step, Timer, TraceFile, Truth,
+    BlamedField, Disabled, Encoded, Finding, Happening, Interrupted, Message, MessageId, Network, NodeInfo,
+    NodeState, Origin, Pictures, PredicateInfo, PredicateKind, Search, Sites, Stage, Step, Timer, TraceFile,
+    Truth,
 };
 
 pub use self::handler_log::{Recording, is_recording, unrecorded};
@@ -122,6 +123,7 @@ pub struct Recorder<'a> {
     sites: Vec<Sites>,
     /// Those of the events of earlier stages, if they were repeated.
     earlier_sites: Vec<Sites>,
+    disabled: Vec<Disabled>,
     /// `None` if the trace gets no times.
     timeline: Option<Timeline>,
     /// `None` if the system has no picture.
@@ -139,6 +141,7 @@ impl<'a> Recorder<'a> {
             followers: Vec::new(),
             sites: Vec::new(),
             earlier_sites: Vec::new(),
+            disabled: Vec::new(),
             timeline: None,
             pictures: None,
         }
@@ -148,6 +151,7 @@ impl<'a> Recorder<'a> {
     pub fn finish(mut self) -> TraceFile {
         self.file.set_clocks(self.timeline.as_ref().and_then(Timeline::solve).as_ref());
         self.file.set_pictures(self.pictures.as_ref());
+        self.file.set_disabled(self.disabled);
         self.earlier_sites.resize(self.file.history.len(), Sites::default());
         self.file.set_sites(&[self.earlier_sites, self.sites].concat());
         self.file
@@ -176,8 +180,17 @@ impl<'a> Recorder<'a> {
             let id = self.message(envelope);
             self.file.start.network.push(id);
         }
-        self.followers = self.asked.monitors.iter().map(|monitor| Follower::at(monitor, start)).collect();
-        self.file.start.truth = self.truth(None, start);
+        if !start.past.stages.is_empty() {
+            let ends = start.past.stages.iter().map(|(depth, _)| *depth as usize);
+            let names = start.past.stages.iter().map(|(_, name)| name.as_str()).chain([""]);
+            let all = [0].into_iter().chain(ends).zip(names).map(|(after, name)| Stage::new(after, name));
+            // A stage whose goal held at its start has no events.
+            let stages = Vec::from_iter(all);
+            let stages = stages.chunk_by(|a, b| a.after == b.after).filter_map(|equal| equal.last().cloned());
+            let stages = Vec::from_iter(stages);
+            self.file.set_stages(&stages);
+        }
+        self.file.start.truth = self.begin(start);
         self.timeline = guard::catch(|| Timeline::to(start)).ok().flatten();
         self.pictures = self.pictures_at(start);
     }
@@ -227,19 +240,37 @@ impl<'a> Recorder<'a> {
         self.sites.push(sites);
         let row = self.row(after, i);
         self.pictures.iter_mut().for_each(|pictures| pictures.steps.push(row.clone()));
-        for follower in &mut self.followers {
-            let seen = follower.as_mut().map(|follower| follower.see_states(before, event, after));
-            if let Ok(Err(problem)) = seen {
-                *follower = Err(problem);
-            }
-        }
-        let truth = self.truth(Some((before, event)), after);
+        let truth = self.advance(before, event, after);
         self.timeline = self.timeline.take().filter(|_| after.drift().is_some()).map(|mut timeline| {
             timeline.step(event, before.local(i), Some(after.local(i)));
             timeline.ends_in_time = self.is_excused_by_a_pause(before, event, after, &truth);
             timeline
         });
         self.file.steps.push(Step { truth, ..step });
+    }
+
+    /// Starts the monitors at a state, and returns the truth of the predicates there.
+    fn begin(&mut self, start: &State) -> Vec<Truth> {
+        self.followers = self.asked.monitors.iter().map(|monitor| Follower::at(monitor, start)).collect();
+        self.note_disabled(start);
+        self.truth(None, start)
+    }
+
+    /// Shows a step to the monitors, and returns the truth of the predicates after it.
+    fn advance(&mut self, before: &State, event: &Event, after: &State) -> Vec<Truth> {
+        for follower in &mut self.followers {
+            let seen = follower.as_mut().map(|follower| follower.see_states(before, event, after));
+            if let Ok(Err(problem)) = seen {
+                *follower = Err(problem);
+            }
+        }
+        self.note_disabled(after);
+        self.truth(Some((before, event)), after)
+    }
+
+    fn note_disabled(&mut self, state: &State) {
+        let entry = |(node, timer, reason)| Disabled::new(state.depth() as usize, node, timer, reason);
+        self.disabled.extend(guard::catch(|| state.disabled()).into_iter().flatten().map(entry));
     }
 
     /// Returns the step of an event at node `i` without the truth of predicates, and its source locations.

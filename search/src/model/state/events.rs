@@ -129,6 +129,31 @@ impl State {
         events
     }
 
+    /// Returns the pending events that only a shared budget or a lease rules out: the node, the place of a timer or `None` for all
+    /// messages, and the reason.
+    pub(crate) fn disabled(&self) -> Vec<(usize, Option<usize>, String)> {
+        if self.zone.is_none() && !self.locals.iter().any(|local| local.shares_budget()) {
+            return Vec::new();
+        }
+        let (network, mut disabled) = (self.network(), Vec::new());
+        for (i, &node) in self.addresses.iter().enumerate() {
+            let timers = self.locals[i].timers.as_slice().iter().enumerate();
+            let timers =
+                timers.map(|(place, timer)| (Some(place), Event::Fire { node, timer: timer.clone() }));
+            // The first message of a link is never queued, and a lease binds all messages alike.
+            let message =
+                network.iter().find(|it| it.to == node).map(|it| (None, Event::Deliver(it.clone())));
+            for (place, event) in timers.chain(message) {
+                if let Err(why @ (StepError::OverBudget(_) | StepError::Untimely { .. })) =
+                    self.can_happen(&event, &Delivery::default(), FaultLimits::NONE)
+                {
+                    disabled.push((i, place, why.to_string()));
+                }
+            }
+        }
+        disabled
+    }
+
     /// Returns the crashes and restarts that may happen here, if the budgets are not spent: for each node a crash or a restart, then
     /// crashes in its handlers. A crash in `recover` also uses a restart.
     ///

@@ -55,6 +55,7 @@ pub struct State {
     pub(crate) zone: Option<Arc<Zone>>,
     pub(crate) picture: Option<Picture>,
     dropped: Arc<Vec<Envelope>>,
+    pub(crate) past: Arc<Past>,
     history: Option<Arc<Link>>,
     depth: u32,
     /// Whether it continues a [recorded run](Self::of_run), and not the nodes' `init`s.
@@ -72,6 +73,15 @@ pub(crate) type Sent = im::OrdSet<(Address, Payload)>;
 
 /// The time after which an `init` that has not returned is given up.
 const INIT_TIME: Duration = Duration::from_secs(5);
+
+/// What a test did between the events that led to a state, each with the depth at that time. Only traces show it.
+#[derive(Clone, Default)]
+pub(crate) struct Past {
+    /// The stages that have ended.
+    pub(crate) stages: Vec<(u32, String)>,
+    /// The messages that were dropped, and not put back.
+    pub(crate) drops: Vec<(u32, Envelope)>,
+}
 
 /// One event of a state's past; states share their common past.
 struct Link {
@@ -343,6 +353,7 @@ impl State {
             zone: None,
             picture: None,
             dropped: Arc::default(),
+            past: Arc::default(),
             history: None,
             depth: 0,
             is_recorded: false,
@@ -444,6 +455,11 @@ impl State {
         }
         events.reverse();
         events
+    }
+
+    /// Notes that a stage with this name has led here. The traces of later stages show it as a chapter.
+    pub fn end_stage(&mut self, name: &str) {
+        Arc::make_mut(&mut self.past).stages.push((self.depth, name.to_owned()));
     }
 
     /// Returns a view for predicates.

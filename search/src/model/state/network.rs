@@ -1,5 +1,6 @@
 //! The network of a [`State`]: sending, consuming and dropping messages.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use framework::Address;
@@ -76,14 +77,27 @@ impl State {
     /// Takes every message out of the network. A message that is sent again afterwards is in the network again.
     /// (DSLabs `dropPendingMessages`)
     pub fn drop_pending_messages(&mut self) {
-        let pending = self.network();
+        self.drop_messages(|_| true);
+    }
+
+    /// Takes the messages out of the network for which `which` is true.
+    pub fn drop_messages(&mut self, which: impl Fn(&Envelope) -> bool) {
+        let (gone, kept): (Vec<Envelope>, Vec<Envelope>) = self.network().into_iter().partition(which);
+        if gone.is_empty() {
+            return;
+        }
+        Arc::make_mut(&mut self.past).drops.extend(gone.iter().map(|it| (self.depth, it.clone())));
         let dropped = Arc::make_mut(&mut self.dropped);
-        dropped.extend(pending);
+        dropped.extend(gone);
         if !self.links.consume() {
             order::sort_by(dropped, Ord::cmp);
             dropped.dedup();
         }
         self.clear_network();
+        for i in 0..self.addresses.len() {
+            let own = kept.iter().filter(|it| it.from == self.addresses[i]);
+            self.send(i, own.map(|it| (it.to, it.message.clone())).collect());
+        }
     }
 
     /// Returns the messages that were dropped and not put back.
@@ -94,6 +108,14 @@ impl State {
     /// Puts back the dropped messages for which `which` is true, as if they were sent again. Returns their number.
     pub fn undrop(&mut self, which: impl Fn(&Envelope) -> bool) -> usize {
         let back: Vec<Envelope> = Arc::make_mut(&mut self.dropped).extract_if(.., |e| which(e)).collect();
+        let mut is_back = BTreeMap::new();
+        back.iter().for_each(|envelope| *is_back.entry(envelope).or_insert(0_usize) += 1);
+        // A message that was dropped at several depths comes back from the last of them.
+        let drops = &mut Arc::make_mut(&mut self.past).drops;
+        drops.reverse();
+        drops
+            .retain(|(_, it)| is_back.get_mut(it).filter(|left| **left > 0).map(|left| *left -= 1).is_none());
+        drops.reverse();
         for envelope in &back {
             if let Some(i) = self.addresses.iter().position(|a| *a == envelope.from) {
                 self.send(i, vec![(envelope.to, envelope.message.clone())]);
