@@ -52,15 +52,15 @@ impl Model {
         }
     }
 
-    /// The step that sent the message that arrives in a step; 0 if it was there at the start. Of a message that was sent more
-    /// than once, the first sending counts on duplicating links.
+    /// The step that sent the [copy](Self::copy_delivered) that arrives in a step; 0 if it was there at the start.
     pub fn sending_step(&self, step: usize) -> Option<usize> {
-        if self.flights.links.consume() {
-            return self.flights.senders.get(&step).copied();
-        }
-        let message = self.step(step)?.event.message()?;
-        // A file may deliver a message that was not sent before.
-        self.first_sent(message).filter(|sent| *sent < step)
+        self.copy_delivered(step).map(|flight| flight.sent)
+    }
+
+    /// The step that first sent the message that arrives in a step. On links that consume messages, only its own copy counts.
+    pub(super) fn first_sending_step(&self, step: usize) -> Option<usize> {
+        let own = self.copy_delivered(step)?;
+        if self.flights.links.consume() { Some(own.sent) } else { self.first_sent(own.id) }
     }
 
     /// The step before at the same node; `None` if this is the first.

@@ -208,10 +208,16 @@ impl Model {
         matches!(self.event(number), Some(Happening::Restart { .. }))
     }
 
-    /// The step at which viewers open: the first wrong one if the trace has its effects, else the violation.
+    /// The step at which viewers open: the first wrong one if the trace has its effects, else the violation. A run that has timed out
+    /// opens at its most suspect event.
     pub fn opening_step(&self) -> usize {
-        let wrong = self.file().wrong_step().map(|wrong| self.step_called(wrong.event));
-        wrong.filter(|step| *step > 0).unwrap_or_else(|| self.first_violation())
+        let stalls = || self.file().is_of_run() && self.file().verdict.is_absence();
+        let suspect = || stalls().then(|| self.staged().suspect_events().first().copied()).flatten();
+        let event = self.file().wrong_step().map(|wrong| wrong.event).or_else(suspect);
+        event
+            .map(|event| self.step_called(event))
+            .filter(|step| *step > 0)
+            .unwrap_or_else(|| self.first_violation())
     }
 
     /// Whether a node is a client that the test drives.
@@ -237,7 +243,9 @@ impl Model {
 
     /// The event that sent the message of an event, if the trace has its effects.
     fn sender_of(&self, number: usize) -> Option<usize> {
-        self.sending_step(self.step_called(number)).filter(|step| *step > 0).map(|step| self.number(step))
+        self.first_sending_step(self.step_called(number))
+            .filter(|step| *step > 0)
+            .map(|step| self.number(step))
     }
 }
 

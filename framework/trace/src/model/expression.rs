@@ -91,6 +91,15 @@ impl Expression {
         &self.text
     }
 
+    /// Checks that its nodes exist, and that each of its fields has a value at some step.
+    ///
+    /// # Errors
+    ///
+    /// Names the first that does not. With `may_come`, for a trace that can continue, a field is only refused if one has a similar name.
+    pub fn check(&self, model: &Model, may_come: bool) -> Result<(), String> {
+        check(&self.expression, model, may_come)
+    }
+
     /// The value after a step.
     pub fn at(&self, model: &Model, step: usize) -> Datum {
         evaluate(&self.expression, model, step)
@@ -106,6 +115,32 @@ impl Expression {
     pub fn next_change(&self, model: &Model, step: usize, forward: bool) -> Option<usize> {
         let changes = |s: &usize| self.at(model, *s) != self.at(model, *s - 1);
         if forward { (step + 1..=model.len()).find(changes) } else { (1..step).rev().find(changes) }
+    }
+}
+
+fn check(term: &Term, model: &Model, may_come: bool) -> Result<(), String> {
+    let whole = match term {
+        Term::Constant(_) | Term::Pending(_) => return Ok(()),
+        Term::Not(inner) | Term::Call(_, inner) => return check(inner, model, may_come),
+        Term::Compare(a, _, b) => return check(a, model, may_come).and_then(|()| check(b, model, may_come)),
+        Term::All(parts) | Term::Any(parts) => {
+            return parts.iter().try_for_each(|it| check(it, model, may_come));
+        }
+        Term::Path(whole) | Term::Up(whole) => whole,
+    };
+    let (name, path) = whole.split_once('.').unwrap_or((whole, ""));
+    let nodes = nodes(model, name);
+    let Some(first) = nodes.first() else {
+        return Err(format!("`{name}` names no node; a text needs quotes, as in `\"{name}\"`"));
+    };
+    let has_field = |node: &usize| model.is_path(*node, &model.full_path(*node, path));
+    if nodes.iter().any(has_field) {
+        return Ok(());
+    }
+    match model.similar_path(*first, path) {
+        Some(similar) => Err(format!("`{name}` has no field `{path}`; did you mean `{similar}`?")),
+        None if may_come => Ok(()),
+        None => Err(format!("`{name}` has no field `{path}` at any step of this trace")),
     }
 }
 
@@ -136,7 +171,10 @@ fn evaluate(expression: &Term, model: &Model, step: usize) -> Datum {
             one_or_many(name, up.collect())
         }
         Term::Pending(kind) if model.flights.links.consume() => {
-            let copies = model.flights.after(step).filter(|flight| model.message(flight.id).kind == *kind);
+            let copies = model
+                .copies()
+                .iter()
+                .filter(|it| it.is_in_flight(step) && model.message(it.id).kind == *kind);
             Datum::Int(i128::try_from(copies.count()).unwrap_or(i128::MAX))
         }
         Term::Pending(kind) => {
@@ -430,5 +468,16 @@ mod tests {
         let errors = ["", "a.b ==", "(a.b", "sum(a.b)", "a.b c.d", "\"x", "up(a", deep.as_str()]
             .map(|text| Expression::parse(text).unwrap_err());
         insta::assert_snapshot!(errors.join("\n"));
+    }
+
+    #[test]
+    fn an_unknown_node_or_field_is_refused() {
+        let model = Model::new(sample::demo());
+        let check = |text: &str, may_come| Expression::parse(text).unwrap().check(&model, may_come).err();
+        assert_eq!(check("max(acceptor*.prepared) > 1 && up(a1) && a2.accepted.value == \"A\"", false), None);
+        let similar = "`acceptor*` has no field `prepare`; did you mean `prepared`?";
+        assert_eq!(check("max(acceptor*.prepare)", true).as_deref(), Some(similar));
+        assert!(check("a1.prepared == Leader", true).unwrap().contains("a text needs quotes"));
+        assert_eq!([true, false].map(|may_come| check("a1.zzz", may_come).is_some()), [false, true]);
     }
 }

@@ -202,7 +202,7 @@ impl Model {
     }
 
     /// Whether a path exists in any state of a node.
-    fn is_path(&self, node: usize, path: &str) -> bool {
+    pub(super) fn is_path(&self, node: usize, path: &str) -> bool {
         let start = std::iter::once(0);
         let mut steps = start.chain(self.states_of[node].iter().copied());
         steps.any(|step| find(self.pool(), self.state(node, step), path) != Found::Absent)
@@ -215,6 +215,24 @@ impl Model {
             part = &part[..part.rfind(['.', '[']).unwrap_or_default()];
         }
         (!part.is_empty() || path.is_empty()).then_some(part)
+    }
+
+    /// The path that was probably meant by one that a node does not have: with a field whose name contains the unknown one or is part
+    /// of it, or else with the only nested field of that name.
+    pub(super) fn similar_path(&self, node: usize, path: &str) -> Option<String> {
+        let known = self.known_part(node, path).unwrap_or_default();
+        let unknown = path[known.len()..].trim_start_matches('.');
+        let (name, rest) = unknown.split_at(unknown.find(['.', '[']).unwrap_or(unknown.len()));
+        let states = [0].iter().chain(&self.states_of[node]).map(|step| self.state(node, *step).fields);
+        let around =
+            BTreeSet::from_iter(states).into_iter().filter_map(|value| at(self.pool(), value, known));
+        let mut names =
+            around.flat_map(|value| diff::parts(self.pool(), None, Some(value))).map(|part| part.label);
+        let similar = names
+            .find(|other| name.len().min(other.len()) > 2 && (other.contains(name) || name.contains(other)));
+        let dot = if known.is_empty() { "" } else { "." };
+        let similar = similar.map(|name| format!("{known}{dot}{name}{rest}"));
+        similar.or_else(|| self.nested_path(node, path).filter(|_| known.is_empty()))
     }
 
     /// The path of a nested field of a node, if only one field in all states of the node has that name, and the states are not

@@ -6,6 +6,7 @@
 //! | Question | Answer |
 //! |---|---|
 //! | the events and their causes | [`Model::step`], [`Model::cause`], [`Model::past`], [`Model::future`] |
+//! | the send, the delivery and the loss of each copy of a message | [`Model::copies`] |
 //! | the state of a node at a step, and its changes | [`tree::rows`], [`diff::changes`] |
 //! | the steps that set a field | [`Model::writes`], [`Model::last_write`] |
 //! | the events that are possible next, and those that are not | [`pending::messages`], [`pending::timers`] |
@@ -39,16 +40,17 @@ pub mod tree;
 mod whole;
 pub mod why;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
+pub use flights::Flight;
 use flights::Flights;
 use predicates::PredicateRow;
 
 use crate::file::EXPLORED;
 use crate::file::{
-    Clocks, Happening, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites, Step, TraceFile,
-    View,
+    Clocks, Disabled, Happening, Mark, Message, MessageId, NodeState, Note, Pictures, Site, Sites, Stage,
+    Step, TraceFile, View,
 };
 use crate::values::Values;
 
@@ -78,11 +80,15 @@ pub struct Model {
     sites: OnceLock<Vec<Sites>>,
     /// For each step the steps that set the timers which are pending after it.
     timers_set: OnceLock<Vec<Vec<usize>>>,
-    /// For each step that delivers a duplicate, the number of the event that delivered the last copy of its message.
-    duplicates: OnceLock<BTreeMap<usize, usize>>,
+    stages: OnceLock<Vec<Stage>>,
+    disabled: OnceLock<Vec<Disabled>>,
+    /// For each kind of message, the field that tells success from refusal.
+    outcomes: OnceLock<BTreeMap<String, String>>,
     clocks: OnceLock<Option<Clocks>>,
     pictures: OnceLock<Option<Pictures>>,
     changing: OnceLock<picture::Changing>,
+    /// The steps at whose nodes the picture shows the disk.
+    disks: OnceLock<Vec<usize>>,
     /// The model of the last stage, if this one is [whole](Self::whole).
     staged: Option<Box<Self>>,
     /// The reverse, which is built on demand.
@@ -130,7 +136,7 @@ impl Model {
         let predicates = predicates::rows(&file);
         let first_violation =
             predicates.first().and_then(PredicateRow::first_finding).unwrap_or(file.steps.len());
-        let (sites, timers_set, duplicates, clocks, pictures, changing) = Default::default();
+        let (sites, timers_set, stages, disabled, outcomes, clocks, pictures, changing) = Default::default();
         Self {
             flights: Flights::of(&file),
             file,
@@ -146,7 +152,10 @@ impl Model {
             first_violation,
             sites,
             timers_set,
-            duplicates,
+            stages,
+            disabled,
+            outcomes,
+            disks: OnceLock::new(),
             clocks,
             pictures,
             changing,
@@ -287,55 +296,6 @@ impl Model {
     /// The steps that deliver a message.
     pub fn arrivals(&self, id: MessageId) -> &[usize] {
         &self.arrivals[id as usize]
-    }
-
-    /// The number of the event that delivered the last copy of a step's message, if that has now arrived more often than it was sent.
-    pub fn repeated_arrival(&self, step: usize) -> Option<usize> {
-        let find = || {
-            let (mut copies, mut first, mut duplicates) =
-                (vec![0_usize; self.file.messages.len()], BTreeMap::new(), BTreeMap::new());
-            self.file.start.network.iter().for_each(|id| copies[*id as usize] += 1);
-            for (number, event) in (1..).zip(self.file.events()) {
-                let step = self.step_called(number);
-                if let Some(id) = event.message() {
-                    let (first, left) = (first.entry(id).or_insert(number), &mut copies[id as usize]);
-                    match left.checked_sub(1) {
-                        _ if step == 0 => *first = number,
-                        Some(fewer) => (*left, *first) = (fewer, number),
-                        None => duplicates.extend((*first < number).then_some((step, *first))),
-                    }
-                }
-                self.step(step).iter().flat_map(|step| &step.sent).for_each(|id| copies[*id as usize] += 1);
-            }
-            duplicates
-        };
-        self.duplicates.get_or_init(find).get(&step).copied().filter(|_| !self.flights.links.consume())
-    }
-
-    /// Each copy of a message, with the step that sends it and the one that delivers or drops it. Empty on duplicating links.
-    pub fn flights(&self) -> impl Iterator<Item = (MessageId, usize, Option<usize>)> {
-        self.flights.all().iter().map(|flight| (flight.id, flight.sent, flight.ends))
-    }
-
-    /// The first step after one that delivers a message; on links that consume messages, the copy that the step sends.
-    pub fn next_arrival(&self, id: MessageId, step: usize) -> Option<usize> {
-        if self.flights.links.consume() {
-            return self.flights.sent_at(step).find(|flight| flight.id == id)?.arrives;
-        }
-        let arrivals = self.arrivals(id);
-        arrivals.get(arrivals.partition_point(|arrival| *arrival <= step)).copied()
-    }
-
-    /// The messages that were dropped and not sent again, after a step, in the order of their numbers.
-    pub fn lost(&self, step: usize) -> Vec<MessageId> {
-        let mut lost: BTreeSet<MessageId> = self.file.start.lost.iter().copied().collect();
-        for step in self.file.steps.iter().take(step) {
-            for sent in &step.sent {
-                lost.remove(sent);
-            }
-            lost.extend(&step.lost);
-        }
-        lost.into_iter().collect()
     }
 
     /// The truth of the predicates at every step; the predicate that the trace is about comes first.

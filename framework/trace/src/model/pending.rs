@@ -1,16 +1,15 @@
 //! The events that are possible after a step: the messages in the network and the pending timers, each with the reason why it
 //! cannot happen, if there is one.
 //!
-//! A trace has no nodes to pass to [`framework::model::enabled`], so tests compare this with that rule. It does not know shared budgets
-//! and overdue leases.
+//! A trace has no nodes to pass to [`framework::model::enabled`], so tests compare this with that rule. What shared budgets and leases
+//! rule out is [recorded](crate::file::Disabled).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use framework::model::blockers;
 
-use super::Model;
-use super::label;
-use crate::file::{MessageId, Timer};
+use super::{Flight, Model, label};
+use crate::file::{Disabled, Happening, Message, MessageId, Timer};
 
 /// A message in the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,7 +18,7 @@ pub struct PendingMessage {
     pub id: MessageId,
     /// The step that sent it; 0 if it was there at the start.
     pub sent: usize,
-    /// The earlier steps that delivered it. It may arrive again.
+    /// The earlier steps that delivered it, if no copy is in flight; 0 stands for one before the first step. It may arrive again.
     pub arrived: Vec<usize>,
     /// The next step of the trace that delivers it, if any.
     pub arrives: Option<usize>,
@@ -38,50 +37,81 @@ pub struct PendingTimer<'a> {
     pub blocked: Option<String>,
 }
 
-/// The messages to a node that are in the network after a step, in the order in which they were sent.
+/// The messages to a node that are in the network after a step, in the order in which they were sent. Links that consume messages have
+/// an entry for each copy, and duplicating links one for each message.
 pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
-    if model.flights.links.consume() {
-        return copies(model, node, step);
-    }
-    let ids = 0..MessageId::try_from(model.file().messages.len()).unwrap_or(MessageId::MAX);
-    let mut pending: Vec<PendingMessage> = ids
-        .filter(|id| model.ends(*id).1 == Some(node))
-        .filter_map(|id| {
-            let sent = model.first_sent(id).filter(|sent| *sent <= step)?;
-            let arrivals = model.arrivals(id);
-            let so_far = arrivals.partition_point(|s| *s <= step);
-            Some(PendingMessage {
+    let links = model.flights.links;
+    let current = if links.consume() { BTreeMap::new() } else { model.current_copies(step) };
+    let mut queued = BTreeMap::new();
+    let own = model.copies_until(step).iter().filter(|flight| model.ends(flight.id).1 == Some(node));
+    let own = own.filter(|flight| match links.consume() {
+        true => flight.is_in_flight(step),
+        // Two copies that one step sends may be equal.
+        false => std::ptr::eq(current[&flight.id], *flight) && flight.dropped.is_none_or(|at| at > step),
+    });
+    let message = |flight: &Flight| {
+        let (id, from) = (flight.id, &model.message(flight.id).from);
+        let place = *queued.entry(from).and_modify(|place| *place += 1).or_insert(0);
+        let waits = || {
+            (!links.may_arrive(place)).then(|| format!("an earlier message from {from} must arrive first"))
+        };
+        let is_off = || switched_off(model, &Happening::Deliver { message: id }, step);
+        let blocked = refuses_messages(model, node, step).or_else(waits).or_else(is_off);
+        if flight.is_in_flight(step) {
+            return PendingMessage {
                 id,
-                sent,
-                arrived: arrivals[..so_far].to_vec(),
-                arrives: arrivals.get(so_far).copied(),
-                blocked: blocked(model, id, node, step),
-            })
-        })
-        .collect();
-    pending.sort_by_key(|message| (message.sent, message.id));
-    pending
+                sent: flight.sent,
+                arrived: Vec::new(),
+                arrives: flight.arrives,
+                blocked,
+            };
+        }
+        let (before, later) =
+            model.arrivals(id).split_at(model.arrivals(id).partition_point(|at| *at <= step));
+        let arrived = if before.is_empty() { vec![0] } else { before.to_vec() };
+        let arrives = later.first().copied().filter(|at| model.repeated_arrival(*at).is_some());
+        PendingMessage { id, sent: flight.sent, arrived, arrives, blocked }
+    };
+    own.map(message).collect()
 }
 
-/// The same on links that consume messages, with one entry for each copy.
-fn copies(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
-    let mut queued = BTreeMap::new();
-    let own = model.flights.after(step).filter(|flight| model.ends(flight.id).1 == Some(node));
-    own.map(|flight| {
-        let from = &model.message(flight.id).from;
-        let place = *queued.entry(from).and_modify(|place| *place += 1).or_insert(0);
-        let waits = !model.flights.links.may_arrive(place);
-        let blocked = blocked(model, flight.id, node, step)
-            .or_else(|| waits.then(|| format!("an earlier message from {from} must arrive first")));
-        PendingMessage {
-            id: flight.id,
-            sent: flight.sent,
-            arrived: Vec::new(),
-            arrives: flight.arrives,
-            blocked,
-        }
-    })
-    .collect()
+/// The messages whose last copy is lost after a step, in the order of their numbers. Those that a run lost before its first step are
+/// left out.
+pub fn lost(model: &Model, step: usize) -> Vec<MessageId> {
+    let is_lost = |flight: &&Flight| is_shown_lost(model, flight) && flight.dropped <= Some(step);
+    model.current_copies(step).into_values().filter(is_lost).map(|flight| flight.id).collect()
+}
+
+/// Whether lists and diagrams show a copy as lost.
+pub fn is_shown_lost(model: &Model, flight: &Flight) -> bool {
+    flight.is_lost() && (flight.sent > 0 || model.history().is_empty() || !model.file().is_of_run())
+}
+
+/// The reason why no message can arrive at a node after a step.
+pub fn refuses_messages(model: &Model, node: usize, step: usize) -> Option<String> {
+    let is_down = (!model.state(node, step).up).then(|| format!("{} is down", model.address(node)));
+    is_down.or_else(|| is_choosing(model, node, step)).or_else(|| disabled(model, node, None, step))
+}
+
+/// The reason why the settings of the search did not allow an event after a step, although the model may.
+pub fn switched_off(model: &Model, event: &Happening, step: usize) -> Option<String> {
+    let network = Some(&model.file().network).filter(|_| step >= model.stage_start())?;
+    if let Some(Message { from, to, .. }) = event.message().map(|id| model.message(id)) {
+        let is_off = network.links_off.iter().any(|link| (&link.0, &link.1) == (from, to));
+        return is_off.then(|| format!("the search let no message from {from} to {to} through"));
+    }
+    let node = model.file().node_of(event);
+    let is_stoppable = event.timer().is_some_and(|timer| !timer.is_invocation() && !timer.is_choice());
+    let is_off = is_stoppable && network.timers_off.iter().any(|off| off == node);
+    is_off.then(|| format!("the search let no timer of {node} fire"))
+}
+
+/// The steps after which the reasons of a node's events may differ from those one step earlier, in order.
+pub fn turning_steps(model: &Model, node: usize) -> BTreeSet<usize> {
+    let own = model.disabled().iter().filter(|it| it.node == node);
+    let ends =
+        own.flat_map(|it| [it.first, it.last.saturating_add(1)]).map(|number| model.step_called(number));
+    ends.chain([0, model.stage_start()]).chain(model.steps_of(node).iter().copied()).collect()
 }
 
 fn is_choosing(model: &Model, node: usize, step: usize) -> Option<String> {
@@ -89,40 +119,34 @@ fn is_choosing(model: &Model, node: usize, step: usize) -> Option<String> {
     last.is_some_and(Timer::is_choice).then(|| format!("{} must choose first", model.address(node)))
 }
 
-fn blocked(model: &Model, id: MessageId, node: usize, step: usize) -> Option<String> {
-    let message = model.message(id);
-    let is_off = |(from, to): &(String, String)| *from == message.from && *to == message.to;
-    if step >= model.stage_start() && model.file().network.links_off.iter().any(is_off) {
-        return Some(format!("the search let no message from {} to {} through", message.from, message.to));
-    }
-    is_down(model, node, step).or_else(|| is_choosing(model, node, step))
+fn disabled(model: &Model, node: usize, timer: Option<usize>, step: usize) -> Option<String> {
+    let mut own = model.disabled().iter().filter(|it| (it.node, it.timer) == (node, timer));
+    Some(own.find_map(|it| it.at(model.number(step)))?.reason)
 }
 
-fn is_down(model: &Model, node: usize, step: usize) -> Option<String> {
-    (!model.state(node, step).up).then(|| format!("{} is down", model.address(node)))
+impl Model {
+    fn disabled(&self) -> &[Disabled] {
+        self.disabled.get_or_init(|| self.file.disabled())
+    }
 }
 
 /// The pending timers of a node after a step, in the order in which they were set.
 pub fn timers(model: &Model, node: usize, step: usize) -> Vec<PendingTimer<'_>> {
     let all = model.timers_with_steps(node, step);
-    let off = model.file().network.timers_off.iter().any(|address| address == model.address(node))
-        && step >= model.stage_start();
     let blockers = blockers(all.iter().map(|(timer, _)| {
         timer.timed().map_or((timer.min_ns.into(), timer.max_ns.into()), |length| length.order())
     }));
-    let timers = all.iter().zip(blockers).map(|((timer, set), blocker)| {
-        let blocked = if let Some(reason) = is_choosing(model, node, step) {
-            (!timer.is_choice()).then_some(reason)
-        } else if timer.is_invocation() {
-            None
-        } else if off {
-            Some(format!("the search let no timer of {} fire", model.address(node)))
-        } else {
-            blocker.filter(|_| !timer.is_action()).map(|place| {
-                let first = all[place].0;
-                format!("{} {} is certain to fire before it", first.kind, label::timer_length(first))
-            })
-        };
+    let timers = all.iter().zip(blockers).enumerate().map(|(place, ((timer, set), blocker))| {
+        let choosing = is_choosing(model, node, step);
+        let blocker = blocker.filter(|_| choosing.is_none() && !timer.is_action() && !timer.is_invocation());
+        let waits = blocker.map(|place| {
+            let first = all[place].0;
+            format!("{} {} is certain to fire before it", first.kind, label::timer_length(first))
+        });
+        let event = || Happening::Timer { node: model.address(node).to_owned(), timer: (*timer).clone() };
+        let blocked = choosing.filter(|_| !timer.is_choice()).or(waits);
+        let blocked = blocked.or_else(|| disabled(model, node, Some(place), step));
+        let blocked = blocked.or_else(|| switched_off(model, &event(), step));
         PendingTimer { timer, set: *set, blocked }
     });
     timers.collect()
@@ -133,7 +157,6 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::file::Happening;
     use crate::sample;
 
     fn timer(min_ns: u64, max_ns: u64) -> Timer {

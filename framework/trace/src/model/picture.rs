@@ -1,6 +1,7 @@
 //! The picture of the system at a step: a table with a row for each node. The rows are those that the lab or the model supplied, or else
 //! the fields that change in the trace.
 
+mod disk;
 mod fields;
 mod table;
 #[cfg(test)]
@@ -9,7 +10,7 @@ mod tests;
 use super::Model;
 use super::line::Line;
 use crate::file::{Pictures, Row};
-use table::Entry;
+use table::{DISK, Entry};
 
 pub(super) use fields::Changing;
 
@@ -46,6 +47,7 @@ impl Model {
                 label: "  afterwards".to_owned(),
                 acts: false,
                 before: old.row.clone(),
+                disk: new.is_none().then(|| self.disk(node, step)).flatten(),
                 row: new,
             });
             [old].into_iter().chain(after).collect()
@@ -55,7 +57,8 @@ impl Model {
 
     fn entry(&self, node: usize, after: usize, step: usize) -> Entry {
         let (label, acts) = (self.address(node).to_owned(), self.acting(step) == Some(node));
-        Entry { label, acts, row: self.row(node, after), before: None }
+        let disk = (!self.state(node, after).up).then(|| self.disk(node, after)).flatten();
+        Entry { label, acts, row: self.row(node, after), before: None, disk }
     }
 
     /// One table for supplied rows, or one for each type of node.
@@ -80,9 +83,18 @@ impl Model {
         let mut groups: Vec<(&str, Vec<Entry>)> = Vec::new();
         for node in nodes {
             let kind = if self.pictures().is_some() { "" } else { self.type_name(node) };
+            let mut own = entries(node);
+            let disk = self.disk(node, step).filter(|_| self.shows_disk(node, step));
+            own.extend(disk.map(|disk| Entry {
+                label: DISK.to_owned(),
+                acts: false,
+                row: None,
+                before: None,
+                disk: Some(disk),
+            }));
             match groups.iter_mut().find(|(known, _)| *known == kind) {
-                Some((_, group)) => group.extend(entries(node)),
-                None => groups.push((kind, entries(node))),
+                Some((_, group)) => group.extend(own),
+                None => groups.push((kind, own)),
             }
         }
         let groups: Vec<Vec<Entry>> = groups.into_iter().map(|(_, group)| group).collect();

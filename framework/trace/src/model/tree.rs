@@ -81,7 +81,7 @@ const ROWS_MAX: usize = 5_000;
 /// The longest value in a row, in characters; a viewer cuts it to its width.
 const TEXT_MAX: usize = 300;
 
-/// The rows of a node after `step`, with the differences from the state after `base`.
+/// The rows of a node after `step`, with the differences from the state after `base`. Changed fields come first.
 pub fn rows(model: &Model, node: usize, base: usize, step: usize, folds: &Folds) -> Vec<TreeRow> {
     let (before, after) = (model.state(node, base), model.state(node, step));
     let mut tree = Tree { model, node, folds, rows: Vec::new() };
@@ -117,7 +117,9 @@ pub fn rows(model: &Model, node: usize, base: usize, step: usize, folds: &Folds)
         );
     }
     tree.timers(base, step);
-    tree.rows
+    let mut fields: Vec<&[TreeRow]> = tree.rows.chunk_by(|_, next| next.depth > 0).collect();
+    fields.sort_by_key(|rows| rows[0].sign == Sign::Same && rows[0].field.path != UP);
+    fields.concat()
 }
 
 struct Tree<'a> {
@@ -146,7 +148,11 @@ impl Tree<'_> {
     }
 
     fn parts(&mut self, path: &str, depth: usize, before: Option<ValueId>, after: Option<ValueId>) {
-        let parts = diff::parts(self.model.pool(), before, after);
+        let mut parts = diff::parts(self.model.pool(), before, after);
+        // Of a record's changed fields, those that take one row come first.
+        if parts.iter().all(|part| part.key.starts_with('.')) {
+            parts.sort_by_key(|part| (part.sign() == Sign::Same, !self.whole(part)));
+        }
         let (count, mut shown) = (parts.len(), 0);
         for part in parts {
             // Changed parts are always visible.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
 use super::Model;
-use crate::file::{Earlier, Mark, Note, TraceFile};
+use crate::file::{Earlier, Mark, MessageId, Note, Stage, Start, TraceFile};
 
 impl Model {
     /// The model of a file from the initial state on, if the file has the [effects of its history](TraceFile::earlier); otherwise as
@@ -18,12 +18,20 @@ impl Model {
             all.steps.extend(own.steps);
             all
         });
+        file.set_stages(&file.stages());
+        file.set_earlier(None);
         let Earlier { start, mut steps, notes, marks, .. } = earlier;
         let (stage, count) = (std::mem::replace(&mut file.start, start), steps.len());
-        // A test may drop messages between two stages.
-        let sent = file.start.network.iter().chain(steps.iter().flat_map(|step| &step.sent));
-        let dropped = &sent.copied().collect::<BTreeSet<_>>() - &stage.network.into_iter().collect();
-        steps[count - 1].lost = dropped.into_iter().chain(stage.lost).collect();
+        // Older files do not say which messages a test has dropped between two stages.
+        let mut dropped = BTreeSet::new();
+        let all = steps.iter().map(|step| (&step.sent, &step.lost));
+        for (sent, lost) in [(&file.start.network, &file.start.lost)].into_iter().chain(all) {
+            dropped.extend(sent.iter().filter(|_| !file.links().consume()));
+            lost.iter().for_each(|id| _ = dropped.remove(id));
+        }
+        stage.network.iter().for_each(|id| _ = dropped.remove(id));
+        let dropped: Vec<MessageId> = dropped.into_iter().chain(stage.lost).collect();
+        steps[count - 1].lost.extend(dropped);
         steps[count - 1].truth = stage.truth;
         file.notes.iter_mut().for_each(|note| note.step += count);
         file.marks.iter_mut().for_each(|mark| mark.step += count);
@@ -35,6 +43,68 @@ impl Model {
         file.search.found_len =
             file.search.found_len.saturating_add(if file.is_of_run() { 0 } else { count });
         Self { staged: Some(Box::new(staged)), pictures: OnceLock::from(pictures), ..Self::new(file) }
+    }
+
+    /// The file with the steps of this model, so without a history if the model is [whole](Self::whole).
+    pub fn flat(&self) -> TraceFile {
+        let mut file = self.file.clone();
+        if self.staged.is_some() {
+            file.set_pictures(self.pictures.get().and_then(Option::as_ref));
+        }
+        file
+    }
+
+    /// The reverse of [`flat`](Self::flat): makes a model without a history whole, with a last stage that begins after a step.
+    #[must_use]
+    pub fn staged_at(self, first: usize) -> Self {
+        if !(1..=self.len()).contains(&first) || !self.history().is_empty() {
+            return self;
+        }
+        let mut file = TraceFile { notes: Vec::new(), marks: Vec::new(), ..self.file.clone() };
+        let dropped = self.lost(first);
+        let network = match file.links().consume() {
+            true => Vec::from_iter(self.copies().iter().filter(|it| it.is_in_flight(first)).map(|it| it.id)),
+            false => self
+                .current_copies(first)
+                .into_keys()
+                .filter(|id| dropped.binary_search(id).is_err())
+                .collect(),
+        };
+        let nodes = (0..self.nodes()).map(|node| self.state(node, first).clone()).collect();
+        let stage = Start { nodes, network, truth: file.steps[first - 1].truth.clone(), ..Start::default() };
+        let pictures = file.pictures().map(|mut earlier| {
+            let mut own = earlier.clone();
+            for (step, row) in (1..).zip(own.steps.drain(..first)) {
+                own.start[self.acting(step).unwrap_or_default()] = row;
+            }
+            earlier.steps.truncate(first);
+            (earlier, own)
+        });
+        let (start, steps) =
+            (std::mem::replace(&mut file.start, stage), Vec::from_iter(file.steps.drain(..first)));
+        file.history = steps.iter().map(|step| step.event.clone()).collect();
+        file.set_earlier(Some(&Earlier::new(start, steps, pictures.as_ref().map(|(earlier, _)| earlier))));
+        file.set_pictures(pictures.as_ref().map(|(_, own)| own));
+        file.search.found_len =
+            file.search.found_len.saturating_sub(if file.is_of_run() { 0 } else { first });
+        Self { staged: Some(Box::new(Self::new(file))), ..self }
+    }
+
+    /// The named stages.
+    pub fn stages(&self) -> &[Stage] {
+        self.stages.get_or_init(|| self.file.stages())
+    }
+
+    /// The name of the stage that begins after a step.
+    pub fn chapter_after(&self, step: usize) -> Option<&str> {
+        let place = self.stages().binary_search_by_key(&self.number(step), |stage| stage.after).ok()?;
+        Some(&self.stages()[place].name)
+    }
+
+    /// The name of the stage to which a step belongs. The start belongs to the stage of the first step.
+    pub fn chapter_of(&self, step: usize) -> Option<&str> {
+        let begun = self.stages().partition_point(|stage| stage.after < self.number(step.max(1)));
+        Some(&self.stages()[..begun].last()?.name)
     }
 
     /// The model of the last stage alone.
@@ -50,14 +120,17 @@ impl Model {
     /// The file as it was read, with the present notes, marks and view.
     pub fn saved(&self) -> TraceFile {
         let (mut file, first) = (self.staged().file.clone(), self.stage_start());
-        let Some(mut earlier) = file.earlier().filter(|_| first > 0) else { return file };
-        let (notes, marks): (Vec<Note>, Vec<Mark>);
-        (earlier.notes, notes) = self.file.notes.iter().cloned().partition(|note| note.step < first);
-        (earlier.marks, marks) = self.file.marks.iter().cloned().partition(|mark| mark.step < first);
+        let (early_notes, notes): (Vec<Note>, Vec<_>) =
+            self.file.notes.iter().cloned().partition(|it| it.step < first);
+        let (early_marks, marks): (Vec<Mark>, Vec<_>) =
+            self.file.marks.iter().cloned().partition(|it| it.step < first);
+        if let Some(mut earlier) = file.earlier().filter(|_| first > 0) {
+            (earlier.notes, earlier.marks) = (early_notes, early_marks);
+            file.set_earlier(Some(&earlier));
+        }
         file.notes = notes.into_iter().map(|note| Note { step: note.step - first, ..note }).collect();
         file.marks = marks.into_iter().map(|mark| Mark { step: mark.step - first, ..mark }).collect();
         file.view = self.file.view.clone();
-        file.set_earlier(Some(&earlier));
         file
     }
 }
@@ -65,6 +138,7 @@ impl Model {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::file::TestOrigin;
     use crate::model::pending;
     use crate::sample;
 
@@ -89,6 +163,7 @@ mod tests {
             |step: usize| pending::messages(&model, 0, step).iter().any(|it| it.blocked.is_some());
         assert_eq!([is_blocked(2), is_blocked(3)], [false, true]);
         assert_eq!([model.lost(2), model.lost(3)], [vec![], vec![dropped]]);
+        assert_eq!(pending::lost(&model, 3), [0; 0], "it has arrived, so it is not called lost");
     }
 
     #[test]
@@ -116,5 +191,30 @@ mod tests {
         let mut file = sample::explained();
         file.history.swap(0, 1);
         assert_eq!(Model::whole(file).len(), 2);
+    }
+
+    #[test]
+    fn a_flat_model_is_staged_again() {
+        let whole = Model::whole(sample::explained());
+        let (again, original) = (Model::new(whole.flat()).staged_at(3).saved(), sample::explained());
+        assert_eq!(
+            (&again.history, &again.steps, &again.start.nodes),
+            (&original.history, &original.steps, &original.start.nodes)
+        );
+        assert_eq!(again.pictures(), original.pictures());
+        assert_eq!(Model::whole(again).flat(), whole.flat());
+    }
+
+    #[test]
+    fn stages_are_chapters_and_an_older_file_names_its_own() {
+        let mut file = sample::explained();
+        file.set_test(Some(TestOrigin { stage: Some("last".to_owned()), ..TestOrigin::default() }));
+        let chapters = |file: &TraceFile| {
+            let model = Model::whole(file.clone());
+            (0..=5).map(|step| model.chapter_of(step).unwrap_or("-")).collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(chapters(&file), "- - - - last last");
+        file.set_stages(&[Stage::new(0, "first"), Stage::new(2, "next"), Stage::new(3, "")]);
+        assert_eq!(chapters(&file), "first first first next last last");
     }
 }

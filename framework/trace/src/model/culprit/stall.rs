@@ -345,7 +345,7 @@ mod tests {
         let choice =
             Timer { min_ns: 0, max_ns: u64::MAX - 2, ..file.steps[0].event.timer().unwrap().clone() };
         file.verdict.round = 4;
-        assert_eq!(stalls(file.clone()), [(0, Some(2))]);
+        assert_eq!(stalls(livelock(&[(None, &[0]), (Some(0), &[])])), [(0, Some(2))]);
         file.steps[2].event = Happening::Timer { node: "b".to_owned(), timer: choice.clone() };
         file.steps[1].after.as_mut().unwrap().timers.push(choice);
         let model = Model::new(file.clone());

@@ -13,6 +13,9 @@ const CELL_MAX: usize = 8;
 /// The columns that cells get even if texts are cut for them.
 const CELLS_MIN: usize = 20;
 
+/// The label of the line with the disk of the node above.
+pub(super) const DISK: &str = "  on disk";
+
 /// One line of a table.
 pub(super) struct Entry {
     pub(super) label: String,
@@ -21,6 +24,8 @@ pub(super) struct Entry {
     pub(super) row: Option<Row>,
     /// The row against which changes are marked.
     pub(super) before: Option<Row>,
+    /// The durable state, which is shown in place of a row.
+    pub(super) disk: Option<String>,
 }
 
 fn column<'a>(row: Option<&'a Row>, name: &str) -> Option<&'a Column> {
@@ -31,9 +36,14 @@ impl Entry {
     fn cells(&self, name: &str) -> &[Cell] {
         column(self.row.as_ref(), name).map_or(&[], |column| &column.cells)
     }
+
+    fn has_changed(&self, name: &str, cell: &Cell) -> bool {
+        self.before.is_some()
+            && !column(self.before.as_ref(), name).is_some_and(|old| old.cells.contains(cell))
+    }
 }
 
-/// A table for each group, one below the other. The legend stands beside them if there is room, and the number of hidden nodes below.
+/// A table for each group, one below the other. The number of hidden nodes and the legend follow in one line.
 pub(super) fn lines(
     caption: &str,
     groups: &[Vec<Entry>],
@@ -63,23 +73,19 @@ pub(super) fn lines(
         for (line, entry) in lines[1..].iter_mut().zip(group).filter(|(_, entry)| entry.row.is_none()) {
             *line = label(entry);
             line.pad_to(start);
-            line.push(Role::Removed, "down");
+            let is_down = entry.label != DISK;
+            line.push(Role::Removed, if is_down { "down" } else { "" });
+            let lead = if is_down { "; on disk: " } else { "" };
+            entry.disk.iter().for_each(|disk| line.push(Role::Dim, format!("{lead}{disk}")));
         }
         all.extend(lines.into_iter().map(Line::trim_end));
     }
-    let edge = all.iter().map(Line::width).max().unwrap_or_default() + 3;
     let more = (hidden > 0).then(|| format!("and {}", count(hidden, "more node")));
     let has_cells =
         |entry: &Entry| entry.row.iter().flat_map(|row| row.iter()).any(|it| !it.cells.is_empty());
-    let legend = legend.split("; ").filter(|_| groups.iter().flatten().any(has_cells));
-    let mut places = all.iter_mut();
-    let remarks =
-        legend.map(|text| Line::of(Role::Dim, text)).filter(|remark| edge + remark.width() <= width);
-    for (remark, line) in remarks.zip(&mut places) {
-        line.pad_to(edge);
-        line.append(remark);
-    }
-    all.extend(more.map(|more| Line::of(Role::Dim, format!("  {more}"))));
+    let legend = (!legend.is_empty() && groups.iter().flatten().any(has_cells)).then(|| legend.to_owned());
+    let last = more.into_iter().chain(legend).reduce(|more, legend| format!("{more}; {legend}"));
+    all.extend(last.map(|last| Line::of(Role::Dim, format!("  {last}"))));
     all.iter().map(|line| line.clone().trim_end().fit(width, "…")).collect()
 }
 
@@ -124,7 +130,13 @@ fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
     let text = |cell: &Cell| format!("[{}]", Line::plain(&cell.text).fit(CELL_MAX, "…").text());
     let slot = |number: u64| {
         let own = all().filter(|cell| cell.number == number).map(|cell| Line::plain(text(cell)).width());
-        own.fold(number.to_string().len() + 1, usize::max) + 1
+        let has_both_signs = |entry: &Entry| {
+            entry
+                .cells(name)
+                .iter()
+                .any(|cell| cell.number == number && cell.ticked && entry.has_changed(name, cell))
+        };
+        own.fold(number.to_string().len() + 1, usize::max) + 1 + usize::from(group.iter().any(has_both_signs))
     };
     let heading = Line::of(Role::Dim, name).fit(TEXT_MAX, "…");
     let mut left = room.saturating_sub(heading.width() + 1);
@@ -142,15 +154,11 @@ fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
         lines[0].push(Role::Dim, format!(" {number}"));
         for (line, entry) in lines[1..].iter_mut().zip(group) {
             let Some(cell) = entry.cells(name).iter().find(|cell| cell.number == number) else { continue };
-            let old = column(entry.before.as_ref(), name).map_or(&[][..], |column| &column.cells);
-            let is_changed = entry.before.is_some() && !old.contains(cell);
+            let is_changed = entry.has_changed(name, cell);
             let role = if is_changed { Role::Changed } else { Role::Plain };
             line.push_hued(role, cell.hue, text(cell));
-            match (cell.ticked, is_changed) {
-                (true, _) => line.push(if is_changed { role } else { Role::Good }, "✓"),
-                (false, true) => line.push(role, "*"),
-                (false, false) => {}
-            }
+            line.push(if is_changed { role } else { Role::Good }, if cell.ticked { "✓" } else { "" });
+            line.push(role, if is_changed { "*" } else { "" });
         }
         at += slot(number);
     }

@@ -50,11 +50,11 @@ fn without_a_picture_the_fields_that_change_are_shown() {
 }
 
 #[test]
-fn a_node_that_is_down_has_no_values() {
+fn a_node_that_crashes_shows_its_disk() {
     let model = Model::new(sample::crashed());
     let crash = (1..=model.len()).find(|step| !model.state(0, *step).up).unwrap();
-    let shown = text(&model.picture(crash, ROOM));
-    assert!(shown.lines().any(|line| line.split_whitespace().eq([">", "server1", "down"])), "{shown}");
+    insta::assert_snapshot!([crash - 1, crash].map(|step| text(&model.picture(step, ROOM))).join("\n\n"));
+    assert!(text(&model.picture_before(crash, ROOM)).contains("down; on disk: "));
 }
 
 #[test]

@@ -13,6 +13,9 @@ const SPACING_MAX: usize = 26;
 const SPACING_LABELLED: usize = 14;
 /// The smallest width of a column of labels.
 const LABELS_MIN: usize = 9;
+/// The width that `AEReply false` needs with the space before it, and the greatest for which lanes move closer.
+const OUTCOME_MIN: usize = 15;
+const LABELS_WANTED_MAX: usize = 40;
 
 /// The form of the rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,12 +67,25 @@ impl Layout {
     /// The layout for a width. The nodes in `hide` get no lane; if there is not enough room, neither do the least active ones.
     /// Labels stand on the arrows if they fit.
     pub fn new(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
-        Self::with_labels(model, width, ascii, hide, true)
+        Self::with_labels(model, width, ascii, hide, true, None)
     }
 
     /// The same with all labels in a column of their own, which leaves room for routes of messages.
     pub fn apart(model: &Model, width: usize, ascii: bool, hide: &BTreeSet<usize>) -> Self {
-        Self::with_labels(model, width, ascii, hide, false)
+        Self::with_labels(model, width, ascii, hide, false, None)
+    }
+
+    /// As [`new`](Self::new) or [`apart`](Self::apart). If not all nodes fit, those keep their lanes that take part in the steps nearest
+    /// to one.
+    pub fn around(
+        model: &Model,
+        width: usize,
+        ascii: bool,
+        hide: &BTreeSet<usize>,
+        apart: bool,
+        step: usize,
+    ) -> Self {
+        Self::with_labels(model, width, ascii, hide, !apart, Some(step))
     }
 
     fn with_labels(
@@ -78,6 +94,7 @@ impl Layout {
         ascii: bool,
         hide: &BTreeSet<usize>,
         on_arrows: bool,
+        near: Option<usize>,
     ) -> Self {
         let number_width = model.number(model.len()).to_string().len().max(2);
         let names = abbreviations(model);
@@ -99,20 +116,28 @@ impl Layout {
         if model.is_failure() && room < wanted.len() * SPACING_LABELLED {
             wanted.retain(|node| !model.is_client(*node) || takes_part(model, *node));
         }
-        let fitting = room.saturating_sub(LABELS_MIN) / SPACING_MIN;
+        // A label needs room for the outcome of a reply, if only abbreviated.
+        let outcome = model.outcome_width().min(LABELS_WANTED_MAX);
+        let least = LABELS_MIN.max(outcome.min(OUTCOME_MIN).min(room / 2));
+        let fitting = room.saturating_sub(least) / SPACING_MIN;
         if wanted.is_empty() || fitting < wanted.len().min(2) {
             layout.hidden = model.nodes();
             return layout;
         }
-        let shown = most_active(model, &wanted, fitting);
+        let shown = most_active(model, &wanted, fitting, near);
         layout.hidden = model.nodes() - shown.len();
         let each = room / shown.len();
-        let (spacing, labelled) = if on_arrows && each >= SPACING_LABELLED {
-            (each.min(SPACING_MAX), true)
-        } else {
-            let most = if on_arrows { 9 } else { SPACING_LABELLED };
-            (((room - LABELS_MIN.max(room / 3)) / shown.len()).clamp(SPACING_MIN, most), false)
-        };
+        let (spacing, labelled) =
+            if on_arrows && each.min(SPACING_MAX) >= SPACING_LABELLED.max(outcome.min(OUTCOME_MIN + 7) + 4) {
+                (each.min(SPACING_MAX), true)
+            } else {
+                let most = if on_arrows { 9 } else { SPACING_LABELLED };
+                (
+                    (room.saturating_sub(least.max(room / 3).max(outcome + 1)) / shown.len())
+                        .clamp(SPACING_MIN, most),
+                    false,
+                )
+            };
         // Labels of timers in the last lane stand to its right.
         let offset = (spacing / 2).min(4);
         for (place, node) in shown.iter().enumerate() {
@@ -224,13 +249,20 @@ impl Layout {
     }
 }
 
-/// Selects the `max` most active nodes, in their order.
-fn most_active(model: &Model, nodes: &[usize], max: usize) -> Vec<usize> {
+/// Selects the `max` nodes that act or send nearest to a step, or else the most active ones, in their order.
+fn most_active(model: &Model, nodes: &[usize], max: usize, near: Option<usize>) -> Vec<usize> {
     if nodes.len() <= max {
         return nodes.to_vec();
     }
     let mut active = nodes.to_vec();
-    active.sort_by_key(|node| std::cmp::Reverse(model.steps_of(*node).len()));
+    let mut distances = vec![usize::MAX; model.nodes()];
+    for (step, near) in (1..=model.len()).filter_map(|step| Some((step, near?))) {
+        let sender = model.step(step).and_then(|it| model.ends(it.event.message()?).0);
+        for node in model.acting(step).into_iter().chain(sender) {
+            distances[node] = distances[node].min(step.abs_diff(near));
+        }
+    }
+    active.sort_by_key(|node| (distances[*node], std::cmp::Reverse(model.steps_of(*node).len())));
     active.truncate(max);
     nodes.iter().copied().filter(|node| active.contains(node)).collect()
 }

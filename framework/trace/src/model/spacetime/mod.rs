@@ -1,19 +1,21 @@
 //! The space-time diagram: time runs downwards, every node has a lane, and a message is an arrow in the row of its delivery. A
 //! column beside the rows names the step that sent it, so these numbers lead along the causal chain.
 //!
-//! [`Layout`] determines the places, [`Diagram`] draws rows, and `routes` finds routes for arrows that begin at the sending step.
+//! [`Layout`] determines the places, [`Diagram`] draws rows, `marks` chooses their signs, and `routes` finds routes for arrows that begin at the sending step.
 
 mod layout;
+mod marks;
 mod routes;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::cause::Cause;
 use super::line::{Line, Role};
-use super::{Model, label};
+use super::{Model, pending};
 use crate::file::{Happening, Span};
 
 pub use layout::{Column, Form, Layout, abbreviations};
+pub use marks::LEGEND;
 pub use routes::Routes;
 
 /// The highlighted steps of a diagram.
@@ -59,17 +61,25 @@ pub struct Diagram<'a> {
     layout: &'a Layout,
     marks: &'a Marks,
     routes: Routes,
+    /// The columns for marks beyond the one that the layout has.
+    extra: usize,
 }
 
 impl<'a> Diagram<'a> {
     /// A diagram with each arrow in the row of its delivery.
     pub fn rows(model: &'a Model, layout: &'a Layout, marks: &'a Marks) -> Self {
-        Self { model, layout, marks, routes: Routes::default() }
+        Self { model, layout, marks, routes: Routes::default(), extra: 0 }
     }
 
     /// A diagram in which the arrows between some steps begin at the row of the sending step.
     pub fn lanes(model: &'a Model, layout: &'a Layout, marks: &'a Marks, steps: &[bool]) -> Self {
-        Self { model, layout, marks, routes: Routes::new(model, layout, steps) }
+        Self { model, layout, marks, routes: Routes::new(model, layout, steps), extra: 0 }
+    }
+
+    /// Gives the marks more columns. The rows become wider than the layout by as many.
+    #[must_use]
+    pub fn with_more_marks(self, extra: usize) -> Self {
+        Self { extra, ..self }
     }
 
     /// The names of the nodes above their lanes.
@@ -77,12 +87,14 @@ impl<'a> Diagram<'a> {
         let layout = self.layout;
         let mut line = Line::of(Role::Dim, format!(" {:>1$} ", "#", layout.number_width));
         line.push(Role::Dim, format!("{:>1$} ", if layout.ascii { "by" } else { "←" }, layout.number_width));
+        line.push(Role::Plain, " ".repeat(self.extra));
         match layout.form {
             Form::Spelled => line.push(Role::Dim, "event"),
             Form::Drawn { .. } => {
                 for column in &layout.columns {
-                    let start =
-                        column.x.saturating_sub(column.name.chars().count() / 2).max(line.width() + 1);
+                    let start = (column.x + self.extra)
+                        .saturating_sub(column.name.chars().count() / 2)
+                        .max(line.width() + 1);
                     line.pad_to(start);
                     line.push(Role::Node, &column.name);
                 }
@@ -91,7 +103,7 @@ impl<'a> Diagram<'a> {
                 }
             }
         }
-        line.fit(layout.width, self.more())
+        line.fit(layout.width + self.extra, self.more())
     }
 
     fn more(&self) -> &'static str {
@@ -106,7 +118,7 @@ impl<'a> Diagram<'a> {
             Form::Drawn { labels, .. } => {
                 line.append(self.drawn(step, labels.is_none()));
                 if let Some(x) = labels {
-                    line.pad_to(x);
+                    line.pad_to(x + self.extra);
                     line.push(
                         self.role(step, Role::Label),
                         self.label(step, self.layout.width.saturating_sub(x)),
@@ -114,11 +126,74 @@ impl<'a> Diagram<'a> {
                 }
             }
         }
-        let line = line.fit(self.layout.width, self.more());
+        let line = line.fit(self.layout.width + self.extra, self.more());
         if self.is_dimmed(step) { line.all(Role::Dim) } else { line }
     }
 
-    /// The number, the cause and the mark of a step.
+    /// The lines between the row of a step and the next: the messages of the step that are lost, and the stage that begins.
+    pub fn lines_after(&self, step: usize) -> Vec<Line> {
+        let (layout, width) = (self.layout, self.layout.width + self.extra);
+        let lost = lost_text(self.model, step).map(|text| {
+            let mut line = Line::plain(" ".repeat(layout.gutter() + self.extra));
+            let mut cells = self.lanes_after(step);
+            let senders =
+                self.model.copies_sent(step).iter().filter(|it| pending::is_shown_lost(self.model, it));
+            let mut end = 0;
+            for x in senders.filter_map(|flight| layout.x(self.model.ends(flight.id).0?)) {
+                let x = x - layout.gutter();
+                (cells[x].strokes, cells[x + 1].strokes) = (UP | DOWN | RIGHT, LEFT | RIGHT);
+                let glyph = Some(if layout.ascii { 'x' } else { '╳' });
+                (cells[x + 2], end) =
+                    (Cell { glyph, role: Role::Removed, ..Cell::default() }, end.max(x + 3));
+            }
+            self.bars(step, true, &mut cells);
+            // Without a column of labels, the text covers the lanes to the right of the last loss, but no lease.
+            if let Form::Drawn { labels: None, .. } = layout.form {
+                cells.truncate(
+                    cells.iter().rposition(|cell| cell.glyph.is_some()).map_or(end, |last| last + 1),
+                );
+            }
+            line.append(self.line_of(&cells));
+            line.with(Role::Removed, format!(" {text}"))
+        });
+        let rule = if layout.ascii { "-" } else { "─" };
+        let chapter = self.model.chapter_after(step).map(|name| {
+            let name = Line::of(Role::Dim, rule.repeat(2)).with(Role::Strong, format!(" {name} "));
+            let rest = rule.repeat(width.saturating_sub(name.width()));
+            name.with(Role::Dim, rest)
+        });
+        lost.into_iter().chain(chapter).map(|line| line.fit(width, self.more())).collect()
+    }
+
+    /// The lanes after a step, and the routes that pass there.
+    fn lanes_after(&self, step: usize) -> Vec<Cell> {
+        let mut cells = self.plain_lanes(step);
+        for route in self.routes.all().iter().filter(|route| (route.sent..route.arrives).contains(&step)) {
+            cells[route.down - self.layout.gutter()] =
+                Cell { strokes: UP | DOWN, role: Role::Cause, ..Cell::default() };
+        }
+        cells
+    }
+
+    fn plain_lanes(&self, step: usize) -> Vec<Cell> {
+        let mut cells = vec![Cell::default(); self.layout.drawn_width()];
+        for column in &self.layout.columns {
+            let down = !self.model.state(column.node, step).up;
+            cells[column.x - self.layout.gutter()] =
+                Cell { strokes: UP | DOWN, down, role: Role::Dim, ..Cell::default() };
+        }
+        cells
+    }
+
+    fn line_of(&self, cells: &[Cell]) -> Line {
+        let mut line = Line::new();
+        for cell in cells {
+            line.push(cell.role, self.layout.glyph(cell).encode_utf8(&mut [0; 4]));
+        }
+        line
+    }
+
+    /// The number, the cause and the marks of a step.
     fn gutter(&self, step: usize) -> Line {
         let (model, width) = (self.model, self.layout.number_width);
         let selected = step == self.marks.selected;
@@ -139,39 +214,17 @@ impl<'a> Diagram<'a> {
             Cause::Start => String::new(),
         };
         line.push(Role::Cause, format!("{cause:>width$}"));
-        let (mark, role) = self.mark(step);
-        line.push(role, mark.to_string());
-        line.push(Role::Plain, " ");
+        let end = line.width() + self.extra + 2;
+        for (mark, role) in self.marks.of(model, step, self.layout.ascii).into_iter().take(self.extra + 2) {
+            line.push(role, mark.to_string());
+        }
+        line.pad_to(end);
         line
     }
 
     /// The character for the most notable property of a step.
     pub fn mark(&self, step: usize) -> (char, Role) {
-        let model = self.model;
-        let Some(happened) = model.step(step) else { return (' ', Role::Plain) };
-        let bad = if self.layout.ascii { 'x' } else { '✗' };
-        if model.repeats(step) {
-            return (if self.layout.ascii { '@' } else { '↻' }, Role::Bad);
-        }
-        if happened.fault.is_some() || model.fails_at(step) {
-            return (bad, Role::Bad);
-        }
-        if self.marks.blamed.contains(&step) {
-            return ('!', Role::Bad);
-        }
-        if self.marks.walked.contains(&step) {
-            return ('*', Role::Cause);
-        }
-        if self.marks.notes.contains(&step) {
-            return ('"', Role::Strong);
-        }
-        if is_duplicate(model, step) {
-            return ('d', Role::Dim);
-        }
-        if is_no_op(model, step) {
-            return ('o', Role::Dim);
-        }
-        (' ', Role::Plain)
+        self.marks.of(self.model, step, self.layout.ascii).first().copied().unwrap_or((' ', Role::Plain))
     }
 
     fn is_dimmed(&self, step: usize) -> bool {
@@ -225,12 +278,7 @@ impl<'a> Diagram<'a> {
     /// The lanes of a row.
     fn drawn(&self, step: usize, labelled: bool) -> Line {
         let layout = self.layout;
-        let mut cells = vec![Cell::default(); layout.drawn_width()];
-        for column in &layout.columns {
-            let down = !self.model.state(column.node, step).up;
-            cells[column.x - layout.gutter()] =
-                Cell { strokes: UP | DOWN, down, role: Role::Dim, ..Cell::default() };
-        }
+        let mut cells = self.plain_lanes(step);
         self.routes.draw(step, layout, &mut cells);
         let mut label = None;
         if let (Some(node), Some(happened)) = (self.model.acting(step), self.model.step(step))
@@ -246,7 +294,7 @@ impl<'a> Diagram<'a> {
                 label = Some((x + 2, self.room_right_of(place)));
             }
         }
-        self.bars(step, &mut cells);
+        self.bars(step, false, &mut cells);
         if step == 0 && labelled {
             label =
                 layout.columns.first().map(|first| (first.x - layout.gutter() + 2, self.room_right_of(0)));
@@ -258,24 +306,24 @@ impl<'a> Diagram<'a> {
                 }
             }
         }
-        let mut line = Line::new();
-        for cell in &cells {
-            line.push(cell.role, layout.glyph(cell).encode_utf8(&mut [0; 4]));
-        }
-        line
+        self.line_of(&cells)
     }
 
-    /// Draws leases to the left of their lanes and waits to the right, behind the arrows. Of a node's leases, an overdue one shows.
-    fn bars(&self, step: usize, cells: &mut [Cell]) {
+    /// Draws leases to the left of their lanes and waits to the right, in the row of a step or `after` it. They cover the arrows, whose
+    /// heads step aside. Of a node's leases, an overdue one shows.
+    fn bars(&self, step: usize, after: bool, cells: &mut [Cell]) {
         let (layout, number) = (self.layout, self.model.number(step));
-        let mut spans: Vec<&Span> = self.model.spans(step).collect();
-        spans.sort_by_key(|span| !span.is_overdue(number));
+        let mut spans: Vec<&Span> =
+            self.model.spans(step).filter(|it| !after || it.ended != Some(number)).collect();
+        spans.sort_by_key(|span| span.is_overdue(number));
         for span in spans {
             let Some(x) = layout.x(span.node).map(|x| x - layout.gutter()) else { continue };
             let (glyph, role) = bar(span, number, layout.ascii);
-            let cell = cells.get_mut(if span.is_lease { x - 1 } else { x + 1 });
-            if let Some(cell) = cell.filter(|cell| cell.glyph.is_none() && cell.strokes == 0) {
-                *cell = Cell { glyph: Some(glyph), role, ..Cell::default() };
+            let (own, aside) = if span.is_lease { (x - 1, x - 2) } else { (x + 1, x + 2) };
+            let covered =
+                std::mem::replace(&mut cells[own], Cell { glyph: Some(glyph), role, ..Cell::default() });
+            if covered.glyph == Some(layout.head_left()) || covered.glyph == Some(layout.head_right()) {
+                cells[aside] = covered;
             }
         }
     }
@@ -357,11 +405,20 @@ pub fn bar(span: &Span, number: usize, ascii: bool) -> (char, Role) {
     (glyphs[usize::from(ascii)], role)
 }
 
-/// Whether the message of a step had arrived before.
+/// Whether a step delivers a copy that has arrived before.
 pub fn is_duplicate(model: &Model, step: usize) -> bool {
-    let message = model.step(step).and_then(|step| step.event.message());
-    !model.flights.links.consume()
-        && message.is_some_and(|id| model.arrivals(id).first().is_some_and(|first| *first < step))
+    model.copy_delivered(step).is_some_and(|flight| flight.arrives != Some(step))
+}
+
+/// The messages that a step sends and that are lost: `lost: Accept to server2, server3`.
+pub fn lost_text(model: &Model, step: usize) -> Option<String> {
+    let mut kinds: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for flight in model.copies_sent(step).iter().filter(|flight| pending::is_shown_lost(model, flight)) {
+        let message = model.message(flight.id);
+        kinds.entry(&message.kind).or_default().insert(&message.to);
+    }
+    let texts = kinds.into_iter().map(|(kind, to)| format!("{kind} to {}", Vec::from_iter(to).join(", ")));
+    Some(format!("lost: {}", texts.reduce(|all, next| format!("{all}; {next}"))?))
 }
 
 /// Whether a step had no effect: no change and no message.
@@ -393,7 +450,7 @@ pub fn sent_text(model: &Model, step: usize, max: usize) -> String {
     let mut lost = 0;
     for id in &happened.sent {
         let message = model.message(*id);
-        let text = label::brief(model.pool(), message.value, &message.kind, 40);
+        let text = model.brief_message(*id, 40);
         match groups.iter_mut().find(|(other, _)| *other == text) {
             Some((_, to)) => to.push(&message.to),
             None => groups.push((text, vec![&message.to])),

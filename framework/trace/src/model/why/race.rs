@@ -1,7 +1,6 @@
 //! Messages that could have arrived in the other order.
 
 use super::super::Model;
-use super::super::cause::Cause;
 use crate::file::Happening;
 
 /// The largest number of pairs.
@@ -33,7 +32,7 @@ pub(super) fn races(model: &Model, steps: &[bool]) -> Vec<Race> {
         let deliveries: Vec<usize> =
             model.steps_of(node).iter().copied().filter(delivers).rev().take(DELIVERIES_MAX).collect();
         for (i, second) in deliveries.iter().enumerate() {
-            let Cause::Sent(sent) = model.cause(*second) else { continue };
+            let sent = in_network_since(model, *second).unwrap_or_default();
             for first in &deliveries[i + 1..] {
                 if sent < *first && !cannot_swap(model, *first, *second) {
                     races.push(Race { node, first: *first, second: *second, sent });
@@ -53,6 +52,15 @@ pub(super) fn races(model: &Model, steps: &[bool]) -> Vec<Race> {
     });
     races.truncate(RACES_MAX);
     races
+}
+
+/// The step since which the message of a delivery could have arrived. On duplicating links, any copy since the last loss would do.
+fn in_network_since(model: &Model, step: usize) -> Option<usize> {
+    let own = model.copy_delivered(step)?;
+    let earlier =
+        model.copies_until(own.sent).iter().rev().filter(|it| it.id == own.id && it.sent < own.sent);
+    let kept = earlier.take_while(|it| it.dropped.is_none() && !model.flights.links.consume());
+    Some(kept.last().unwrap_or(own).sent)
 }
 
 /// Whether two steps deliver the same message, or messages of one ordered link.

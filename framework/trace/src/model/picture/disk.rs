@@ -1,0 +1,70 @@
+//! What a node has on its disk, for the picture of a trace about crashes.
+
+use crate::file::Happening;
+use crate::model::{Model, label};
+use crate::values::{Entry, ValueId, Values};
+
+/// The longest text of a value, in characters.
+const VALUE_MAX: usize = 24;
+/// The largest number of fields, and the depth to which they are looked for.
+const FIELDS_MAX: usize = 12;
+const DEPTH_MAX: usize = 3;
+
+impl Model {
+    /// The crashes, and a wrong step that is about persisting. There are none if no node of the trace persists anything.
+    fn disk_steps(&self) -> &[usize] {
+        self.disks.get_or_init(|| {
+            let file = self.file();
+            let mut states =
+                file.start.nodes.iter().chain(file.steps.iter().filter_map(|step| step.after.as_ref()));
+            let persists = states.any(|state| state.durable.is_some());
+            let wrong = file
+                .wrong_step()
+                .filter(|wrong| wrong.keywords.split([' ', ':']).any(|word| word == "persist"));
+            let wrong = wrong.map(|wrong| self.step_called(wrong.event));
+            let crashes = |step: usize| matches!(file.steps[step - 1].event, Happening::Crash { .. });
+            (1..=self.len()).filter(|step| wrong == Some(*step) || persists && crashes(*step)).collect()
+        })
+    }
+
+    /// Whether the disk of a running node gets a row. One node has it: the one that acts if it ever crashes, or else the next to crash.
+    pub(super) fn shows_disk(&self, node: usize, step: usize) -> bool {
+        let steps = self.disk_steps();
+        let own = steps.iter().find(|other| self.acting(**other) == self.acting(step));
+        let next = steps.get(steps.partition_point(|other| *other < step)).or(steps.last());
+        own.or(next).and_then(|step| self.acting(*step)) == Some(node) && self.state(node, step).up
+    }
+
+    /// The durable state of a node after a step in one line; `None` if the trace is not about crashes.
+    pub(super) fn disk(&self, node: usize, step: usize) -> Option<String> {
+        self.disk_steps().first()?;
+        let Some(durable) = self.state(node, step).durable else { return Some("nothing".to_owned()) };
+        let mut fields = Vec::new();
+        flatten(self.pool(), "", durable, 0, &mut fields);
+        Some(fields.join(", "))
+    }
+}
+
+/// Adds the fields of a value. A collection that is too long is given by its size, and nested ones that are empty are left out.
+fn flatten(pool: &Values, name: &str, value: ValueId, depth: usize, fields: &mut Vec<String>) {
+    let size = match pool.entry(value) {
+        _ if fields.len() >= FIELDS_MAX => return,
+        Some(Entry::Record(_, inner)) if depth < DEPTH_MAX && !inner.is_empty() => {
+            for (field, value) in inner.iter().take(FIELDS_MAX) {
+                flatten(pool, if field == "0" { name } else { field }, *value, depth + 1, fields);
+            }
+            return;
+        }
+        Some(Entry::None) if depth > 1 => return,
+        Some(Entry::List(items)) => Some(items.len()),
+        Some(Entry::Map(entries)) => Some(entries.len()),
+        _ => None,
+    };
+    let text = label::brief(pool, value, "", VALUE_MAX);
+    let text = match size {
+        Some(0) if depth > 1 => return,
+        Some(size) if text.ends_with('…') => label::count(size, "item"),
+        _ => text,
+    };
+    fields.push(if name.is_empty() { text } else { format!("{name}: {text}") });
+}
