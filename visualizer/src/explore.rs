@@ -4,7 +4,7 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
-use shell::{Console, ExitCode, Workspace};
+use shell::{Console, ExitCode};
 use trace::TraceFile;
 
 use crate::live::Supervised;
@@ -104,12 +104,14 @@ pub(crate) fn run_replay(matches: &ArgMatches, console: &mut Console<'_>) -> Exi
         Err(code) => return code,
     };
     let mut opened = match step {
-        Some(step) if step <= trace.history.len() && !trace.history.is_empty() => {
+        Some(step)
+            if step <= trace.history.len() && !trace.history.is_empty() && trace.earlier().is_none() =>
+        {
             replay_around(engine, &trace, step)
         }
         _ => replay(engine, &trace),
     };
-    if let Ok(Opened { session, said, outcome }) = &mut opened {
+    if let Ok(Opened { session, said, outcome, .. }) = &mut opened {
         if let Some(step) = step {
             session.move_to(session.model().step_called(step));
         }
@@ -134,7 +136,7 @@ fn view(
     matches: &ArgMatches,
     console: &mut Console<'_>,
 ) -> ExitCode {
-    let Opened { mut session, said, .. } = match opened {
+    let Opened { session, said, .. } = match opened {
         Ok(opened) => opened,
         Err(problem) => {
             // The driver may have rejected an option; then this is a whole message.
@@ -145,7 +147,6 @@ fn view(
             return ExitCode::Usage;
         }
     };
-    session.notebook.folder = Workspace::find(&console.here).ok().map(|workspace| workspace.traces());
     show::view(session, &said, matches, console)
 }
 

@@ -12,6 +12,7 @@ use trace::model::{diff, field};
 /// | `type:Accept` | whose message or timer is of this kind |
 /// | `node:server1`, `from:`, `to:` | at this node, or with a message from or to it |
 /// | `field:log` | that change a field whose path contains this |
+/// | `-type:Ping`, `-heartbeat` | that do not match the rest of the word |
 /// | `/Accept.*B/` | whose sentence matches this regular expression |
 #[derive(Clone, Debug)]
 pub struct Query {
@@ -28,6 +29,7 @@ enum Term {
     To(String),
     Field(String),
     Pattern(Regex),
+    Not(Box<Term>),
 }
 
 /// The largest compiled regular expression, in bytes.
@@ -81,6 +83,12 @@ impl Query {
 }
 
 fn term(word: &str) -> Result<Term, String> {
+    // A negative number is a word.
+    if let Some(rest) =
+        word.strip_prefix('-').filter(|rest| rest.starts_with(|c: char| c.is_ascii_alphabetic()))
+    {
+        return Ok(Term::Not(Box::new(term(rest)?)));
+    }
     let Some((key, value)) = word.split_once(':').filter(|(_, value)| !value.starts_with(':')) else {
         return Ok(Term::Words(word.to_owned()));
     };
@@ -174,6 +182,7 @@ impl Term {
             Self::From(name) => is(&facts.from, name),
             Self::To(name) => is(&facts.to, name),
             Self::Field(path) => facts.changed.iter().any(|changed| contains(changed, path)),
+            Self::Not(term) => !term.fits(model, facts),
             // The start has no event.
             Self::Pattern(regex) => facts.kind.is_some() && regex.is_match(&facts.sentence),
         }
@@ -208,6 +217,8 @@ mod tests {
         assert_eq!(find("ACCEPT"), [0_usize; 0]);
         assert_eq!(find("/Accept .*\"B\"/"), [15, 17]);
         assert_eq!(find("initial"), [0]);
+        assert_eq!(find("type:Accept -node:a3"), [9, 15]);
+        assert_eq!(find("-receives"), [0, 1, 7]);
         assert_eq!(find("").len(), 19);
     }
 

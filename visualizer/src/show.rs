@@ -1,6 +1,6 @@
 //! `cargo lab show`: the viewer on a terminal, the trace as text elsewhere, and plain mode with `--plain`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::{env, io};
 
 use clap::builder::PossibleValuesParser;
@@ -11,8 +11,9 @@ use trace::TraceFile;
 use trace::model::Model;
 use trace::text::{self, Layout};
 
+use crate::live::Supervised;
 use crate::plain;
-use crate::session::Session;
+use crate::session::{Builder, Session};
 use crate::tui::{self, Options, Theme};
 
 /// The command line of `show`.
@@ -91,7 +92,9 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         let written = print(&trace, console);
         return console.written(written, ExitCode::Success);
     }
+    let builder = trace.is_of_a_lab().then(|| builder(&trace, &path, console.here.clone()));
     let mut session = Session::new(Model::whole(trace), Some(console.here.join(path)));
+    session.builder = builder;
     if let Some(number) = matches.get_one::<usize>("step") {
         let step = session.model().step_called(*number);
         if session.model().number(step) != *number {
@@ -106,6 +109,23 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     view(session, &[], matches, console)
 }
 
+/// The way to build the program that saved a trace. The compiler's messages go to the terminal.
+fn builder(trace: &TraceFile, path: &Path, here: PathBuf) -> Builder {
+    let mut origin = TraceFile { origin: trace.origin.clone(), ..TraceFile::default() };
+    origin.set_test(trace.test());
+    let advice =
+        format!("; `{} replay {}` shows why", shell::program(), shell::quoted(&path.display().to_string()));
+    Builder(Box::new(move || {
+        let (mut out, mut err) = (Vec::new(), Vec::new());
+        let driver =
+            lab::program_of(&origin, &advice, &mut Console::buffered(&mut out, &mut err, here.clone()));
+        let problem = text::one_line(String::from_utf8_lossy(&err).trim().trim_start_matches("error: "));
+        Ok(Box::new(Supervised {
+            driver: driver.map_err(|_| format!("cannot continue the trace: {problem}"))?,
+        }))
+    }))
+}
+
 /// Opens a session in plain mode or on the terminal, with some messages at the beginning.
 pub(crate) fn view(
     mut session: Session,
@@ -114,7 +134,9 @@ pub(crate) fn view(
     console: &mut Console<'_>,
 ) -> ExitCode {
     session.opening = messages.to_vec();
-    session.source.root = shell::Workspace::find(&console.here).ok().map(|workspace| workspace.root);
+    let workspace = shell::Workspace::find(&console.here).ok();
+    session.notebook.folder = workspace.as_ref().map(shell::Workspace::traces);
+    session.source.root = workspace.map(|workspace| workspace.root);
     session.notebook.author =
         matches.get_one::<String>("author").map(|name| name.chars().take(60).collect()).unwrap_or_default();
     if matches.get_flag("plain") {

@@ -5,6 +5,7 @@
 #![expect(clippy::unwrap_used, reason = "a helper of a test fails as the test does")]
 
 mod chromium;
+mod invented;
 mod tools;
 
 use std::path::PathBuf;
@@ -43,7 +44,7 @@ fn demo(page: &Page) -> TraceFile {
 
 fn written(page: &Page, trace: &TraceFile) -> PathBuf {
     let path = page.folder().join("page.html");
-    let html = export(&Model::new(trace.clone()), "demo.json", Format::Html).unwrap();
+    let html = export(&Model::whole(trace.clone()), "demo.json", Format::Html).unwrap();
     std::fs::write(&path, html).unwrap();
     path
 }
@@ -128,12 +129,18 @@ fn keys_links_and_the_mouse_move_the_step() {
 #[test]
 fn the_page_says_what_the_viewer_says() {
     let mut page = page!("panels");
-    let trace = demo(&page);
-    let file = written(&page, &trace);
-    let mut session = Session::new(Model::new(trace.clone()), None);
+    for trace in [demo(&page)].into_iter().chain((0..12).map(|seed| invented::trace(seed).file)) {
+        compare(&mut page, &trace);
+    }
+}
+
+fn compare(page: &mut Page, trace: &TraceFile) {
+    let file = written(page, trace);
+    let mut session = Session::new(Model::whole(trace.clone()), None);
     page.open(&file, "#step=0");
+    let last = session.model().len();
     let style = RowStyle::new(4_000);
-    for here in 0..=trace.steps.len() {
+    for here in 0..=last {
         session.move_to(here);
         for (key, panel) in [("3", Panel::Pending), ("5", Panel::Step)] {
             page.press_quickly(key);
@@ -152,7 +159,12 @@ fn the_page_says_what_the_viewer_says() {
             assert_eq!(lit, json!(expected), "`{key}` at {here}");
             page.press_quickly(key);
         }
-        if here < trace.steps.len() {
+        if let Some(sent) = session.model().sending_step(here) {
+            page.press_quickly("m");
+            assert_eq!(step(page), sent, "the send of {here}");
+            page.press_quickly(&vec!["."; here - sent].join(" "));
+        }
+        if here < last {
             page.press_quickly(".");
         }
     }
@@ -162,6 +174,36 @@ fn the_page_says_what_the_viewer_says() {
     for row in panels::rows(&mut session, Panel::Why, style) {
         assert!(squeezed(&shown).contains(&squeezed(&row.line.text())), "{shown}");
     }
+    page.was_quiet();
+}
+
+/// A presenter's remote sends Page Down and Page Up.
+#[test]
+fn a_lecture_shows_nothing_before_its_step() {
+    let mut page = page!("lecture");
+    let trace = trace::sample::explained();
+    let file = written(&page, &trace);
+    page.resize(1280, 720);
+    page.open(&file, "#lecture");
+    let arrows = "[...document.querySelectorAll('svg .arrow')].filter((it) => getComputedStyle(it).visibility === 'visible' \
+                  && getComputedStyle(it).display !== 'none').map((it) => Number(it.dataset.step))";
+    for here in 0..=5 {
+        let shown = squeezed(&page.text("document.title + ' ' + document.body.innerText"));
+        assert!(shown.contains(&format!("step {here} of 5")), "{shown}");
+        assert_eq!(shown.contains("took the text of a second client"), (3..5).contains(&here), "{shown}");
+        assert_eq!(shown.contains(&trace.verdict.name), here == 5, "{shown}");
+        let delivered = (1..=here).zip(trace.events()).filter(|(_, event)| event.message().is_some());
+        assert_eq!(page.ask(arrows), json!(Vec::from_iter(delivered.map(|(step, _)| step))));
+        let size = page.ask("parseFloat(getComputedStyle(document.getElementById('board')).fontSize)");
+        assert!(size.as_f64().unwrap() >= 24.0, "{size}");
+        page.press("PageDown");
+    }
+    page.press("PageUp");
+    page.ask("new Promise((done) => setTimeout(done, 500))");
+    assert_eq!(page.text("location.hash"), "#step=4&lecture");
+    page.press("L");
+    assert_eq!((step(&mut page), page.ask("document.getElementById('slide').hidden")), (4, json!(true)));
+    assert!(page.text("document.body.innerText").contains(&trace.verdict.name));
     page.was_quiet();
 }
 

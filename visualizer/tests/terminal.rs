@@ -207,7 +207,7 @@ fn explores_branches_and_quits() {
     tmux.press("Enter");
     tmux.step(0);
     tmux.press("3 e");
-    tmux.until_screen("+ sends Count (2)");
+    tmux.until_screen("+ sends Count(2)");
     tmux.press("d");
     tmux.step(1);
     tmux.press("d");

@@ -10,6 +10,7 @@ use shell::ExitCode;
 use trace::TraceFile;
 use trace::model::Model;
 use trace::model::expression::Expression;
+use trace::model::label::count;
 
 use super::html::source;
 use super::{Cut, Format, export_with};
@@ -21,7 +22,7 @@ pub(crate) fn definition() -> Command {
     Command::new("export")
         .about(lab::about("export"))
         .after_help(
-            "The page (`html`) is one file that works offline: `page.html#step=12` opens it at step 12.\n\
+            "The page (`html`) is one file that works offline: `page.html#step=12` opens it at step 12, and `#lecture` for a projector.\n\
              It can watch fields, and find, filter and compare steps. Add expressions with --watch.",
         )
         .arg(file("file").required(true).help("A trace that a test or a search saved, of up to 32 MiB"))
@@ -38,7 +39,7 @@ pub(crate) fn definition() -> Command {
                 .long("watch")
                 .value_name("EXPRESSION")
                 .action(ArgAction::Append)
-                .help("An expression that the page shows at every step: 'max(server*.term)'; may be given more than once"),
+                .help("An expression that the page shows at every step: 'max(server*.current_term)'; may be given more than once"),
         )
         .arg(
             Arg::new("until")
@@ -97,8 +98,12 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     };
     let saved = trace.view.watch.iter().filter_map(|text| Expression::parse(text).ok());
     let mut watches: Vec<Expression> = saved.collect();
+    // The file itself keeps its stages apart, so that it can be replayed.
+    let model = if format == Format::Json { Model::new(trace) } else { Model::whole(trace) };
     for text in matches.get_many::<String>("watch").into_iter().flatten() {
-        match Expression::parse(text) {
+        match Expression::parse(text)
+            .and_then(|watch| watch.check(&model, cut.until.is_some()).map(|()| watch))
+        {
             Ok(watch) => watches.push(watch),
             Err(error) => {
                 console.error(format_args!("cannot watch `{text}`: {error}"));
@@ -106,9 +111,6 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             }
         }
     }
-    // Other programs get the steps as the file has them.
-    let is_viewed = matches!(format, Format::Html | Format::Text | Format::Screen);
-    let model = if is_viewed { Model::whole(trace) } else { Model::new(trace) };
     let files = match (matches.get_one::<PathBuf>("source"), shell::Workspace::find(&console.here)) {
         (Some(root), _) if !console.here.join(root).is_dir() => {
             console.error(format_args!("`{}` is not a folder", root.display()));
@@ -127,6 +129,13 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return ExitCode::BadFile;
         }
     };
+    if format != Format::Json && !model.history().is_empty() {
+        let earlier = count(model.history().len(), "event");
+        let _nobody_reads = writeln!(
+            console.err,
+            "warning: the export begins after {earlier}, whose effects the trace does not have"
+        );
+    }
     let Some(output) = matches.get_one::<PathBuf>("output") else {
         let written = console.out.write_all(text.as_bytes()).and_then(|()| console.out.flush());
         return console.written(written, ExitCode::Success);

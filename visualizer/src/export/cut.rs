@@ -1,7 +1,7 @@
 //! Traces for others: without their ending, without the reason, or without names.
 
-use trace::file::EXPLORED;
-use trace::file::{Finding, TraceFile};
+use trace::Model;
+use trace::file::{EXPLORED, Finding, Network, TraceFile};
 
 /// The parts of a trace that are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,6 +25,10 @@ impl Cut {
             return Ok(trace);
         }
         if let Some(until) = self.until {
+            if until < trace.history.len() && trace.earlier().is_some() {
+                // The last stage goes, and its partition with it.
+                trace = TraceFile { network: Network::default(), ..Model::whole(trace).flat() };
+            }
             let before = trace.history.len();
             let steps = until.checked_sub(before).filter(|steps| *steps <= trace.steps.len());
             let steps = steps.ok_or_else(|| {
@@ -35,6 +39,8 @@ impl Cut {
                 trace.set_sites(&trace.sites());
                 trace.set_clocks(trace.clocks().as_ref());
                 trace.set_pictures(trace.pictures().as_ref());
+                trace.set_disabled(trace.disabled());
+                trace.set_stages(&trace.stages());
                 trace.forget_diagnosis();
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
@@ -72,7 +78,7 @@ impl Cut {
 #[cfg(test)]
 mod tests {
     use trace::file::Note;
-    use trace::{Model, sample};
+    use trace::sample;
 
     use super::*;
     use crate::export::{Format, export};
@@ -95,7 +101,12 @@ mod tests {
         // The numbers of a second stage continue those of the first.
         let staged = Cut { until: Some(4), ..Cut::default() }.apply(sample::staged()).unwrap();
         assert_eq!((staged.history.len(), staged.steps.len()), (3, 1));
-        assert!(Cut { until: Some(2), ..Cut::default() }.apply(sample::staged()).is_err());
+        let early = Cut { until: Some(2), ..Cut::default() }.apply(sample::explained()).unwrap();
+        assert_eq!((early.history.len(), early.steps.len(), early.wrong_step()), (0, 2, None));
+        assert_eq!(early.pictures().unwrap().steps.len(), 2);
+        let mut bare = sample::staged();
+        bare.set_earlier(None);
+        assert!(Cut { until: Some(2), ..Cut::default() }.apply(bare).is_err());
     }
 
     #[test]

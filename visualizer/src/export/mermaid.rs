@@ -6,6 +6,7 @@ use trace::file::Happening;
 use trace::model::Model;
 use trace::model::cause::Cause;
 use trace::model::line::harmless;
+use trace::model::pending::is_shown_lost;
 use trace::model::spacetime::is_duplicate;
 use trace::text::verdict;
 
@@ -56,6 +57,7 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
         writeln!(out, "    participant {} as {}", names[*node], text(model.address(*node), 60))?;
     }
     let finding = model.first_violation();
+    write_after(model, 0, &names, out)?;
     for step in 1..=model.len() {
         let here = step == finding;
         // No step shows what did not happen.
@@ -71,8 +73,24 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
         if is_framed {
             writeln!(out, "    end")?;
         }
+        write_after(model, step, &names, out)?;
     }
     Ok(())
+}
+
+/// The messages of a step that are lost, and the stage that begins after it.
+fn write_after(model: &Model, step: usize, names: &[String], out: &mut Output) -> fmt::Result {
+    for flight in model.copies_sent(step).iter().filter(|flight| is_shown_lost(model, flight)) {
+        let (Some(from), to) = model.ends(flight.id) else { continue };
+        let label = text(&model.brief_message(flight.id, LABEL_MAX), 2 * LABEL_MAX);
+        writeln!(out, "    {}--x{}: lost {label}", names[from], names[to.unwrap_or(from)])?;
+    }
+    let (Some(name), Some(first), Some(last)) =
+        (model.chapter_after(step), model.lanes().first(), model.lanes().last())
+    else {
+        return Ok(());
+    };
+    writeln!(out, "    Note over {},{}: stage {}", names[*first], names[*last], text(name, REASON_MAX))
 }
 
 fn write_step(model: &Model, step: usize, names: &[String], out: &mut Output) -> fmt::Result {

@@ -1,22 +1,31 @@
 //! SVG: the space-time diagram. Time goes down, every node has a lane, and an arrow goes from the step that sent a
 //! message to the step in which it arrives. The page of the HTML export has the same drawing in it.
 
+mod route;
+
+use std::collections::BTreeSet;
 use std::fmt::{self, Display, Write};
 
 use trace::file::Happening;
 use trace::model::Model;
-use trace::model::cause::Cause;
-use trace::model::line::Line;
-use trace::model::spacetime::{Diagram, Layout, Marks, abbreviations, is_duplicate};
+use trace::model::line::{Line, Role};
+use trace::model::pending::is_shown_lost;
+use trace::model::spacetime::{Marks, abbreviations, is_duplicate, lost_text};
 
 use super::markup::Escaped;
 use super::{ExportError, Output};
 use crate::session::Session;
+use route::Route;
 
 /// The style of a drawing that stands alone.
 const STYLE: &str = include_str!("svg.css");
 /// The width of a character, in tenths of a pixel.
 const CHARACTER: usize = 75;
+/// The distance from a lane to the cross of a lost message.
+const LOST_LENGTH: usize = 22;
+/// The width of a mark, and the column at which the marks begin.
+const MARK: usize = 9;
+const MARKS_LEFT: usize = 48;
 /// The longest label beside a row, in characters.
 const LABEL_MAX: usize = 70;
 /// The longest tooltip, in characters.
@@ -46,8 +55,16 @@ impl Look {
         self.left + self.spacing / 2 + lane * self.spacing
     }
 
-    fn y(&self, step: usize) -> usize {
-        self.top + step * self.row + self.row / 2
+    /// The middle of the row of a step. The name of a stage has a row of its own.
+    fn y(&self, model: &Model, step: usize) -> usize {
+        let begun = |number: usize| model.stages().partition_point(|stage| stage.after < number);
+        self.top + (step + begun(model.number(step)) - begun(model.number(0))) * self.row + self.row / 2
+    }
+
+    /// The same with room for all marks of any step.
+    pub(super) fn fitting(self, model: &Model, marks: &Marks) -> Self {
+        let most = (1..=model.len()).map(|step| marks.of(model, step, false).len()).fold(2, usize::max);
+        Self { left: self.left + (most - 2) * MARK, ..self }
     }
 
     /// The width of all lanes, with the numbers.
@@ -57,7 +74,7 @@ impl Look {
 
     /// The height of the drawing.
     pub(super) fn height(&self, model: &Model) -> usize {
-        self.top + (model.len() + 1) * self.row + 8
+        self.y(model, model.len() + 1) - self.row / 2 + 8
     }
 }
 
@@ -68,10 +85,12 @@ pub(super) fn title(model: &Model, name: &str) -> String {
 }
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {
-    let look = ALONE;
+    let marks = Session::new(model.clone(), None).marks();
+    let look = ALONE.fitting(model, &marks);
     let title = title(model, name);
-    let longest = (0..=model.len()).map(|step| model.label(step, LABEL_MAX).chars().count()).max();
-    let labels = (longest.unwrap_or_default() + 2) * CHARACTER / 10;
+    let longest = (0..=model.len()).map(|step| label(model, step).width()).max();
+    let names = model.stages().iter().map(|stage| stage.name.chars().count().min(LABEL_MAX) * 21 / 20);
+    let labels = (names.fold(longest.unwrap_or_default(), usize::max) + 2) * CHARACTER / 10;
     let heading = title.chars().count().min(LABEL_MAX) * CHARACTER / 10 + 24;
     let (width, height) = ((look.lanes_width(model) + labels).max(heading), look.height(model));
     write!(
@@ -83,30 +102,34 @@ pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), E
         Escaped(&title),
         Escaped(&Line::plain(&title).fit(LABEL_MAX, "…").text()),
     )?;
-    draw(model, &look, &Session::new(model.clone(), None).marks(), out)?;
+    draw(model, &look, &marks, out)?;
     Ok(writeln!(out, "</svg>")?)
 }
 
 /// Draws the lanes and the steps.
 pub(super) fn draw(model: &Model, look: &Look, marks: &Marks, out: &mut Output) -> fmt::Result {
-    let layout = Layout::new(model, 80, false, &Default::default());
-    let drawing = Drawing { model, look, marker: Diagram::rows(model, &layout, marks), marks };
-    // In this order no lane or arrow crosses a sign out.
+    let drawing = Drawing { model, look, marks };
+    // In this order no lane or arrow crosses a sign or a lease out.
     (0..=model.len()).try_for_each(|step| drawing.band(step, out))?;
     write!(out, "<g class=\"lanes\">")?;
     drawing.lanes(out)?;
-    drawing.bars(out)?;
     writeln!(out, "</g>")?;
-    for step in 1..=model.len() {
-        drawing.arrow(step, out)?;
-    }
+    (0..=model.len())
+        .try_for_each(|step| drawing.arrow(step, out).and_then(|()| drawing.losses(step, out)))?;
+    drawing.bars(out)?;
     (0..=model.len()).try_for_each(|step| drawing.step(step, out))
+}
+
+/// The message or timer of a step, and its messages that are lost.
+pub(super) fn label(model: &Model, step: usize) -> Line {
+    let lost =
+        lost_text(model, step).map(|text| Line::of(Role::Removed, format!("  ╳ {text}")).fit(LABEL_MAX, "…"));
+    lost.into_iter().fold(Line::plain(model.label(step, LABEL_MAX)), Line::joined)
 }
 
 struct Drawing<'a> {
     model: &'a Model,
     look: &'a Look,
-    marker: Diagram<'a>,
     marks: &'a Marks,
 }
 
@@ -119,7 +142,7 @@ impl Drawing<'_> {
         let (model, look) = (self.model, self.look);
         let short = abbreviations(model);
         for (lane, node) in model.lanes().iter().enumerate() {
-            let (x, bottom) = (look.x(lane), look.y(model.len()) + look.row / 2);
+            let (x, bottom) = (look.x(lane), look.y(model, model.len()) + look.row / 2);
             let whole = model.address(*node);
             let name = if look.short { &short[*node] } else { whole };
             let room = (look.spacing - 6) * 10 / CHARACTER;
@@ -139,8 +162,8 @@ impl Drawing<'_> {
             };
             for step in model.steps_of(*node) {
                 if model.state(*node, *step).up != up {
-                    stretch(up, from, look.y(*step))?;
-                    (up, from) = (!up, look.y(*step));
+                    stretch(up, from, look.y(model, *step))?;
+                    (up, from) = (!up, look.y(model, *step));
                 }
             }
             stretch(up, from, bottom)?;
@@ -151,9 +174,10 @@ impl Drawing<'_> {
     /// Leases to the left of their lanes, and waits to the right. The overdue part of a lease is hollow.
     fn bars(&self, out: &mut Output) -> fmt::Result {
         let (model, look) = (self.model, self.look);
-        let (top, bottom) = (look.top, look.y(model.len()) + look.row / 2);
-        let y =
-            |number: usize| if number < model.number(0) { top } else { look.y(model.step_called(number)) };
+        let (top, bottom) = (look.top, look.y(model, model.len()) + look.row / 2);
+        let y = |number: usize| {
+            if number < model.number(0) { top } else { look.y(model, model.step_called(number)) }
+        };
         for span in model.clocks().iter().flat_map(|clocks| &clocks.spans) {
             let lane = look.x(self.lane(span.node));
             let (x, class) = if span.is_lease { (lane - 15, "lease") } else { (lane + 9, "wait") };
@@ -177,78 +201,108 @@ impl Drawing<'_> {
 
     /// The row of a step, to be coloured.
     fn band(&self, step: usize, out: &mut Output) -> fmt::Result {
-        let bad = if self.marker.mark(step).0 == '✗' { " bad" } else { "" };
-        let (y, height) = (self.look.y(step) - self.look.row / 2, self.look.row);
+        let bad =
+            if self.marks.of(self.model, step, false).contains(&('✗', Role::Bad)) { " bad" } else { "" };
+        let (y, height) = (self.look.y(self.model, step) - self.look.row / 2, self.look.row);
+        if self.model.chapter_after(step).is_some() {
+            writeln!(
+                out,
+                "<rect class=\"chapter\" x=\"0\" y=\"{}\" width=\"100%\" height=\"{height}\"/>",
+                y + height
+            )?;
+        }
         writeln!(
             out,
             "<rect class=\"band{bad}\" data-step=\"{step}\" x=\"0\" y=\"{y}\" width=\"100%\" height=\"{height}\"/>"
         )
     }
 
+    /// The point of a step on the lane of its node.
+    fn point(&self, step: usize) -> Option<(usize, usize)> {
+        Some((self.look.x(self.lane(self.model.acting(step)?)), self.look.y(self.model, step)))
+    }
+
     fn arrow(&self, step: usize, out: &mut Output) -> fmt::Result {
         let (model, look) = (self.model, self.look);
-        let (Some(happened), Some(node)) = (model.step(step), model.acting(step)) else { return Ok(()) };
-        let Some(message) = happened.event.message() else { return Ok(()) };
-        let sent = match model.cause(step) {
-            Cause::Sent(sent) => sent,
-            _ => return Ok(()),
+        let (Some(message), Some(to)) =
+            (model.step(step).and_then(|it| it.event.message()), self.point(step))
+        else {
+            return Ok(());
         };
-        let (x, y) = (look.x(self.lane(node)), look.y(step));
-        let mut class = String::from("arrow");
-        if is_duplicate(model, step) {
-            class.push_str(" again");
-        }
-        let from = model.ends(message).0;
-        let (from_x, from_y) = match from {
-            Some(from) if from != node => (look.x(self.lane(from)), look.y(sent)),
-            // To itself, around the lane.
-            Some(_) => {
-                let (side, above) = (x + look.spacing / 3, look.y(sent));
-                return writeln!(
-                    out,
-                    "<path class=\"{class}\" data-step=\"{step}\" d=\"M{x} {above}C{side} {above} {side} {y} {} {y}\"/>\
-                     <path class=\"head\" data-step=\"{step}\" d=\"{}\"/>",
-                    x + 7,
-                    head((x + 40, y), (x, y)),
-                );
+        let class = if is_duplicate(model, step) { "arrow again" } else { "arrow" };
+        let route = match model.sending_step(step).zip(model.ends(message).0) {
+            Some((sent, from)) => {
+                let between = (sent + 1..step).filter_map(|other| self.point(other));
+                Route::around((look.x(self.lane(from)), look.y(model, sent)), to, between, look)
             }
-            // The sender is not a node of this system.
-            None => (x.saturating_sub(look.spacing / 3), y),
+            // The sender is not a node of this system, or the trace does not have the send.
+            None => Route::straight((to.0.saturating_sub(look.spacing / 2), to.1), to),
         };
-        let (end_x, end_y) = shortened((from_x, from_y), (x, y), 7.0);
         writeln!(
             out,
-            "<path class=\"{class}\" data-step=\"{step}\" d=\"M{from_x} {from_y}L{end_x:.1} {end_y:.1}\"/>\
-             <path class=\"head\" data-step=\"{step}\" d=\"{}\"/>",
-            head((from_x, from_y), (x, y)),
+            "<path class=\"{class}\" data-step=\"{step}\" d=\"{}\"/><path class=\"head\" data-step=\"{step}\" d=\"{}\"/>",
+            route.line(),
+            route.head(),
         )
+    }
+
+    /// A stroke that ends in a cross, towards each side on which a message of a step is lost.
+    fn losses(&self, step: usize, out: &mut Output) -> fmt::Result {
+        let (model, look) = (self.model, self.look);
+        let lost = model.copies_sent(step).iter().filter(|flight| is_shown_lost(model, flight));
+        let sides = lost.filter_map(|flight| {
+            let (from, to) = model.ends(flight.id);
+            Some((
+                self.lane(from?),
+                to.is_some_and(|to| self.lane(to) < from.map_or(0, |from| self.lane(from))),
+            ))
+        });
+        for (lane, is_left) in BTreeSet::from_iter(sides) {
+            let (x, y) = (look.x(lane), look.y(model, step));
+            let end = if is_left { x - LOST_LENGTH } else { x + LOST_LENGTH };
+            let (left, top) = (end - 4, y + 5);
+            writeln!(
+                out,
+                "<path class=\"lost\" data-step=\"{step}\" d=\"M{x} {y}L{end} {}M{left} {top}l8 8m0 -8l-8 8\"><title>{}</title></path>",
+                y + 9,
+                Escaped(&lost_text(model, step).unwrap_or_default()),
+            )?;
+        }
+        Ok(())
     }
 
     fn step(&self, step: usize, out: &mut Output) -> fmt::Result {
         let (model, look) = (self.model, self.look);
-        let (y, number) = (look.y(step), model.number(step));
-        let (mark, _) = self.marker.mark(step);
+        let (y, number) = (look.y(model, step), model.number(step));
         let blamed = if self.marks.blamed.contains(&step) { " blamed" } else { "" };
         write!(
             out,
             "<g class=\"step{blamed}\" data-step=\"{step}\"><title>{number}: {}</title>\
              <text class=\"number\" x=\"{}\" y=\"{}\">{number}</text>",
             Escaped(&model.headline(step, TITLE_MAX)),
-            look.left - 24,
+            MARKS_LEFT - 6,
             y + 4,
         )?;
-        if mark != ' ' {
-            let (x, y) = (look.left - 14, y + 4);
-            write!(out, "<text class=\"mark\" x=\"{x}\" y=\"{y}\">{}</text>", Escaped(&mark.to_string()))?;
+        for (place, (mark, role)) in self.marks.of(model, step, false).into_iter().enumerate() {
+            let (class, x, y) =
+                (if role == Role::Bad { "mark" } else { "mark minor" }, MARKS_LEFT + place * MARK, y + 4);
+            write!(out, "<text class=\"{class}\" x=\"{x}\" y=\"{y}\">{}</text>", Escaped(&mark.to_string()))?;
         }
         if let (Some(happened), Some(node)) = (model.step(step), model.acting(step)) {
             let x = look.x(self.lane(node));
             write!(out, "{}", Sign { event: &happened.event, failed: happened.fault.is_some(), x, y })?;
         }
         if look.labels {
-            let label = Line::plain(model.label(step, LABEL_MAX)).text();
             let (x, y) = (look.lanes_width(model) + 6, y + 4);
-            write!(out, "<text class=\"label\" x=\"{x}\" y=\"{y}\">{}</text>", Escaped(&label))?;
+            write!(
+                out,
+                "<text class=\"label\" x=\"{x}\" y=\"{y}\">{}</text>",
+                Escaped(&label(model, step).text())
+            )?;
+            if let Some(name) = model.chapter_after(step) {
+                let (name, y) = (Line::plain(name).fit(LABEL_MAX, "…").text(), y + look.row);
+                write!(out, "<text class=\"heading\" x=\"{x}\" y=\"{y}\">{}</text>", Escaped(&name))?;
+            }
         }
         writeln!(out, "</g>")
     }
@@ -284,33 +338,6 @@ impl Display for Sign<'_> {
             }
         }
     }
-}
-
-/// The point of a line at a distance before its end.
-#[expect(clippy::cast_precision_loss, reason = "a drawing has fewer than 2^52 pixels")]
-fn shortened(from: (usize, usize), to: (usize, usize), by: f64) -> (f64, f64) {
-    let (x, y) = (to.0 as f64, to.1 as f64);
-    let (dx, dy) = (x - from.0 as f64, y - from.1 as f64);
-    let length = dx.hypot(dy).max(1.0);
-    (x - dx / length * by, y - dy / length * by)
-}
-
-/// The head of an arrow: a triangle with its tip before the sign of the step.
-#[expect(clippy::cast_precision_loss, reason = "a drawing has fewer than 2^52 pixels")]
-fn head(from: (usize, usize), to: (usize, usize)) -> String {
-    let (tip, base) = (shortened(from, to, 6.0), shortened(from, to, 16.0));
-    let (dx, dy) = (to.0 as f64 - from.0 as f64, to.1 as f64 - from.1 as f64);
-    let length = dx.hypot(dy).max(1.0);
-    let (across_x, across_y) = (-dy / length * 4.5, dx / length * 4.5);
-    format!(
-        "M{:.1} {:.1}L{:.1} {:.1}L{:.1} {:.1}z",
-        tip.0,
-        tip.1,
-        base.0 + across_x,
-        base.1 + across_y,
-        base.0 - across_x,
-        base.1 - across_y
-    )
 }
 
 #[cfg(test)]

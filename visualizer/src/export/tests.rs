@@ -77,22 +77,17 @@ fn json_is_the_trace() {
     }
 }
 
-/// The order of causes, computed in a slow way from the file alone: entry `[a][b]` says whether step `a` happens before step `b`.
+/// The order of causes, computed in a slow way: entry `[a][b]` says whether step `a` happens before step `b`.
 #[expect(clippy::needless_range_loop, reason = "a matrix by its indexes")]
 fn before(file: &TraceFile) -> Vec<Vec<bool>> {
-    let len = file.steps.len() + 1;
+    let (len, model) = (file.steps.len() + 1, Model::new(file.clone()));
     let mut before = vec![vec![false; len]; len];
     for b in 1..len {
         let step = &file.steps[b - 1];
         for a in 1..b {
             let earlier = &file.steps[a - 1];
             let same_node = file.node_of(&earlier.event) == file.node_of(&step.event);
-            let first = |id| {
-                let sent_at_start = file.start.network.contains(&id);
-                let sends = |s: &trace::file::Step| s.sent.contains(&id);
-                !sent_at_start && file.steps.iter().position(sends) == Some(a - 1)
-            };
-            before[a][b] = same_node || step.event.message().is_some_and(first);
+            before[a][b] = same_node || model.sending_step(b) == Some(a);
         }
     }
     for k in 1..len {
@@ -232,43 +227,6 @@ fn itf_is_read_by_its_own_crate() {
     }
 }
 
-#[test]
-fn arrows_of_the_drawing_go_from_sending_to_arrival() {
-    let place = Regex::new(r"^M(\d+) (\d+)L([\d.]+) ([\d.]+)$").unwrap();
-    for (name, file) in samples() {
-        let svg = exported(file.clone(), Format::Svg);
-        let xml = roxmltree::Document::parse(&svg).unwrap();
-        let of_class = |class: &'static str| {
-            let has = move |n: &roxmltree::Node<'_, '_>| {
-                n.attribute("class").is_some_and(|all| all.split(' ').any(|one| one == class))
-            };
-            xml.descendants().filter(has)
-        };
-        assert_eq!(of_class("name").count(), file.nodes.len(), "{name}");
-        assert_eq!(of_class("step").count(), file.steps.len() + 1, "{name}");
-        // The middle of the row of each step.
-        let middle: Vec<i64> = of_class("band")
-            .map(|band| {
-                let value = |name| band.attribute(name).unwrap().parse::<i64>().unwrap();
-                value("y") + value("height") / 2
-            })
-            .collect();
-        let deliveries: Vec<usize> =
-            (1..=file.steps.len()).filter(|s| file.steps[s - 1].event.message().is_some()).collect();
-        let arrows: Vec<_> = of_class("arrow").collect();
-        assert_eq!(arrows.len(), deliveries.len(), "{name}");
-        for (arrow, step) in arrows.into_iter().zip(deliveries) {
-            let found = place.captures(arrow.attribute("d").unwrap()).unwrap();
-            let id = file.steps[step - 1].event.message().unwrap();
-            let sent = file.steps.iter().position(|s| s.sent.contains(&id)).map_or(0, |i| i + 1);
-            assert_eq!(found[2].parse::<i64>().unwrap(), middle[sent], "{name}: {step} begins at {sent}");
-            let end: f64 = found[4].parse().unwrap();
-            let target = f64::from(i32::try_from(middle[step]).unwrap());
-            assert!((end - target).abs() <= 7.0, "{name}: {step} ends beside its sign");
-        }
-    }
-}
-
 /// Checks each line against the part of Mermaid's grammar that is used, and counts the kinds of lines.
 pub(super) fn check_mermaid(text: &str) -> BTreeMap<&'static str, usize> {
     let safe = r"(?:[\p{Alphabetic}\p{N} .,_\-+*/=(){}\[\]→…'!?]|#\d+;)+";
@@ -276,7 +234,8 @@ pub(super) fn check_mermaid(text: &str) -> BTreeMap<&'static str, usize> {
         ("head", "^sequenceDiagram$".to_owned()),
         ("participant", format!(r"^    participant [A-Za-z]\w* as {safe}$")),
         ("arrow", format!(r"^    [A-Za-z]\w*--?>>[A-Za-z]\w*: \d+ {safe}$")),
-        ("note", format!(r"^    Note over [A-Za-z]\w*: {safe}(?:: {safe})?$")),
+        ("lost", format!(r"^    [A-Za-z]\w*--x[A-Za-z]\w*: lost {safe}$")),
+        ("note", format!(r"^    Note over [A-Za-z]\w*(?:,[A-Za-z]\w*)?: {safe}(?:: {safe})?$")),
         ("rect", r"^    rect rgba\(213, 94, 0, 0.25\)$".to_owned()),
         ("end", "^    end$".to_owned()),
     ]

@@ -26,4 +26,4 @@ pub(crate) use engine::Inside;
 pub(crate) use engine::{Engine, Performed, Running, Supervised};
 pub(crate) use outcome::{Outcome, shows_failure};
 pub(crate) use replay::{RECORDED, compare, state_differences};
-pub(crate) use splice::{Splice, compact, way};
+pub(crate) use splice::{Splice, compact, is_put_back, way};

@@ -20,6 +20,8 @@ pub(crate) struct Compared {
     pub(crate) file: TraceFile,
     /// The recorded steps in that file, if they differ; the start is the same.
     pub(crate) recorded: Option<Vec<Step>>,
+    /// The number of steps that do what was recorded; `None` if the start differs.
+    pub(crate) same: Option<usize>,
     /// The messages for the person.
     pub(crate) said: Vec<String>,
 }
@@ -79,7 +81,7 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     if old.test().is_none() || super::shows_failure(old) {
         said.extend(verdicts(&old.verdict, &now));
     }
-    let same = same_start && differing.is_none() && ran == recorded.len();
+    let same = same_start.then(|| differing.unwrap_or(ran));
     if !same_start {
         said.push(format!("`{} show` still shows the trace as it was recorded", shell::program()));
     }
@@ -97,7 +99,13 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     today.search = old.search.clone();
     today.origin = old.origin.clone();
     today.set_test(old.test());
-    Compared { file: today, recorded: (!same && same_start).then_some(recorded), said }
+    today.set_stages(&old.stages());
+    Compared {
+        file: today,
+        recorded: same.is_some_and(|same| same < recorded.len()).then_some(recorded),
+        same,
+        said,
+    }
 }
 
 /// The truth of the predicates of another file, in the order of this one; missing if the other file lacks the predicate.

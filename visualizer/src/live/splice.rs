@@ -132,6 +132,7 @@ pub(crate) fn compact(file: &TraceFile) -> TraceFile {
     let earlier = file.earlier().map(|mut earlier| {
         earlier.start.nodes = earlier.start.nodes.iter().map(|state| splice.state(state)).collect();
         earlier.start.network = earlier.start.network.iter().map(|id| splice.message(*id)).collect();
+        earlier.start.lost = earlier.start.lost.iter().map(|id| splice.message(*id)).collect();
         earlier.steps = earlier.steps.iter().map(|step| splice.step(step)).collect();
         earlier
     });
@@ -164,18 +165,31 @@ pub(crate) fn way(
     // It shows whether a client's last step has also invoked its next command.
     let last =
         steps.last().and_then(|step| step.after.as_ref()).map(|after| (steps.len() - 1, splice.state(after)));
-    let mut steps: Vec<Step> = steps
-        .iter()
-        .map(|step| &step.event)
-        .chain(next)
-        .map(|event| Step::of(splice.happening(event)))
-        .collect();
+    // A run loses single copies, which a state of the model cannot tell apart.
+    let mut dropped = |at: usize, lost: &[MessageId]| -> Vec<MessageId> {
+        let lost = lost.iter().filter(|id| !file.is_of_run() && !is_put_back(**id, &steps[at..], next));
+        lost.map(|id| splice.message(*id)).collect()
+    };
+    let first = dropped(0, &file.start.lost);
+    let lost: Vec<_> = (1..).zip(steps).map(|(at, step)| dropped(at, &step.lost)).collect();
+    let events = steps.iter().map(|step| &step.event).chain(next).zip(lost.into_iter().chain([Vec::new()]));
+    let mut steps: Vec<Step> =
+        events.map(|(event, lost)| Step { lost, ..Step::of(splice.happening(event)) }).collect();
     if let Some((place, after)) = last {
         steps[place].after = Some(after);
     }
     let messages = messages.into_iter().map(|id| splice.message(id)).collect();
     (into.history, into.start.network, into.steps) = (history, network, steps);
+    into.start.lost = first;
     into.start.encoded.clone_from(&file.start.encoded);
     into.set_test(file.test());
     (into, messages)
+}
+
+/// Whether some steps, or the event after them, deliver a message before they send it again.
+pub(crate) fn is_put_back(id: MessageId, steps: &[Step], next: Option<&Happening>) -> bool {
+    match steps.iter().find(|step| step.event.message() == Some(id) || step.sent.contains(&id)) {
+        Some(step) => step.event.message() == Some(id),
+        None => next.is_some_and(|event| event.message() == Some(id)),
+    }
 }

@@ -20,7 +20,7 @@ use trace::sample;
 use super::{Inside, compact};
 use crate::plain;
 use crate::session::action::{TABLE, entry_of};
-use crate::session::{Session, explore, replay};
+use crate::session::{Builder, Session, explore, replay};
 
 fn live(lab: impl Lab + 'static, options: &str) -> Session {
     let arguments = options.split_whitespace().map(str::to_owned).collect();
@@ -324,11 +324,54 @@ fn staged_traces_run_again() {
     let opened = replay(Box::new(Inside(Arc::new(Register))), &staged).unwrap();
     assert_eq!(opened.said[1], "every step does what was recorded", "{:?}", opened.said);
     let mut session = opened.session;
-    let first = session.model().number(0);
-    assert_eq!(first, staged.history.len());
-    let (text, errors) = said(&mut session, "first; show-delivered; pending; deliver m2; tree");
+    let first = session.model().stage_start();
+    assert_eq!((session.model().number(0), first), (0, staged.history.len()));
+    session.move_to(first);
+    let (text, errors) = said(&mut session, "show-delivered; pending; deliver m2; tree");
     assert_eq!(errors, 0, "{text}");
-    assert!(text.contains(&format!("branch main.1: 1 step, parts from main after step {first}")), "{text}");
+    assert!(text.contains(&format!("branch main.1: 4 steps, parts from main after step {first}")), "{text}");
+}
+
+/// A saved trace as `show` opens it.
+fn shown(lab: impl Lab + 'static, file: TraceFile) -> Session {
+    let lab = Arc::new(lab);
+    let mut session = Session::new(Model::whole(file), None);
+    session.builder = Some(Builder(Box::new(move || Ok(Box::new(Inside(lab.clone()))))));
+    session
+}
+
+#[test]
+fn a_saved_trace_branches_in_any_stage_and_across_its_partition() {
+    let mut file = sample::staged();
+    file.network.links_off.push(("client1".to_owned(), "server1".to_owned()));
+    for (script, last) in [
+        ("go 2; deliver m2", "server1 receives Write"),
+        ("go 3; show-delivered; deliver m2", "from client1 again"),
+        ("go 1; crash server1", "server1 crashes"),
+    ] {
+        let mut session = shown(Register, file.clone());
+        let (text, errors) = said(&mut session, script);
+        assert_eq!((errors, session.model().branch()), (0, "main.1"), "{text}");
+        assert!(session.model().headline(session.step(), 200).contains(last), "{text}");
+        // What is saved of the branch replays, without the partition that it has crossed.
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("branch.json");
+        assert_eq!(said(&mut session, &format!("save {}", path.display())).1, 0);
+        let again = replay(Box::new(Inside(Arc::new(Register))), &TraceFile::load(&path).unwrap()).unwrap();
+        assert_eq!(again.said[1], "every step does what was recorded", "{script}: {:?}", again.said);
+        assert_eq!(again.session.model().len(), session.step(), "{script}");
+    }
+}
+
+#[test]
+fn no_event_is_taken_in_a_state_that_todays_code_does_not_reach() {
+    let mut file = sample::violated();
+    file.origin.options.own.clear();
+    file.origin.options.clients = Some(2);
+    let mut session = shown(Changed { says: "from", touchy: false, forgets: true }, file);
+    let (text, _) = said(&mut session, "go 4; crash server1");
+    assert!(text.contains("today's code does not lead to the state of step 4"), "{text}");
+    assert!(!text.contains("server1 crashes"), "{text}");
 }
 
 /// Pings to a server without state: their order has no effect, which is reported.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use trace::file::{
-    Clocks, EXPLORED, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo, PredicateKind, Row,
-    Sites, Step, TraceFile, Truth, WrongStep,
+    Clocks, Disabled, EXPLORED, Finding, Happening, Mark, MessageId, Note, Pictures, PredicateInfo,
+    PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
 /// A step after another one.
@@ -19,6 +19,8 @@ struct Node {
     row: Row,
     /// The times of some path through this step.
     clocks: Option<Arc<Clocks>>,
+    /// The events that a budget or a lease rules out after it.
+    disabled: Vec<Disabled>,
 }
 
 /// A path from the start.
@@ -116,6 +118,7 @@ impl Tree {
                     sites: Sites::default(),
                     row: Row::default(),
                     clocks: None,
+                    disabled: Vec::new(),
                 });
                 self.nodes.len() - 1
             });
@@ -125,10 +128,14 @@ impl Tree {
 
     /// Gives the last steps of the current branch the source locations, the rows and the times of the steps of a file, unless they have some.
     pub(crate) fn locate(&mut self, file: &TraceFile) {
-        let sites = file.sites().into_iter().skip(file.history.len());
+        let (sites, disabled) =
+            (file.sites().into_iter().enumerate().skip(file.history.len()), file.disabled());
         let clocks = file.clocks().map(Arc::new);
         let mut rows = file.pictures().unwrap_or_default().steps;
-        for (node, sites) in self.branches[self.current].path.iter().rev().zip(sites.rev()) {
+        for (node, (index, sites)) in self.branches[self.current].path.iter().rev().zip(sites.rev()) {
+            if self.nodes[*node].disabled.is_empty() {
+                self.nodes[*node].disabled = disabled.iter().filter_map(|it| it.at(index + 1)).collect();
+            }
             if let Some(row) = rows.pop().filter(|row| !row.is_empty()) {
                 self.nodes[*node].row = row;
             }
@@ -159,6 +166,11 @@ impl Tree {
     /// The source locations of the steps of the current branch.
     pub(crate) fn sites(&self) -> impl Iterator<Item = Sites> {
         self.branch().path.iter().map(|node| self.nodes[*node].sites.clone())
+    }
+
+    /// The disabled events after the steps of the current branch.
+    pub(crate) fn disabled(&self) -> impl Iterator<Item = Disabled> {
+        self.branch().path.iter().flat_map(|node| self.nodes[*node].disabled.clone())
     }
 
     /// The same pictures with the rows of the current branch.

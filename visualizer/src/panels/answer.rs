@@ -1,4 +1,4 @@
-//! The lines above the diagram that say why the trace fails.
+//! The lines around the panels: why the trace fails, and what happens in the present step.
 
 use trace::model::line::{Line, Role};
 
@@ -27,4 +27,15 @@ pub(crate) fn answer(session: &Session, style: RowStyle, height: usize) -> Vec<L
         lines.extend(style.wrapped_to(&Line::plain(format!("  {remark}")), 4, room));
     }
     lines.iter().take(height).map(|line| line.fit(style.width, style.more())).collect()
+}
+
+/// The sentence for the present step, and its effects.
+pub(crate) fn moment(session: &Session, style: RowStyle) -> [Line; 2] {
+    let (model, step) = (session.model(), session.step());
+    let number = format!(" {} ", model.number(step));
+    let room = style.width.saturating_sub(number.len());
+    let sentence = model.short_sentence(step, room);
+    let effects = format!("{:1$}{2}", "", number.len(), trace::text::effects(model, step, room));
+    let lines = [Line::of(Role::Key, number).with(Role::Strong, sentence), Line::of(Role::Changed, effects)];
+    lines.map(|line| line.fit(style.width, style.more()))
 }

@@ -41,7 +41,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
         rows.extend(style.rows_to(&line, 5, Some(Target::Step(mark.step))));
     }
     if rows.is_empty() {
-        let text = "Nothing here yet. `+` watches an expression such as max(server*.term) over all steps, `a` writes a \
+        let text = "Nothing here yet. `+` watches an expression such as max(server*.current_term) over all steps, `a` writes a \
                     note on this step, `M` marks it.";
         rows.extend(style.wrapped(&Line::of(Role::Dim, text), 0).into_iter().map(Row::text));
     }

@@ -12,8 +12,6 @@ use crate::session::Session;
 const TEXT_MAX: usize = 2_000;
 /// The most changes or messages.
 const ITEMS_MAX: usize = 100;
-/// The most earlier arrivals of a message.
-const ARRIVALS_MAX: usize = 10;
 /// The most leases and waits.
 const SPANS_MAX: usize = 12;
 /// The most printed lines: more than a recorder keeps.
@@ -42,7 +40,8 @@ fn wrapped(line: &Line, target: Option<Target>, style: RowStyle) -> Vec<Row> {
 pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
     let wrong = model.file().wrong_step().filter(|wrong| step > 0 && wrong.event == model.number(step));
     let wrong = wrong.map(|wrong| Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)));
-    let mut rows: Vec<Row> = wrong.iter().flat_map(|line| wrapped(line, None, style)).collect();
+    let stage = model.chapter_of(step).map(|name| Line::of(Role::Dim, format!("stage: {name}")));
+    let mut rows: Vec<Row> = wrong.iter().chain(&stage).flat_map(|line| wrapped(line, None, style)).collect();
     rows.extend(source(model, step, style));
     rows.extend(model.time(step).map(|time| Row::text(Line::plain(format!("happens at {time}")))));
     for span in model.spans(step).take(SPANS_MAX) {
@@ -76,15 +75,9 @@ fn source(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
         }
         Cause::Fault | Cause::Start => {}
     }
-    let arrivals = happened.event.message().map_or(&[][..], |id| model.arrivals(id));
-    let arrivals = &arrivals[..arrivals.partition_point(|arrival| *arrival < step)];
-    let (omitted, arrivals) = arrivals.split_at(arrivals.len().saturating_sub(ARRIVALS_MAX));
-    let mut earlier: Vec<String> =
-        arrivals.iter().map(|arrival| model.number(*arrival).to_string()).collect();
-    earlier.extend((!omitted.is_empty()).then(|| format!("and {} before these", omitted.len())));
-    if !earlier.is_empty() && !model.file().links().consume() {
-        let text = format!("the same message arrived before, at {}", earlier.join(", "));
-        rows.extend(wrapped(&Line::plain(text), None, style));
+    if let Some(first) = model.repeated_arrival(step) {
+        let line = Line::plain(format!("a duplicate: this copy arrived before, at step {first}"));
+        rows.extend(wrapped(&line, Some(Target::Step(model.step_called(first))), style));
     }
     rows
 }
@@ -121,28 +114,26 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
         (style.change(1, &name, &change), Some(Target::Field(change.field)))
     });
     section("changed", changed.collect());
-    let sent = happened.sent.iter().take(ITEMS_MAX).map(|id| {
-        let message = model.message(*id);
+    let sent = model.copies_sent(step).iter().take(ITEMS_MAX).map(|flight| {
+        let message = model.message(flight.id);
         let mut line = Line::of(Role::Label, item("sent", model.full(message.value, TEXT_MAX)));
         line.push(Role::Plain, format!(" {} {}", style.arrow(), message.to));
-        let arrival = model.next_arrival(*id, step);
-        match arrival {
+        match flight.arrives {
             Some(arrival) => {
                 let at = if words { "step " } else { "" };
                 line.push(Role::Cause, format!(", arrives at {at}{}", model.number(arrival)));
             }
+            None if flight.is_lost() => line.push(Role::Removed, ", is lost"),
             None if live => {}
-            None if model.arrivals(*id).is_empty() || model.file().links().consume() => {
-                line.push(Role::Dim, ", does not arrive")
-            }
-            None => line.push(Role::Dim, ", does not arrive again"),
+            None if model.arrivals(flight.id).is_empty() => line.push(Role::Dim, ", does not arrive"),
+            None => line.push(Role::Dim, ", this copy does not arrive"),
         }
-        (line, arrival.map(Target::Step))
+        (line, flight.arrives.map(Target::Step))
     });
     section("sent", sent.collect());
     let from = if words { " from " } else { ", " };
-    let lost = happened.lost.iter().take(ITEMS_MAX).map(|id| {
-        let message = model.message(*id);
+    let lost = model.copies_lost(step).filter(|flight| flight.sent < step).take(ITEMS_MAX).map(|flight| {
+        let message = model.message(flight.id);
         let line = Line::of(Role::Removed, item("then lost", model.full(message.value, TEXT_MAX)));
         (line.with(Role::Dim, format!("{from}{} {} {}", message.from, style.arrow(), message.to)), None)
     });

@@ -23,7 +23,8 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
     };
     let end = format!("  step {}/{}", model.number(session.step()), model.number(model.len()));
     let lab = &model.file().origin.lab;
-    line.push(Role::Dim, format!("  {lab}{}{} nodes", if lab.is_empty() { "" } else { ", " }, model.nodes()));
+    let system = format!("{lab}{}{} nodes", if lab.is_empty() { "" } else { ", " }, model.nodes());
+    line.push(Role::Dim, format!("  {}", model.chapter_of(session.step()).unwrap_or(&system)));
     let broken = model.broken(session.step());
     let is_wrong = session.wrong_step() == Some(session.step());
     let (right, role) = match broken.first() {
@@ -142,7 +143,9 @@ fn with_others(session: &Session, style: RowStyle) -> Line {
 fn sign(row: &PredicateRow, step: usize, style: RowStyle) -> Line {
     let wanted = matches!(row.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
     match row.holds(step) {
-        None => Line::of(Role::Dim, "?"),
+        // A predicate that has failed gives a reason; any other was not evaluated.
+        None if row.truth.get(step).is_some_and(|truth| !truth.reason.is_empty()) => Line::of(Role::Dim, "?"),
+        None => Line::plain(" "),
         // Goals and prunes are neither right nor wrong.
         Some(holds) if !wanted => Line::of(Role::Plain, if holds { "+" } else { "-" }),
         Some(true) => Line::of(Role::Good, style.yes()),

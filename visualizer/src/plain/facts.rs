@@ -7,7 +7,7 @@ use trace::model::diff::{FieldChange, Sign};
 use trace::model::line::Line;
 use trace::model::predicates::PredicateRow;
 use trace::model::tree::{self, Fold};
-use trace::model::{Model, label, pending};
+use trace::model::{Model, label, pending, spacetime};
 use trace::text;
 
 use crate::panels::{self, RowStyle, order_text};
@@ -60,16 +60,21 @@ pub(super) fn trace(session: &Session) -> Vec<String> {
     session
         .listed()
         .into_iter()
-        .map(|step| {
+        .flat_map(|step| {
             let here = if step == session.step() { " (you are here)" } else { "" };
-            format!(
-                "step {}{here}: {}{}",
-                model.number(step),
-                model.headline(step, TEXT_MAX),
-                cause(model, step)
-            )
+            let (number, sentence) = (model.number(step), model.headline(step, TEXT_MAX));
+            let lost = spacetime::lost_text(model, step).map(|text| format!("  {text}"));
+            [format!("step {number}{here}: {sentence}{}", cause(model, step))]
+                .into_iter()
+                .chain(lost)
+                .chain(chapter(model, step))
         })
         .collect()
+}
+
+/// The heading of the stage that begins after a step.
+pub(super) fn chapter(model: &Model, step: usize) -> Option<String> {
+    model.chapter_after(step).map(|name| format!("stage: {name}"))
 }
 
 fn cause(model: &Model, step: usize) -> String {
@@ -118,10 +123,15 @@ fn invariants(model: &Model, step: usize) -> Vec<String> {
     let known = model.predicates().iter().filter(must_hold).filter(|row| row.holds(step).is_some()).count();
     let broken = model.broken(step);
     if known == 0 {
-        return vec!["  invariants: not recorded".to_owned()];
+        return Vec::new();
     }
     if broken.is_empty() {
-        return vec!["  invariants: all true".to_owned()];
+        let of_states = |row: &&PredicateRow| row.kind == PredicateKind::Invariant;
+        let unknown =
+            model.predicates().iter().filter(of_states).filter(|row| row.holds(step).is_none()).count();
+        let rest =
+            if unknown > 0 { format!(", but for {unknown} that were not evaluated") } else { String::new() };
+        return vec![format!("  invariants: all true{rest}")];
     }
     let lines = broken.into_iter().map(|row| {
         let reason = row.truth.get(step).map(|truth| truth.reason.as_str()).unwrap_or_default();
@@ -162,35 +172,42 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
     let mut lines = vec![format!("pending after step {}:", model.number(step))];
     let (choices, lost) = (session.choices(), session.lost());
     let named = |found: Option<&Choice>| match found {
-        Some(choice) if session.is_live() => format!("{} ", choice.label),
+        Some(choice) if session.has_labels() => format!("{} ", choice.label),
         _ => String::new(),
+    };
+    let verb = |found: Option<&Choice>, verb| {
+        if found.is_some_and(|it| session.would_cross(it)) { "only by your choice" } else { verb }
     };
     let numbers =
         |steps: &[usize]| steps.iter().map(|s| model.number(*s).to_string()).collect::<Vec<_>>().join(", ");
     for node in nodes {
         let address = model.address(node);
         for message in pending::messages(model, node, step) {
-            if !message.arrived.is_empty() && !session.display.delivered && !one || lost.contains(&message.id)
-            {
+            if !message.arrived.is_empty() && !session.display.delivered && !one {
                 continue;
             }
             let content = model.message(message.id);
-            let label = named(choices.iter().find(|choice| choice.message() == Some(message.id)));
+            let label =
+                choices.iter().find(|it| it.message() == Some(message.id) && it.since == message.sent);
+            let (label, verb) = (named(label), verb(label, "cannot arrive"));
             let mut line = format!("  {label}message to {address}: {}", model.full(content.value, TEXT_MAX));
             line.push_str(&format!(" from {}, sent at step {}", content.from, model.number(message.sent)));
-            if !message.arrived.is_empty() {
+            if message.arrived == [0] {
+                line.push_str(", arrived earlier");
+            } else if !message.arrived.is_empty() {
                 line.push_str(&format!(", arrived at step {}", numbers(&message.arrived)));
             }
             if let Some(next) = message.arrives {
                 line.push_str(&format!(", arrives at step {}", model.number(next)));
             }
             if let Some(blocked) = &message.blocked {
-                line.push_str(&format!("; cannot arrive: {}", blocked.replace('–', " to ")));
+                line.push_str(&format!("; {verb}: {}", blocked.replace('–', " to ")));
             }
             lines.push(line);
         }
         for (place, pending) in pending::timers(model, node, step).into_iter().enumerate() {
-            let label = named(choices.iter().find(|choice| choice.is_timer(node, place)));
+            let label = choices.iter().find(|choice| choice.is_timer(node, place));
+            let (label, verb) = (named(label), verb(label, "cannot fire"));
             let length = label::timer_length(pending.timer).replace('–', " to ");
             let value = model.full(pending.timer.value, TEXT_MAX);
             let mut line = match pending.timer {
@@ -202,7 +219,7 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
                 ),
             };
             if let Some(blocked) = pending.blocked {
-                line.push_str(&format!("; cannot fire: {}", blocked.replace('–', " to ")));
+                line.push_str(&format!("; {verb}: {}", blocked.replace('–', " to ")));
             }
             lines.push(line);
         }

@@ -32,6 +32,7 @@ pub fn report(session: &mut Session, out: &mut dyn Write) -> io::Result<()> {
     print(out, &facts::summary(session))?;
     for step in 0..=session.model().len() {
         print(out, &facts::step(session, step))?;
+        print(out, facts::chapter(session.model(), step).as_slice())?;
     }
     print(out, &facts::why(session))
 }

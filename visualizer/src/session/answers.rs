@@ -1,7 +1,7 @@
 //! Asks the lab's code, and makes steps and branches of the answers.
 
 use trace::file::{Happening, Step, TraceFile};
-use trace::model::Model;
+use trace::model::{Model, pending};
 use trace::question::{Ask, Job, Reply};
 
 use super::action::Panel;
@@ -18,10 +18,17 @@ impl Session {
         ask: Ask,
         then: Then,
     ) -> Result<Done, String> {
+        let (model, stage) = (&self.model, self.model.stage_start());
+        // Only the last stage is minimized, and any two deliveries may race.
+        let (file, from, first) = match ask {
+            Ask::Minimize { .. } => (model.staged().file(), at - stage, stage),
+            Ask::Orders { .. } => (model.file(), at, 0),
+            Ask::Run | Ask::Search { .. } => (model.file(), at, at),
+        };
+        let (way, dropped) = way(file, &file.steps[..from], next, model.lost(at));
+        let setup = self.live.as_ref().map(|live| self.setup(&live.setup, first, at));
         let live = Live::of(&mut self.live)?;
-        let file = self.model.file();
-        let (way, dropped) = way(file, &file.steps[..at], next, self.model.lost(at));
-        let job = Job { setup: live.setup.clone(), way, from: at, dropped, ask };
+        let job = Job { setup: setup.unwrap_or_else(|| live.setup.clone()), way, from, dropped, ask };
         live.running = Some((live.engine.start(job), then));
         Ok(Done::default())
     }
@@ -60,7 +67,7 @@ impl Session {
             }
             (Then::Minimize, Reply::Found { trace, what }) => {
                 let name = format!("{}.min", self.model.branch());
-                let done = self.branch_from(0, &trace, Some(name))?;
+                let done = self.branch_from(self.model.stage_start(), &trace, Some(name))?;
                 Ok(Done::message(format!("{what}; {}", done.message.unwrap_or_default())))
             }
             (Then::Orders, Reply::Orders(orders)) => {
@@ -97,14 +104,12 @@ impl Session {
         }
         self.append(trace);
         self.jump_to(at + 1);
-        let failed = self.model.step(at + 1).and_then(|step| step.fault.clone());
-        Ok(match failed {
-            Some(fault) => Done::message(fault),
-            None if forks => {
-                Done::message(format!("branch {}; the other branch is kept", self.model.branch()))
-            }
-            None => Done::default(),
-        })
+        let happened = self.model.step(at + 1);
+        let crossed = happened.and_then(|step| pending::switched_off(&self.model, &step.event, at));
+        let crossed = crossed.map(|why| format!("this leaves the test's settings: {why}"));
+        let forked = forks.then(|| format!("branch {}; the other branch is kept", self.model.branch()));
+        let said = forked.into_iter().chain(crossed).reduce(|forked, crossed| format!("{forked}; {crossed}"));
+        Ok(Done { message: happened.and_then(|step| step.fault.clone()).or(said), quit: false })
     }
 
     /// Makes a branch of the first `at` steps and those of a trace, and goes to its end.

@@ -1,15 +1,16 @@
 //! Continuing a trace with the lab's code: events that happen, previews of events, searches from a step, other orders.
 
 use trace::file::{Happening, Interrupted, MessageId, TraceFile};
-use trace::model::Model;
 use trace::model::why::Why;
+use trace::model::{Model, pending};
 use trace::question::{Aim, Ask, Order, Setup};
 
 use super::action::{Action, Panel};
 use super::pending::Choice;
+use super::stages::Stages;
 use super::{Done, Session};
 use crate::live::tree::Tree;
-use crate::live::{Engine, Running};
+use crate::live::{Engine, Running, is_put_back};
 
 /// The number of states after which a search is given up by default.
 const WITHIN: u64 = 1_000_000;
@@ -22,6 +23,7 @@ pub(crate) struct Live {
     pub(super) engine: Box<dyn Engine>,
     pub(super) setup: Setup,
     pub(super) tree: Tree,
+    pub(super) stages: Stages,
     pub(super) running: Option<(Running, Then)>,
     pub(super) preview: Option<Preview>,
     pub(super) orders: Vec<Order>,
@@ -53,11 +55,6 @@ pub(super) enum Then {
 }
 
 impl Live {
-    pub(crate) fn new(engine: Box<dyn Engine>, setup: Setup, tree: Tree) -> Self {
-        let (running, preview, orders, compared) = (None, None, Vec::new(), None);
-        Self { engine, setup, tree, running, preview, orders, compared }
-    }
-
     /// The live part of a session. Every live action needs it, and none is tried without it.
     pub(super) fn of(live: &mut Option<Self>) -> Result<&mut Self, String> {
         live.as_mut().ok_or_else(|| "the lab's code is not at hand".to_owned())
@@ -72,11 +69,19 @@ impl Live {
 
 impl Session {
     /// A session that can continue the current branch of the tree. The file has all values of all branches.
-    pub(crate) fn live(file: TraceFile, tree: Tree, engine: Box<dyn Engine>, setup: Setup) -> Self {
-        let mut tree = tree;
+    /// Its last stage begins after step `stage`.
+    pub(crate) fn live(
+        file: TraceFile,
+        mut tree: Tree,
+        engine: Box<dyn Engine>,
+        setup: Setup,
+        stage: usize,
+    ) -> Self {
         tree.lose(0, &file.start.lost);
+        let stages = Stages::of(&file, stage);
         let mut session = Self::new(Model::along(file, String::new(), Vec::new()), None);
-        session.live = Some(Live::new(engine, setup, tree));
+        let (running, preview, orders, compared) = Default::default();
+        session.live = Some(Live { engine, setup, tree, stages, running, preview, orders, compared });
         session.rebuild();
         session.move_to(0);
         session
@@ -130,6 +135,9 @@ impl Session {
 
     pub(super) fn can_live(&self, action: Action) -> Result<(), String> {
         let Some(live) = &self.live else {
+            if self.can_go_live() {
+                return if action == Action::Stop { Err("nothing is running".to_owned()) } else { Ok(()) };
+            }
             let file = self.notebook.path.as_ref();
             let file = file.map_or_else(|| "FILE".to_owned(), |path| path.display().to_string());
             return Err(if self.model.file().is_of_a_lab() {
@@ -245,7 +253,7 @@ impl Session {
             _ => wanted,
         };
         let choice = found.cloned().ok_or_else(|| format!("unknown event `{meant}`; {}", known()))?;
-        match &choice.blocked {
+        match choice.blocked.as_ref().filter(|_| !self.would_cross(&choice)) {
             Some(why) => Err(format!("{} cannot happen now: {why}", choice.label)),
             None => Ok(choice),
         }
@@ -316,23 +324,35 @@ impl Session {
         };
         let text = self.model.full(file.messages[message as usize].value, 60);
         let known = self.lost().contains(&message);
+        let forks = !known && is_put_back(message, &file.steps[at..], None);
         self.remember_branch();
         let live = Live::of(&mut self.live)?;
-        let message = if known {
+        if forks {
+            live.tree.fork(at, None);
+        }
+        if known {
             live.tree.find_again(at, message);
-            format!("{text} is in the network again")
         } else {
             live.tree.lose(at, &[message]);
-            format!("{text} is lost from here on, also for searches; a node may send it again")
-        };
+        }
         self.notebook.unsaved_steps = true;
         self.rebuild();
-        Ok(Done::message(message))
+        let branch = if forks { format!("branch {}: ", self.model.branch()) } else { String::new() };
+        match (known, self.lost().contains(&message)) {
+            (true, true) => Err(format!("{text} was lost when a later message of its link arrived")),
+            (true, false) => Ok(Done::message(format!("{text} is in the network again"))),
+            (false, true) => Ok(Done::message(format!(
+                "{branch}{text} is lost from here on, also for searches; a node may send it again"
+            ))),
+            (false, false) => {
+                Ok(Done::message(format!("{branch}{text} has arrived before, and cannot arrive once more")))
+            }
+        }
     }
 
     /// The messages that are lost at this step, in the order of their numbers.
     pub(crate) fn lost(&self) -> Vec<MessageId> {
-        self.model.lost(self.step())
+        pending::lost(&self.model, self.step())
     }
 
     /// Searches on from this step: for a goal, a violation or an expression.
@@ -351,7 +371,7 @@ impl Session {
                 );
             }
             expression => {
-                trace::model::expression::Expression::parse(expression)?;
+                trace::model::expression::Expression::parse(expression)?.check(&self.model, true)?;
                 Aim::Expression(expression.to_owned())
             }
         };

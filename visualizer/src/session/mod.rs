@@ -9,6 +9,7 @@
 //! | `action.rs` | the table of all actions |
 //! | `moves.rs`, `find.rs`, `display.rs`, `notebook.rs` | moving, searching, choosing what is shown, writing notes |
 //! | `open.rs`, `live.rs`, `answers.rs`, `branches.rs` | sessions that continue a trace |
+//! | `stages.rs` | the stages and the partition of a test along a branch |
 //! | `pending.rs` | the events that are possible at a step |
 //! | `source.rs` | the source location that is looked at |
 
@@ -23,6 +24,7 @@ mod notebook;
 mod open;
 mod pending;
 mod source;
+mod stages;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -42,7 +44,7 @@ pub use branches::BranchRow;
 pub use display::{Display, Drawing, Highlight};
 pub use live::Preview;
 pub use notebook::Notebook;
-pub(crate) use open::{Opened, explore, replay, replay_around};
+pub(crate) use open::{Builder, Opened, explore, replay, replay_around};
 pub use pending::Choice;
 pub(crate) use source::Source;
 
@@ -64,6 +66,8 @@ pub struct Session {
     why: BTreeMap<(usize, usize), Why>,
     explanation: OnceLock<Option<Explanation>>,
     live: Option<Live>,
+    /// For a saved trace, the way to make it live.
+    pub(crate) builder: Option<Builder>,
     pub(crate) source: Source,
 }
 
@@ -111,6 +115,7 @@ impl Session {
             why: BTreeMap::new(),
             explanation: OnceLock::new(),
             live: None,
+            builder: None,
             source: Source::default(),
         }
     }
@@ -138,12 +143,12 @@ impl Session {
     /// The explanation of the failure, if the trace shows one.
     pub(crate) fn explanation(&self) -> Option<&Explanation> {
         let explain = || {
-            Some(
-                self.source
-                    .root
-                    .iter()
-                    .fold(Explanation::of(&self.model)?, |all, root| all.with_source(root)),
-            )
+            let mut own = Explanation::of(&self.model)?;
+            if self.model.file().verdict.kind == "violated" && self.has_left_test() {
+                let remark = "this branch leaves the test's stages or crosses its partition, which the property may assume";
+                own.remarks.insert(0, remark.to_owned());
+            }
+            Some(self.source.root.iter().fold(own, |all, root| all.with_source(root)))
         };
         self.explanation.get_or_init(explain).as_ref()
     }
@@ -166,7 +171,11 @@ impl Session {
         let row = &self.model.predicates()[predicate];
         let step = match row.holds(here) {
             Some(false) if row.is_broken(here) => here,
-            _ => row.first_finding().unwrap_or(here),
+            Some(_) => row.first_finding().unwrap_or(here),
+            None => row
+                .first_finding()
+                .or_else(|| (here..=self.model.len()).find(|at| row.holds(*at).is_some()))
+                .unwrap_or(here),
         };
         let model = &self.model;
         self.why.entry((predicate, step)).or_insert_with(|| Why::new(model, predicate, step))
@@ -242,6 +251,12 @@ impl Session {
     /// Says why it cannot be done.
     pub fn act(&mut self, entry: &Entry, argument: &str) -> Result<Done, String> {
         self.can(entry)?;
+        if entry.live && self.can_go_live() {
+            if let Some(done) = self.go_live()? {
+                return Ok(done);
+            }
+            self.can(entry)?;
+        }
         (entry.run)(self, argument.trim())
     }
 

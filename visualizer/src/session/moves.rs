@@ -144,9 +144,7 @@ impl Session {
             self.jump_to(sent);
             return Ok(Done::message("where it was sent"));
         }
-        let happened = self.model.step(here).ok_or("nothing happens here")?;
-        let arrivals = happened.sent.iter().flat_map(|id| self.model.arrivals(*id));
-        let next = arrivals.copied().filter(|arrival| *arrival > here).min();
+        let next = self.model.copies_sent(here).iter().filter_map(|flight| flight.arrives).min();
         self.jump_to(next.ok_or("nothing that was sent here arrives in this trace")?);
         Ok(Done::message("where the first of the messages arrives"))
     }

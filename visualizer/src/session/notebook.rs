@@ -86,7 +86,9 @@ impl Session {
     }
 
     pub(super) fn watch(&mut self, expression: &str) -> Result<Done, String> {
-        self.notebook.watches.push(Expression::parse(expression)?);
+        let expression = Expression::parse(expression)?;
+        expression.check(&self.model, self.is_live())?;
+        self.notebook.watches.push(expression);
         self.notebook.unsaved = true;
         self.cursor.panel = Panel::Notes;
         Ok(Done::default())

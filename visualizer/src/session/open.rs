@@ -1,9 +1,12 @@
-//! Opens a live session: at the initial state, or at the end of a saved trace that ran again.
+//! Opens a live session: at the initial state, at the end of a saved trace that ran again, or where a person stands in one.
 
-use trace::TraceFile;
+use std::fmt;
+
+use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
+use trace::{Model, TraceFile};
 
-use super::Session;
+use super::{Done, Session};
 use crate::live::tree::Tree;
 use crate::live::{Engine, Outcome, RECORDED, compare, way};
 
@@ -16,6 +19,43 @@ pub(crate) struct Opened {
     pub(crate) said: Vec<String>,
     /// Whether today's code still fails, if that was asked.
     pub(crate) outcome: Option<Outcome>,
+    /// The number of the last event up to which today's code does what was recorded.
+    same: Option<usize>,
+}
+
+/// Gets the lab's code for a saved trace, which may take a build.
+pub(crate) struct Builder(pub(crate) Box<dyn Fn() -> Result<Box<dyn Engine>, String> + Send>);
+
+impl fmt::Debug for Builder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Builder")
+    }
+}
+
+impl Session {
+    /// Whether this is a saved trace that can be continued, once the lab's code is built.
+    pub(crate) fn can_go_live(&self) -> bool {
+        self.builder.is_some()
+    }
+
+    /// Replays the saved trace with today's code, and stays at the same step. Returns what the person has to know before they choose an
+    /// event: that today's code does not lead to the state that they looked at.
+    pub(crate) fn go_live(&mut self) -> Result<Option<Done>, String> {
+        let Some(Builder(build)) = &self.builder else { return Ok(None) };
+        let (number, node) = (self.model.number(self.step()), self.node());
+        let Opened { session, said, same, .. } = rerun(build()?, &self.model.saved(), false)?;
+        let Self { model, live, .. } = session;
+        (self.model, self.live, self.builder) = (model, live, None);
+        self.rebuild();
+        self.move_to(self.model.step_called(number));
+        self.look_at(node);
+        let differs = same.is_none_or(|same| same < number);
+        let message = differs.then(|| {
+            format!("today's code does not lead to the state of step {number}: {}", said.join("; "))
+        });
+        self.opening = said;
+        Ok(message.map(Done::message))
+    }
 }
 
 /// Opens a session at the initial state of the system that some arguments of `explore` describe.
@@ -28,9 +68,10 @@ pub(crate) fn explore(engine: Box<dyn Engine>, arguments: Vec<String>) -> Result
         Reply::Ran { trace, .. } => {
             let tree = Tree::new("main", Vec::new());
             Ok(Opened {
-                session: Session::live(*trace, tree, engine, setup),
+                session: Session::live(*trace, tree, engine, setup, 0),
                 said: Vec::new(),
                 outcome: None,
+                same: None,
             })
         }
         _ => Err("the process that runs the handlers answered another question".to_owned()),
@@ -39,18 +80,26 @@ pub(crate) fn explore(engine: Box<dyn Engine>, arguments: Vec<String>) -> Result
 
 /// Opens a session with the events of a saved trace, at the last one that is possible with today's code.
 pub(crate) fn replay(engine: Box<dyn Engine>, old: &TraceFile) -> Result<Opened, String> {
+    rerun(engine, old, true)
+}
+
+/// Replays all stages of a trace as one path. With `judges`, it also decides whether the failure remains, which may run the whole test.
+fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Opened, String> {
+    let whole = Model::whole(saved.clone());
+    let (old, stage) = (&whole.flat(), whole.stage_start());
     let setup = Setup::Trace { options: old.origin.options.clone(), network: old.network.clone() };
     let (way, _) = way(old, &old.steps, None, []);
     let job = Job { setup: setup.clone(), way, from: 0, dropped: Vec::new(), ask: Ask::Run };
     let performed = engine.start(job).wait();
-    // An event of an earlier stage may have become impossible. Any other problem is reported by the second replay too.
+    // An event of the history may have become impossible. Any other problem is reported by the second replay too.
     if performed.is_err() && !old.history.is_empty() {
-        let outcome = Some(Outcome::of(old, None, &*engine));
+        let outcome = judges.then(|| Outcome::of(old, None, &*engine));
         return Ok(Opened { outcome, ..replay_around(engine, old, old.events().count())? });
     }
-    let Reply::Ran { trace, stuck } = performed? else {
+    let Reply::Ran { mut trace, stuck } = performed? else {
         return Err("the process that runs the handlers answered another question".to_owned());
     };
+    forget_earlier_truth(&mut trace, stage);
     let compared = compare(old, *trace, stuck.as_ref());
     let mut tree = Tree::new("main", compared.file.steps.clone());
     tree.locate(&compared.file);
@@ -72,10 +121,22 @@ pub(crate) fn replay(engine: Box<dyn Engine>, old: &TraceFile) -> Result<Opened,
         tree.switch(0);
         said.push(format!("the branch `{RECORDED}` is as the file has it"));
     }
-    let outcome = Some(Outcome::of(old, Some(&compared.file), &*engine));
-    let mut session = Session::live(compared.file, tree, engine, setup);
+    let outcome = judges.then(|| Outcome::of(old, Some(&compared.file), &*engine));
+    let mut session = Session::live(compared.file, tree, engine, setup, stage);
     session.move_to(end);
-    Ok(Opened { session, said, outcome })
+    Ok(Opened { session, said, outcome, same: compared.same.map(|same| old.history.len() + same) })
+}
+
+/// Keeps of the truth before the last stage what [applies there](trace::file::PredicateInfo::in_earlier_stage). The stage begins with the
+/// state after that many steps, and its invariants of steps only with the next.
+fn forget_earlier_truth(trace: &mut TraceFile, stage: usize) {
+    let truths =
+        [&mut trace.start.truth].into_iter().chain(trace.steps.iter_mut().map(|step| &mut step.truth));
+    for (step, truths) in truths.enumerate().take_while(|(step, _)| stage > 0 && *step <= stage) {
+        let all = trace.predicates.iter().zip(truths.iter_mut());
+        let earlier = all.filter(|(it, _)| step < stage || it.kind == PredicateKind::StepInvariant);
+        earlier.for_each(|(predicate, truth): (_, &mut Truth)| *truth = predicate.in_earlier_stage(truth));
+    }
 }
 
 /// Opens a session in which the events around one are steps, also if the file has them only as history.
@@ -90,6 +151,7 @@ pub(crate) fn replay_around(
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     trace.set_test(old.test());
+    trace.set_stages(&old.stages());
     let mut said = vec![format!(
         "replayed {} of {} events with today's code",
         trace.events().count(),
@@ -98,7 +160,7 @@ pub(crate) fn replay_around(
     said.extend(stuck.map(|stuck| format!("event {} cannot happen any more: {}", stuck.step, stuck.why)));
     let mut tree = Tree::new("main", trace.steps.clone());
     tree.locate(&trace);
-    let mut session = Session::live(*trace, tree, engine, setup);
+    let mut session = Session::live(*trace, tree, engine, setup, 0);
     session.move_to(session.model().step_called(number));
-    Ok(Opened { session, said, outcome: None })
+    Ok(Opened { session, said, outcome: None, same: None })
 }

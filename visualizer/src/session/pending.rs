@@ -13,6 +13,8 @@ pub struct Choice {
     /// The reason why it cannot happen now.
     pub blocked: Option<String>,
     what: What,
+    /// The step that sent the message or set the timer.
+    pub(crate) since: usize,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +50,17 @@ impl Choice {
 }
 
 impl Session {
+    /// Whether events have labels by which a person can choose them.
+    pub(crate) fn has_labels(&self) -> bool {
+        self.is_live() || self.can_go_live()
+    }
+
+    /// Whether only the settings of the search block an event, and a person may choose it all the same.
+    pub(crate) fn would_cross(&self, choice: &Choice) -> bool {
+        let off = pending::switched_off(&self.model, &choice.event(&self.model), self.step());
+        self.may_cross() && off.is_some() && choice.blocked == off
+    }
+
     /// The node at which something pending would happen, by its label.
     pub fn node_of_choice(&self, label: &str) -> Option<String> {
         let choice = self.choices().into_iter().find(|choice| choice.label == label)?;
@@ -58,14 +71,17 @@ impl Session {
     /// arrived are among them only if those are shown, lost ones never.
     pub fn choices(&self) -> Vec<Choice> {
         let (model, step) = (&self.model, self.step());
-        let lost = self.lost();
         let mut choices = Vec::new();
         for node in model.lanes() {
             for message in pending::messages(model, *node, step) {
-                let shown = message.arrived.is_empty() || self.display.delivered;
-                if shown && !lost.contains(&message.id) {
+                if message.arrived.is_empty() || self.display.delivered {
                     let label = format!("m{}", choices.len() + 1);
-                    choices.push(Choice { label, blocked: message.blocked, what: What::Message(message.id) });
+                    choices.push(Choice {
+                        label,
+                        blocked: message.blocked,
+                        what: What::Message(message.id),
+                        since: message.sent,
+                    });
                 }
             }
         }
@@ -74,7 +90,7 @@ impl Session {
             for (place, timer) in pending::timers(model, *node, step).into_iter().enumerate() {
                 let label = format!("t{}", choices.len() - messages + 1);
                 let what = What::Timer(*node, place, timer.timer.clone());
-                choices.push(Choice { label, blocked: timer.blocked, what });
+                choices.push(Choice { label, blocked: timer.blocked, what, since: timer.set });
             }
         }
         choices

@@ -25,6 +25,8 @@ pub(super) enum Effect {
     Redraw,
     /// Give the terminal to the shell for a while.
     Suspend,
+    /// Lend the terminal to the compiler while the trace [goes live](App::go_live).
+    GoLive,
     /// Open an editor at a line of a file.
     Edit(std::path::PathBuf, usize),
 }
@@ -49,6 +51,8 @@ struct Count {
     digits: String,
     /// The panel from before its first digit.
     panel: Panel,
+    /// The panel beside the trace then.
+    side: Panel,
     /// Whether the source pane was shown then.
     source: bool,
     /// When its last digit was typed.
@@ -70,11 +74,15 @@ pub(super) struct App {
     pub(super) cursors: BTreeMap<Panel, usize>,
     /// The first row that is shown in each panel.
     pub(super) offsets: BTreeMap<Panel, usize>,
+    /// The first line of the diagram that is shown: its step, and its place among the lines of that.
+    pub(super) top: (usize, usize),
     /// The places of everything that can be clicked.
     pub(super) hits: Vec<(Rect, Hit)>,
     /// The size of each panel when it was drawn.
     pub(super) sizes: BTreeMap<Panel, (usize, usize)>,
     count: Option<Count>,
+    /// The action that waits for the lab's code, with its argument.
+    deferred: Option<(&'static Entry, String)>,
     effects: Vec<Effect>,
     printed: Vec<String>,
     warned: bool,
@@ -101,7 +109,9 @@ impl App {
             offsets: BTreeMap::new(),
             hits: Vec::new(),
             sizes: BTreeMap::new(),
+            top: (0, 0),
             count: None,
+            deferred: None,
             effects: Vec::new(),
             printed: Vec::new(),
             warned: false,
@@ -179,9 +189,9 @@ impl App {
         if key.len() == 1 && key.chars().all(|c| c.is_ascii_digit()) && (key != "0" || count.is_some()) {
             // A digit is the number of a panel, or the beginning of the number of a step if `g` or `=` follows.
             let source = count.as_ref().map_or(self.session.source.shown, |count| count.source);
-            let (mut digits, panel) = count.map_or_else(
-                || (String::new(), self.session.cursor.panel),
-                |count| (count.digits, count.panel),
+            let (mut digits, panel, side) = count.map_or_else(
+                || (String::new(), self.session.cursor.panel, self.side),
+                |count| (count.digits, count.panel, count.side),
             );
             if let Some(panel) = key.parse().ok().and_then(|n: usize| Panel::ALL.get(n.wrapping_sub(1))) {
                 self.focus(*panel);
@@ -192,7 +202,7 @@ impl App {
             }
             digits.push_str(key);
             if digits.len() <= 9 {
-                self.count = Some(Count { digits, panel, source, typed: Instant::now() });
+                self.count = Some(Count { digits, panel, side, source, typed: Instant::now() });
             }
             self.message = None;
             return;
@@ -205,7 +215,7 @@ impl App {
         let entry = of_key(key, self.session.cursor.panel);
         let mut argument = String::new();
         if let (Some(count), Some(Action::Go | Action::Compare)) = (count, entry.map(|entry| entry.action)) {
-            self.focus(count.panel);
+            (self.session.cursor.panel, self.side) = (count.panel, count.side);
             self.session.source.shown = count.source;
             argument = count.digits;
         }
@@ -271,10 +281,31 @@ impl App {
         }
         let chosen = self.chosen(entry.action, argument);
         let argument = chosen.as_deref().unwrap_or(argument);
+        if entry.live && self.session.can_go_live() && self.session.can(entry).is_ok() {
+            self.deferred = Some((entry, argument.to_owned()));
+            self.effects.push(Effect::GoLive);
+            return;
+        }
+        let needs_row =
+            matches!(entry.action, Action::Deliver | Action::Fire | Action::Drop | Action::Preview);
+        if needs_row && argument.is_empty() && self.session.is_live() && self.session.choices().len() > 1 {
+            self.focus(Panel::Pending);
+            self.say(format!("choose an event with j and k, then press {} again", entry.keys[0]));
+            return;
+        }
         let done = self.session.act(entry, argument);
         self.done(done);
         // A quick answer is there already.
         self.tick();
+    }
+
+    /// Replays the saved trace with today's code, and performs the action that asked for it.
+    pub(super) fn go_live(&mut self) {
+        let Some((entry, argument)) = self.deferred.take() else { return };
+        match self.session.go_live().transpose() {
+            Some(done) => self.done(done),
+            None => self.perform(entry, &argument),
+        }
     }
 
     /// Takes an answer that has come in the meantime.
@@ -306,7 +337,7 @@ impl App {
             );
         if !argument.is_empty()
             || !of_row
-            || !self.session.is_live()
+            || !self.session.has_labels()
             || self.session.cursor.panel != Panel::Pending
         {
             return None;
@@ -365,7 +396,7 @@ impl App {
                 self.say("this step is printed in the shell when you leave");
             }
             Action::Help => {
-                self.palette = Some(Palette::new(self.session.cursor.panel, self.session.is_live()))
+                self.palette = Some(Palette::new(self.session.cursor.panel, self.session.has_labels()))
             }
             Action::Theme => self.theme(argument),
             Action::Mouse => {
@@ -505,6 +536,14 @@ impl App {
                 self.session.look_at(field.node);
                 self.session.cursor.field = Some(field);
                 self.say(format!("step {} set it; Ctrl-o goes back", self.session.model().number(step)));
+            }
+            Some(Target::Choice(label)) if !self.session.is_live() => {
+                let choice = self.session.choices().into_iter().find(|choice| choice.label == label);
+                self.session.jump_to(choice.map_or(self.session.step(), |choice| choice.since));
+                self.say(format!(
+                    "step {}; Ctrl-o goes back",
+                    self.session.model().number(self.session.step())
+                ));
             }
             // A lost message comes back.
             Some(Target::Choice(label)) if label.starts_with('x') => self.act(entry_of(Action::Drop), &label),

@@ -41,6 +41,9 @@ const ASCII_FOCUS: border::Set<'_> = border::Set {
 /// The width of a screen from which the source pane shares it with other panels.
 const CODE_COLUMNS: u16 = 120;
 
+/// The marks of a step for which the diagram always has room, so that its lanes seldom move.
+const MARKS_MIN: usize = 3;
+
 /// Draws everything, and remembers the places.
 pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
@@ -57,22 +60,32 @@ pub(super) fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let answer = panels::answer(&app.session, app.row_style(width), lines);
     let room = Room { width: width.saturating_sub(1), nodes };
     let picture = if nodes > 0 { app.session.model().picture(app.session.step(), room) } else { Vec::new() };
-    let wishes = Wishes { answer: answer.len(), picture: picture.len(), predicates, explained };
-    let Some(mut places) = Places::new(area, panel, side, zoomed, wishes) else {
+    let (session, file) = (&app.session, app.session.model().file());
+    let has_notes = !(session.notebook.watches.is_empty() && file.notes.is_empty() && file.marks.is_empty());
+    let filled = [
+        (Panel::Why, session.explains()),
+        (Panel::Notes, has_notes),
+        (Panel::Tree, session.branches().len() > 1),
+    ];
+    let empty =
+        Vec::from_iter(filled.into_iter().filter(|(_, is_filled)| !is_filled).map(|(panel, _)| panel));
+    let wishes =
+        Wishes { answer: answer.len(), picture: picture.len(), predicates, explained, empty: &empty };
+    let Some(places) = Places::new(area, panel, side, zoomed, wishes) else {
         let text =
             format!("terminal too small: {}x{}, need {WIDTH_MIN}x{HEIGHT_MIN}", area.width, area.height);
         put(app, frame.buffer_mut(), area, 0, &Line::plain(text));
         return;
     };
-    if app.session.source.shown && !matches!(panel, Panel::Tree | Panel::Notes) {
-        places.enlarge_step();
-    }
+    let moment = panels::moment(&app.session, app.row_style(width)).to_vec();
     let title = panels::title(&app.session, app.row_style(places.title.width.into()));
     let strip = app.row_style(places.strip.width.into());
     let strip = panels::strip(&app.session, strip, places.strip.height.into());
     put(app, frame.buffer_mut(), places.title, 0, &title);
     let picture = Vec::from_iter(picture.into_iter().map(|line| Line::plain(" ").joined(line)));
-    for (lines, place) in [(answer, places.answer), (strip, places.strip), (picture, places.picture)] {
+    for (lines, place) in
+        [(answer, places.answer), (strip, places.strip), (moment, places.moment), (picture, places.picture)]
+    {
         for (i, line) in lines.iter().enumerate() {
             put(app, frame.buffer_mut(), place, i, line);
         }
@@ -233,49 +246,34 @@ fn offset(before: usize, selected: Option<usize>, rows: usize, height: usize) ->
 
 fn trace(app: &mut App, buffer: &mut Buffer, inner: Rect) {
     let marks = app.session.marks();
-    let (width, ascii) = (usize::from(inner.width), app.options.ascii);
-    let (model, step) = (app.session.model(), app.session.step());
+    let (model, step, ascii) = (app.session.model(), app.session.step(), app.options.ascii);
+    let (listed, height) = (app.session.listed(), usize::from(inner.height.saturating_sub(1)));
+    // A step has its row, and may have lines for losses and for the next stage. Only the steps near the selected one can be in sight.
+    let place = listed.partition_point(|listed| *listed < step).min(listed.len().saturating_sub(1));
+    let near = &listed[place.saturating_sub(height)..(place + height + 1).min(listed.len())];
+    let most = near.iter().map(|step| marks.of(model, *step, ascii).len()).fold(MARKS_MIN, usize::max);
+    let width = usize::from(inner.width).saturating_sub(most - 2);
     let lanes = app.session.display.drawing == Drawing::Lanes;
-    let hide = &app.session.display.hidden;
-    let layout =
-        if lanes { Layout::apart(model, width, ascii, hide) } else { Layout::new(model, width, ascii, hide) };
-    let past;
-    let diagram = if lanes {
-        past = model.past(&[step]);
-        Diagram::lanes(model, &layout, &marks, &past)
-    } else {
-        Diagram::rows(model, &layout, &marks)
+    let layout = Layout::around(model, width, ascii, &app.session.display.hidden, lanes, step);
+    let past = if lanes { model.past(&[step]) } else { Vec::new() };
+    let diagram = Diagram::lanes(model, &layout, &marks, &past).with_more_marks(most - 2);
+    let lines_of = |step: &usize| {
+        let lines = [diagram.row(*step)].into_iter().chain(diagram.lines_after(*step));
+        Vec::from_iter(lines.enumerate().map(|(line, text)| ((*step, line), text)))
     };
-    let listed = app.session.listed();
-    // The detail of the selected step stands below where there is room for it.
-    let details = if inner.height >= 16 && listed.len() + 4 < usize::from(inner.height) { 2 } else { 0 };
-    let height = usize::from(inner.height.saturating_sub(1)).saturating_sub(details);
-    let place = listed.partition_point(|listed| *listed < step);
-    let before = app.offsets.get(&Panel::Trace).copied().unwrap_or_default();
-    let first = offset(before, Some(place.min(listed.len().saturating_sub(1))), listed.len(), height);
+    let lines: Vec<((usize, usize), Line)> = near.iter().flat_map(lines_of).collect();
+    let index = |wanted: (usize, usize)| lines.partition_point(|(own, _)| *own < wanted);
+    let first = offset(index(app.top), Some(index((step, 0))), lines.len(), height);
     put(app, buffer, inner, 0, &diagram.header());
     let mut hits = Vec::new();
-    for (i, listed) in listed.iter().skip(first).take(height).enumerate() {
-        put(app, buffer, inner, i + 1, &diagram.row(*listed));
-        if *listed == step {
-            select(buffer, inner, i + 1);
+    for (row, (own, line)) in (1_u16..).zip(lines.iter().skip(first).take(height)) {
+        put(app, buffer, inner, row.into(), line);
+        if *own == (step, 0) {
+            select(buffer, inner, row.into());
         }
-        let y = inner.y + u16::try_from(i + 1).unwrap_or_default();
-        hits.push((Rect { y, height: 1, ..inner }, Hit::Step(*listed)));
+        hits.push((Rect { y: inner.y + row, height: 1, ..inner }, Hit::Step(own.0)));
     }
-    if details > 0 {
-        let sent = spacetime::sent_text(model, step, 400);
-        let text = format!("{}  {}", model.number(step), model.headline(step, 400));
-        let lines = [
-            Line::of(Role::Strong, text),
-            Line::of(Role::Dim, if sent.is_empty() { sent } else { format!("sent {sent}") }),
-        ];
-        for (i, line) in lines.iter().enumerate() {
-            let line = line.fit(width, if ascii { ">" } else { "…" });
-            put(app, buffer, inner, usize::from(inner.height) - details + i, &line);
-        }
-    }
-    app.offsets.insert(Panel::Trace, first);
+    app.top = lines.get(first).map_or((0, 0), |(own, _)| *own);
     app.hits.extend(hits);
 }
 
@@ -517,6 +515,9 @@ fn footer(app: &mut App, frame: &mut Frame<'_>, rect: Rect) {
         } else if app.session.model().has_sites() {
             hints.insert(4, ("8", "source"));
         }
+        if app.session.can_go_live() {
+            hints.insert(1, ("d", "branch here"));
+        }
         for (keys, what) in hints {
             let hint = Line::of(Role::Strong, format!(" {keys}")).with(Role::Plain, format!(" {what} "));
             if line.width() + hint.width() <= room {
@@ -546,8 +547,21 @@ fn palette(app: &mut App, frame: &mut Frame<'_>, area: Rect) {
     let title = " Actions: type to filter, Enter runs one, Esc leaves ";
     let title = Line::plain(title).fit(usize::from(rect.width.saturating_sub(4)), ">").text();
     let block = Block::bordered().border_set(set).title(title);
-    let inner = block.inner(rect);
+    let mut inner = block.inner(rect);
     frame.render_widget(block, rect);
+    let signs = spacetime::LEGEND.map(|(sign, plain, meaning)| {
+        format!("{}\u{a0}{}", if app.options.ascii { plain } else { sign }, meaning.replace(' ', "\u{a0}"))
+    });
+    let legend = broken(&signs.join("  "), usize::from(inner.width).saturating_sub(2), MESSAGE_LINES);
+    let rows = u16::try_from(legend.len()).unwrap_or_default();
+    if palette.text.is_empty() && inner.height > 2 * rows {
+        inner.height -= rows;
+        let below = Rect { y: inner.y + inner.height, height: rows, ..inner };
+        for (i, text) in legend.iter().enumerate() {
+            let text = format!(" {}", text.trim_start().replace('\u{a0}', " "));
+            put(app, frame.buffer_mut(), below, i, &Line::of(Role::Cause, text));
+        }
+    }
     let text = Line::of(Role::Strong, "> ").with(Role::Plain, &palette.text);
     put(app, frame.buffer_mut(), inner, 0, &text);
     let height = usize::from(inner.height.saturating_sub(1));

@@ -119,6 +119,10 @@ pub(crate) fn show(session: Session, options: Options) -> io::Result<Vec<String>
                 Effect::Mouse(on) => screen.mouse(on)?,
                 Effect::Redraw => screen.clear()?,
                 Effect::Suspend => screen.suspend()?,
+                Effect::GoLive => screen.lend(|| {
+                    let _nobody_reads = writeln!(io::stderr(), "replaying the trace with today's code");
+                    app.go_live();
+                })?,
                 Effect::Edit(path, line) => {
                     app.message =
                         screen.lend(|| editor::open(&path, line))?.err().map(|problem| (problem, true))

@@ -16,6 +16,8 @@ pub(super) struct Places {
     pub(super) title: Rect,
     /// The cause of the failure.
     pub(super) answer: Rect,
+    /// The sentence for the present step, and its effects.
+    pub(super) moment: Rect,
     /// The nodes side by side.
     pub(super) picture: Rect,
     /// The truth of predicates.
@@ -34,21 +36,23 @@ pub(super) struct Places {
 
 /// The numbers of lines that the parts around the panels would like to have.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Wishes {
+pub(super) struct Wishes<'a> {
     pub(super) answer: usize,
     pub(super) picture: usize,
     pub(super) predicates: usize,
     /// Whether there is a short explanation of the predicate.
     pub(super) explained: bool,
+    /// The panels that have nothing to show.
+    pub(super) empty: &'a [Panel],
 }
 
-impl Wishes {
+impl Wishes<'_> {
     /// The most lines of the answer, and the most nodes of the picture, on a screen of some height.
     pub(super) fn limits(height: u16) -> (usize, usize) {
         match height {
             0..12 => (1, 0),
             12..20 => (3, 0),
-            20..30 => (4, 5),
+            20..30 => (3, 5),
             30..45 => (6, 7),
             _ => (8, 9),
         }
@@ -88,7 +92,13 @@ fn percent(of: u16, percent: u16) -> u16 {
 
 impl Places {
     /// The places for a screen; `None` if it is too small. `panel` is the focused one, and `side` the one beside the trace.
-    pub(super) fn new(area: Rect, panel: Panel, side: Panel, zoomed: bool, wishes: Wishes) -> Option<Self> {
+    pub(super) fn new(
+        area: Rect,
+        panel: Panel,
+        side: Panel,
+        zoomed: bool,
+        wishes: Wishes<'_>,
+    ) -> Option<Self> {
         if area.width < WIDTH_MIN || area.height < HEIGHT_MIN {
             return None;
         }
@@ -99,10 +109,12 @@ impl Places {
         if !zoomed {
             places.answer = cut.top(rows(wishes.answer, area.height / 5));
             places.picture = cut.bottom(rows(wishes.picture, area.height / 3));
+            places.moment = cut.bottom(rows(2, area.height / 12));
         }
         // The rest is laid out by the height that is left for it.
-        let height = area.height - places.answer.height - places.picture.height;
+        let height = area.height - places.answer.height - places.picture.height - places.moment.height;
         let strip = match height {
+            0..15 if !places.picture.is_empty() => 0,
             0..10 => 0,
             10..30 => 1,
             30..45 => rows(wishes.predicates, 3),
@@ -110,41 +122,43 @@ impl Places {
         };
         places.strip = cut.top(strip);
         let explained = wishes.explained && height >= if places.answer.is_empty() { 14 } else { 28 };
-        if zoomed || area.width < 80 || area.height < 20 {
-            places.framed = area.height >= 20;
+        let is_tall = area.width < 100 && height >= 40;
+        // The diagram needs all of a narrow screen for its lanes and its labels, and a list of events for its rows.
+        if zoomed || area.width < 100 && !is_tall || area.width < 80 || area.height < 20 {
+            places.framed = area.height >= if zoomed { 20 } else { 30 };
             places.tabs = cut.top(1);
             // The panel says the same, and more.
             if !zoomed && explained && panel != Panel::Why {
                 places.why = cut.bottom(3);
             }
             places.panels = vec![(panel, cut.0)];
-        } else if area.width <= 84 && height >= 40 {
+        } else if is_tall {
             places.why = cut.bottom(5);
             let trace = cut.top(percent(cut.0.height, 45));
             let state = cut.top(percent(cut.0.height, 50));
             let other = if matches!(side, Panel::Trace | Panel::State) { Panel::Pending } else { side };
             places.tabs = cut.top(1);
             places.panels = vec![(Panel::Trace, trace), (Panel::State, state), (other, cut.0)];
-        } else if area.width >= 160 && height >= 40 {
+        } else if area.width >= 160 && height >= 28 {
+            let is_shown = |other: &Panel| *other == panel || !wishes.empty.contains(other);
             let mut left = Cutter(cut.left(percent(area.width, 58)));
-            let mut right = cut;
-            let (trace, why) = (left.top(percent(left.0.height, 48)), left.top(percent(left.0.height, 50)));
-            let (state, step) =
-                (right.top(percent(right.0.height, 46)), right.top(percent(right.0.height, 46)));
-            let tree = right.top(percent(right.0.height, 55));
-            places.panels = vec![
-                (Panel::Trace, trace),
-                (Panel::State, state),
-                (Panel::Pending, left.0),
-                (Panel::Why, why),
-                (Panel::Step, step),
-                (Panel::Tree, tree),
-                (Panel::Notes, right.0),
-            ];
+            let why =
+                Some(Panel::Why).filter(is_shown).map(|why| (why, left.bottom(percent(left.0.height, 30))));
+            places.panels = [(Panel::Trace, left.0)].into_iter().chain(why).collect();
+            let right = [Panel::State, Panel::Pending, Panel::Step, Panel::Tree, Panel::Notes];
+            let right = Vec::from_iter(right.into_iter().filter(is_shown));
+            // The first and the focused panel get twice the height of the others.
+            let share = |other: &Panel| 1 + u16::from([Panel::State, panel].contains(other));
+            for (place, other) in right.iter().enumerate() {
+                let shares: u16 = right[place..].iter().map(share).sum();
+                places
+                    .panels
+                    .push((*other, cut.top(cut.0.height / shares * share(other) + cut.0.height % shares)));
+            }
         } else {
             // The panel says the same, and more.
             places.why = cut.bottom(if explained && side != Panel::Why { 5 } else { 0 });
-            let trace = cut.left(percent(area.width, if area.width < 100 { 58 } else { 60 }));
+            let trace = cut.left(percent(area.width, 60));
             places.panels = vec![(Panel::Trace, trace)];
             let side = if side == Panel::Trace { Panel::State } else { side };
             if height >= 30 {
@@ -159,14 +173,6 @@ impl Places {
             }
         }
         Some(places)
-    }
-
-    /// Gives the step panel the places of the tree and the notes below it, if all three are shown.
-    pub(super) fn enlarge_step(&mut self) {
-        if let [.., (Panel::Step, step), (Panel::Tree, _), (Panel::Notes, notes)] = &mut self.panels[..] {
-            *step = step.union(*notes);
-            self.panels.truncate(self.panels.len() - 2);
-        }
     }
 
     /// Whether a panel is on the screen.
@@ -186,7 +192,13 @@ mod tests {
                 let area = Rect { x: 0, y: 0, width, height };
                 for panel in Panel::ALL {
                     for (zoomed, explained) in [(false, true), (true, true), (false, false)] {
-                        let wishes = Wishes { answer: 9, picture: 12, predicates: 4, explained };
+                        let wishes = Wishes {
+                            answer: 9,
+                            picture: 12,
+                            predicates: 4,
+                            explained,
+                            empty: if explained { &[] } else { &Panel::ALL[3..] },
+                        };
                         let places = Places::new(area, panel, panel, zoomed, wishes);
                         let Some(places) = places else {
                             assert!(width < WIDTH_MIN || height < HEIGHT_MIN);
@@ -194,14 +206,15 @@ mod tests {
                         };
                         let mut all =
                             vec![places.title, places.strip, places.tabs, places.why, places.footer];
-                        all.extend([places.answer, places.picture]);
+                        all.extend([places.answer, places.moment, places.picture]);
                         all.extend(places.panels.iter().map(|(_, rect)| *rect));
                         for (i, rect) in all.iter().enumerate() {
                             assert_eq!(rect.intersection(area), *rect, "{width}x{height}");
                             assert!(all[..i].iter().all(|other| other.intersection(*rect).area() == 0));
                         }
                         assert!(places.shows(panel), "{panel:?} at {width}x{height}");
-                        assert!(places.panels.iter().all(|(_, rect)| rect.height > 1 && rect.width > 10));
+                        let is_usable = |(_, rect): &(Panel, Rect)| rect.height > 1 && rect.width > 10;
+                        assert!(places.panels.iter().all(is_usable), "{width}x{height}: {places:?}");
                     }
                 }
             }

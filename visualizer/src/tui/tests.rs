@@ -187,7 +187,7 @@ fn the_cause_of_the_demo_is_found_within_six_keys() {
     }
     let text = screen(&mut app, 80, 24);
     assert_eq!(app.session.step(), 9);
-    assert!(text.contains("acceptor2  changed at 9"), "{text}");
+    assert!(text.contains("acceptor2: Acceptor  changed at 9"), "{text}");
     let field = |name: &str| text.lines().find(|line| line.contains(name)).unwrap_or_default();
     assert!(field("prepared ").contains("Some(2)"), "{text}");
     assert!(field("accepted ").contains("None →") && text.contains("Some(Proposal {"), "{text}");
@@ -325,7 +325,7 @@ fn steps_and_fields_are_copied_and_printed() {
     screen(&mut app, 80, 24);
     press(&mut app, "9 g L");
     assert_eq!(app.effects(), [Effect::Copy("cargo lab show traces/demo.json --step 9".to_owned())]);
-    press(&mut app, "2 j j p V");
+    press(&mut app, "2 j j j p V");
     let copied = app.effects();
     assert_eq!(copied, [Effect::Copy("acceptor2.prepared".to_owned()), Effect::Copy("Some(2)".to_owned())]);
     press(&mut app, "Y F2 Ctrl-l Ctrl-z");
@@ -346,15 +346,17 @@ fn clicks_select_steps_rows_and_panels() {
     let row = text.lines().position(|line| line.contains(" 15 14")).unwrap();
     click(&mut app, 10, u16::try_from(row).unwrap(), down);
     assert_eq!(app.session.step(), 15);
-    let (row, line) = text.lines().enumerate().find(|(_, line)| line.contains("4Why")).unwrap();
+    let (row, line) = text.lines().enumerate().find(|(_, line)| line.contains("4 Why")).unwrap();
     let column =
-        line.chars().collect::<String>().find("4Why").map(|byte| line[..byte].chars().count()).unwrap();
+        line.chars().collect::<String>().find("4 Why").map(|byte| line[..byte].chars().count()).unwrap();
     let text = click(&mut app, u16::try_from(column).unwrap(), u16::try_from(row).unwrap(), down);
     assert_eq!(app.session.cursor.panel, Panel::Why);
     let row = u16::try_from(text.lines().position(|line| line.contains("= acceptor2: 8")).unwrap()).unwrap();
     click(&mut app, 60, row, down);
     click(&mut app, 60, row, down);
     assert_eq!(app.session.step(), 9);
+    press(&mut app, "1");
+    screen(&mut app, 80, 24);
     click(&mut app, 5, 10, MouseEventKind::ScrollUp);
     assert_eq!(app.session.step(), 8);
     click(&mut app, 200, 100, down);

@@ -7,7 +7,7 @@ use everyorder::search::record::{Asked, Recorder, network};
 use everyorder::search::{Delivery, Faults, Random, Settings, State};
 use everyorder::testing::Event;
 use everyorder::trace::model::{Model as Viewed, pending};
-use everyorder::{Action, Address, Client, Context, Links, Model, Node, Workload};
+use everyorder::{Action, Address, Client, Context, Drift, Links, Model, Node, Workload};
 use serde::{Deserialize, Serialize};
 
 const SERVER: Address = Address::server(1);
@@ -16,13 +16,21 @@ const STEPS: usize = 60;
 
 /// Answers every event with a message and a timer that it chooses. As a client, it has each response at once.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Busy;
+struct Busy {
+    has_leases: bool,
+}
 
 impl Busy {
-    fn act(ctx: &mut Context<u8, u8>) {
+    fn act(&self, ctx: &mut Context<u8, u8>) {
         let (number, length) = ctx.choose([(0, 0), (1, 5), (2, 9)]);
         ctx.send(if ctx.address() == SERVER { CLIENT } else { SERVER }, number);
-        ctx.reset_timer(number, Duration::from_millis(length));
+        let length = Duration::from_millis(length);
+        ctx.cancel_timer(number);
+        match number {
+            1 if self.has_leases => ctx.set_lease(number, length),
+            2 if self.has_leases => ctx.set_wait(number, length),
+            _ => ctx.set_timer(number, length),
+        }
     }
 }
 
@@ -32,15 +40,15 @@ impl Node for Busy {
     const CHOOSES: bool = true;
 
     fn init(&mut self, ctx: &mut Context<u8, u8>) {
-        Self::act(ctx);
+        self.act(ctx);
     }
 
     fn on_message(&mut self, _: Address, _: u8, ctx: &mut Context<u8, u8>) {
-        Self::act(ctx);
+        self.act(ctx);
     }
 
     fn on_timer(&mut self, _: u8, ctx: &mut Context<u8, u8>) {
-        Self::act(ctx);
+        self.act(ctx);
     }
 }
 
@@ -87,9 +95,12 @@ fn the_viewer_and_the_model_enable_the_same_events() {
     deliveries[1].node_timers(CLIENT, false);
     deliveries[2].link(CLIENT, SERVER, false).node_timers(SERVER, false);
     let asked = Asked::of(&Settings::default(), &[]);
-    for (links, seed) in Links::ALL.iter().zip(0..) {
-        let model = Model::new().node(SERVER, Busy).client(CLIENT, Busy, Workload::commands([(); STEPS]));
-        let model = model.action(Action::new(7_u8).budget_per_node(3)).links(*links);
+    let mut reasons = BTreeSet::new();
+    for ((links, has_leases), seed) in Links::ALL.iter().flat_map(|it| [(it, false), (it, true)]).zip(0..) {
+        let model = Model::new().node(SERVER, Busy { has_leases }).links(*links);
+        let model = model.client(CLIENT, Busy { has_leases }, Workload::commands([(); STEPS]));
+        let model = model.action(Action::new(7_u8).budget_per_node(3)).action(Action::new(8_u8).budget(2));
+        let model = if has_leases { model.drift(Drift::percent(1)) } else { model };
         for delivery in &deliveries {
             let mut random = Random::new(seed);
             let mut state = State::initial(model.system()).unwrap();
@@ -107,9 +118,11 @@ fn the_viewer_and_the_model_enable_the_same_events() {
                 state = next;
             }
             let viewed = Viewed::new(recorder.finish());
+            reasons.extend(viewed.file().disabled().into_iter().map(|it| it.reason.contains("budget")));
             for (step, enabled) in enabled.iter().enumerate() {
                 assert_eq!(shown(&viewed, step), *enabled, "after step {step} on {links} links");
             }
         }
     }
+    assert_eq!(reasons.len(), 2, "both a shared budget and a lease rule out some event");
 }

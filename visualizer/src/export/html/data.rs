@@ -9,10 +9,11 @@ use trace::model::cause::Via;
 use trace::model::expression::Expression;
 use trace::model::field::{TIMERS, shown};
 use trace::model::line::{Role, harmless};
-use trace::model::spacetime::abbreviations;
+use trace::model::spacetime::{LEGEND, abbreviations};
 
 use super::super::{ExportError, SIZE_MAX};
 use super::answer::{self, Pictures};
+use super::lecture::{self, Lecture};
 use super::source::{self, Code, Files};
 use super::system::{self, System};
 use super::watched;
@@ -39,6 +40,9 @@ pub(super) struct Data<'a> {
     system: System<'a>,
     code: Code<'a>,
     pictures: Pictures,
+    lecture: Lecture,
+    /// The signs of the diagram, with their meanings.
+    legend: Vec<(char, &'static str)>,
     predicates: Vec<Predicate>,
     notes: Vec<PanelRow>,
     /// The watched expressions, each with its values.
@@ -90,7 +94,7 @@ struct Predicate {
     name: String,
     kind: &'static str,
     must: bool,
-    /// A letter for each step: `t`, `f` or `?`.
+    /// A letter for each step: `t`, `f`, `?` if it failed, or a space if it was not evaluated.
     truth: String,
     flips: Vec<usize>,
     why: Vec<PanelRow>,
@@ -154,7 +158,22 @@ pub(super) fn of<'a>(
         let truth: String = row
             .truth
             .iter()
-            .map(|truth| truth.holds.map_or('?', |holds| if holds { 't' } else { 'f' }))
+            .map(|truth| match truth.holds {
+                Some(holds) => {
+                    if holds {
+                        't'
+                    } else {
+                        'f'
+                    }
+                }
+                None => {
+                    if truth.reason.is_empty() {
+                        ' '
+                    } else {
+                        '?'
+                    }
+                }
+            })
             .collect();
         let must = matches!(row.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
         let kind = match row.kind {
@@ -189,6 +208,13 @@ pub(super) fn of<'a>(
         system: system::of(model),
         code: source::of(model, files),
         pictures: answer::pictures(model),
+        lecture: lecture::of(model),
+        // A page draws leases as bars, and has no marks for the chain of causes and for bookmarks.
+        legend: LEGEND
+            .iter()
+            .filter(|(sign, ..)| !"█░║*◆".contains(*sign))
+            .map(|(sign, _, text)| (*sign, *text))
+            .collect(),
         predicates,
         notes,
         watches: watched::of(model, watches),
@@ -213,14 +239,18 @@ fn steps(model: &Model, effects: &[Vec<Row>]) -> Vec<Step> {
     let lane_of: BTreeMap<usize, usize> =
         model.lanes().iter().enumerate().map(|(lane, node)| (*node, lane)).collect();
     let of = |(step, rows): (usize, &Vec<Row>)| {
-        let sent = model.step(step).into_iter().flat_map(|happened| &happened.sent);
         let link = model.walk_back(step);
         Step {
             facts: SearchedFacts::of(model, step, rows),
             node: model.acting(step).and_then(|node| lane_of.get(&node).copied()),
             causes: [model.sending_step(step), model.previous_of_node(step)].into_iter().flatten().collect(),
             sent: model.sending_step(step),
-            arrives: sent.filter_map(|id| model.next_arrival(*id, step)).min(),
+            arrives: model
+                .copies_sent(step)
+                .iter()
+                .filter_map(|flight| flight.arrives)
+                .filter(|at| *at > step)
+                .min(),
             walk: link.map(|link| link.step),
             via: match link.and_then(|link| link.via) {
                 Some(Via::Message) => "sent",
@@ -295,7 +325,8 @@ pub(super) fn role(role: Role) -> &'static str {
 /// The entries of those actions, with the keys that they have everywhere.
 fn actions() -> Vec<(&'static str, &'static [&'static str], &'static str)> {
     let rows = TABLE.iter().filter(|entry| ACTIONS.contains(&entry.action) && entry.name != EDIT);
-    rows.map(|entry| (entry.name, entry.keys, entry.title)).collect()
+    let lecture = ("lecture", &["L"][..], "the lecture view, or not; PageDown, Space and PageUp step, too");
+    rows.map(|entry| (entry.name, entry.keys, entry.title)).chain([lecture]).collect()
 }
 
 #[cfg(test)]
@@ -304,8 +335,8 @@ mod tests {
 
     #[test]
     fn every_action_of_the_page_is_one_of_the_viewer() {
-        // `source` shares its action with `step`.
-        assert_eq!(actions().len(), ACTIONS.len() + 1);
+        // `source` shares its action with `step`, and only a page has `lecture`.
+        assert_eq!(actions().len(), ACTIONS.len() + 2);
         // The script has a function for each.
         for (name, ..) in actions() {
             assert!(super::super::SCRIPT.contains(&format!("'{name}': ")), "`{name}` is not in the script");

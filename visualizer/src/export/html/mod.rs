@@ -8,6 +8,7 @@
 
 mod answer;
 mod data;
+mod lecture;
 pub(super) mod source;
 mod system;
 mod table;
@@ -28,12 +29,13 @@ use super::svg::{self, Look};
 use super::{ExportError, Output};
 use crate::session::Session;
 
-/// One script in five parts, each of which continues the one before.
+/// One script in six parts, each of which continues the one before.
 const SCRIPT: &str = concat!(
     include_str!("js/see.js"),
     include_str!("js/derive.js"),
     include_str!("js/ask.js"),
     include_str!("js/draw.js"),
+    include_str!("js/lecture.js"),
     include_str!("js/act.js"),
 );
 const STYLE: &str = include_str!("page.css");
@@ -43,8 +45,6 @@ const LOOK: Look = Look { spacing: 46, row: 26, top: 40, left: 62, short: true, 
 const STEPS_MAX: usize = 20_000;
 /// The most nodes that a page shows.
 const NODES_MAX: usize = 200;
-/// The longest label beside a row of the drawing, in characters.
-const LABEL_MAX: usize = 80;
 
 pub(super) fn write(
     model: &Model,
@@ -143,13 +143,14 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
 
 /// The drawing, with a label beside each step that links to its row of the table.
 fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output) -> Result<(), ExportError> {
-    let (width, height) = (LOOK.lanes_width(model), LOOK.height(model));
+    let look = LOOK.fitting(model, marks);
+    let (width, height) = (look.lanes_width(model), look.height(model));
     writeln!(
         out,
         "<svg width=\"{width}\" height=\"{height}\" viewBox=\"0 0 {width} {height}\" role=\"img\" \
          aria-label=\"Space-time diagram; the table of all steps says the same\">"
     )?;
-    svg::draw(model, &LOOK, marks, out)?;
+    svg::draw(model, &look, marks, out)?;
     writeln!(out, "</svg>\n<ol id=\"labels\" start=\"{}\">", model.number(0))?;
     for step in 0..=model.len() {
         let bad = match (wrong == Some(step), model.fails_at(step)) {
@@ -157,11 +158,14 @@ fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output)
             (false, true) => " class=\"bad\"",
             (false, false) => "",
         };
-        writeln!(
-            out,
-            "<li{bad}><a href=\"#t{step}\" data-step=\"{step}\">{}</a></li>",
-            Escaped(&model.label(step, LABEL_MAX))
-        )?;
+        write!(out, "<li{bad}><a href=\"#t{step}\" data-step=\"{step}\">")?;
+        for span in svg::label(model, step).spans() {
+            write!(out, "<span class=\"{}\">{}</span>", data::role(span.role), Escaped(&span.text))?;
+        }
+        writeln!(out, "</a></li>")?;
+        if let Some(name) = model.chapter_after(step) {
+            writeln!(out, "<li class=\"chapter\"><span>{}</span></li>", Escaped(name))?;
+        }
     }
     Ok(out.write_str("</ol>")?)
 }

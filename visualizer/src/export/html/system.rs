@@ -1,13 +1,11 @@
 //! The values, states and messages of a page. The script derives trees and pending events from them for the one step that it
 //! shows: as rows for every step they would grow quadratically.
 
-use std::collections::BTreeSet;
-
 use framework::testing::Links;
 use serde::Serialize;
-use trace::file::MessageId;
+use trace::file::{Happening, MessageId};
 use trace::model::line::harmless;
-use trace::model::{Model, label, pending};
+use trace::model::{Flight, Model, label, pending};
 use trace::values::{Entry, ValueId};
 
 /// The longest text of a value without parts, in characters: more than the script shows.
@@ -18,16 +16,19 @@ pub(super) struct System<'a> {
     pool: Vec<Value<'a>>,
     /// For each lane the states of its node.
     states: Vec<Vec<State>>,
-    messages: Vec<Message<'a>>,
-    /// The steps at which the set of lost messages changes, with the messages that leave it and those that join it.
-    lost: Vec<(usize, Vec<MessageId>, &'a [MessageId])>,
-    /// On links that consume messages, each copy with the step that sends it and the one that delivers or drops it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    flights: Vec<(MessageId, usize, Option<usize>)>,
+    messages: Vec<Message>,
+    /// Each copy of a message, with the steps that send, deliver and drop it, and whether it is shown as lost.
+    flights: Vec<Sent>,
+    /// For each lane the steps from which other events of its node are disabled.
+    blocked: Vec<Vec<Blocked>>,
+    /// Whether a delivery takes its message out of the network.
+    consumes: bool,
     /// Whether only the first message of a link can arrive.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     queued: bool,
 }
+
+type Sent = (MessageId, usize, Option<usize>, Option<usize>, bool);
 
 /// A text, or a kind with the parts.
 #[derive(Serialize)]
@@ -43,13 +44,17 @@ enum Value<'a> {
 #[derive(Serialize)]
 struct State(usize, ValueId, Option<ValueId>, bool, Vec<Timer>);
 
-/// The value, the length, the step that set it, the reason why it cannot fire, and whether it is an option of a choice.
+/// The value, the length, and the step that set it.
 #[derive(Serialize)]
-struct Timer(ValueId, String, usize, Option<String>, bool);
+struct Timer(ValueId, String, usize);
 
-/// The value, the sender, the receiver, the step that sent it, its arrivals, and whether its link is off.
+/// The step, the reason why no message can arrive, and for each timer the reason why it cannot fire.
 #[derive(Serialize)]
-struct Message<'a>(ValueId, String, String, Option<usize>, &'a [usize], bool);
+struct Blocked(usize, Option<String>, Vec<Option<String>>);
+
+/// The value, the sender, the receiver, and the reason if its link is off in the last stage.
+#[derive(Serialize)]
+struct Message(ValueId, String, String, Option<String>);
 
 pub(super) fn of(model: &Model) -> System<'_> {
     let (file, pool) = (model.file(), model.pool());
@@ -68,42 +73,35 @@ pub(super) fn of(model: &Model) -> System<'_> {
         })
     };
     let state = |node: usize, step: usize| {
-        let timers = pending::timers(model, node, step).into_iter();
-        let timers = timers.map(|t| {
-            let blocked = t.blocked.as_deref().map(harmless);
-            Timer(t.timer.value, label::timer_length(t.timer), t.set, blocked, t.timer.is_choice())
-        });
+        let timers = model.timers_with_steps(node, step).into_iter();
+        let timers = timers.map(|(timer, set)| Timer(timer.value, label::timer_length(timer), set));
         let state = model.state(node, step);
         State(step, state.fields, state.durable, state.up, timers.collect())
     };
     let states =
         |node: &usize| [0].iter().chain(model.steps_of(*node)).map(|step| state(*node, *step)).collect();
-    let off: BTreeSet<_> = file.network.links_off.iter().map(|(from, to)| (from, to)).collect();
+    let safe = |reason: Option<String>| reason.as_deref().map(harmless);
+    let blocked = |node: &usize| {
+        let at = |step: usize| {
+            let timers = pending::timers(model, *node, step).into_iter().map(|timer| safe(timer.blocked));
+            Blocked(step, safe(pending::refuses_messages(model, *node, step)), timers.collect())
+        };
+        let mut all = Vec::from_iter(pending::turning_steps(model, *node).into_iter().map(at));
+        all.dedup_by(|a, b| (&a.1, &a.2) == (&b.1, &b.2));
+        all
+    };
     let messages = (0..).zip(&file.messages).map(|(id, m)| {
-        Message(
-            m.value,
-            harmless(&m.from),
-            harmless(&m.to),
-            model.first_sent(id),
-            model.arrivals(id),
-            off.contains(&(&m.from, &m.to)),
-        )
+        let off = pending::switched_off(model, &Happening::Deliver { message: id }, model.stage_start());
+        Message(m.value, harmless(&m.from), harmless(&m.to), safe(off))
     });
-    let mut lost = vec![(0, Vec::new(), &file.start.lost[..])];
-    let mut now: BTreeSet<MessageId> = file.start.lost.iter().copied().collect();
-    for (number, step) in (1..).zip(&file.steps) {
-        let again: Vec<MessageId> = step.sent.iter().copied().filter(|id| now.remove(id)).collect();
-        now.extend(&step.lost);
-        if !again.is_empty() || !step.lost.is_empty() {
-            lost.push((number, again, &step.lost));
-        }
-    }
+    let flight = |it: &Flight| (it.id, it.sent, it.arrives, it.dropped, pending::is_shown_lost(model, it));
     System {
         pool: (0..).map_while(value).collect(),
         states: model.lanes().iter().map(states).collect(),
         messages: messages.collect(),
-        lost,
-        flights: model.flights().collect(),
+        flights: model.copies().iter().map(flight).collect(),
+        blocked: model.lanes().iter().map(blocked).collect(),
+        consumes: file.links().consume(),
         queued: file.links() == Links::ReliableFifo,
     }
 }

@@ -37,6 +37,9 @@ pub(super) fn write(
     )?;
     for (step, effects) in effects.iter().enumerate() {
         row(model, step, effects, out)?;
+        if let Some(name) = model.chapter_after(step) {
+            writeln!(out, "<tr class=\"chapter\"><th colspan=\"5\">{}</th></tr>", Escaped(name))?;
+        }
     }
     writeln!(out, "</tbody>\n</table>\n<h2>States at the start</h2>")?;
     for node in model.lanes() {
@@ -75,13 +78,14 @@ fn row(model: &Model, step: usize, effects: &[Row], out: &mut Output) -> fmt::Re
     for predicate in
         model.predicates().iter().filter(|row| model.len() - step <= PREDICATES_FOR || row.is_broken(step))
     {
+        let reason = predicate.truth.get(step).map(|truth| truth.reason.as_str()).unwrap_or_default();
         let truth = match predicate.holds(step) {
             Some(true) => "true",
             Some(false) => "false",
+            None if reason.is_empty() => continue,
             None => "not known",
         };
         let class = if predicate.is_broken(step) { " class=\"bad\"" } else { "" };
-        let reason = predicate.truth.get(step).map(|truth| truth.reason.as_str()).unwrap_or_default();
         let colon = if reason.is_empty() { "" } else { ": " };
         write!(out, "<li{class}>{}: {truth}{colon}{}</li>", Escaped(&predicate.name), Escaped(reason))?;
     }
@@ -114,7 +118,7 @@ fn start(model: &Model, node: usize, out: &mut Output) -> fmt::Result {
         let value = row.after.unwrap_or_default();
         write!(out, "<li>{} = {}</li>", Escaped(&row.label), Escaped(&value))?;
     }
-    for message in trace::model::pending::messages(model, node, 0) {
+    for message in trace::model::pending::messages(model, node, 0).iter().filter(|it| it.arrived.is_empty()) {
         let content = model.message(message.id);
         let text = label::full(model.pool(), content.value, TEXT_MAX);
         write!(out, "<li>on its way: {} from {}</li>", Escaped(&text), Escaped(&content.from))?;

@@ -51,9 +51,18 @@
       if (see.panel === 'source' && see.site !== null) see.site += 1;
       show('source');
     },
+    'lecture': () => {
+      const begins = !see.lecture && see.step === data.opening;
+      lecture(!see.lecture);
+      go(begins ? 0 : see.step);
+    },
     'help': () => $('help').showModal(),
     'escape': escape,
   };
+
+  // The keys of a presenter's remote, and what else a lecture allows.
+  const REMOTE = { PageDown: 'next', Space: 'next', PageUp: 'back', Backspace: 'back', End: 'last' };
+  const IN_LECTURE = ['next', 'back', 'go', 'first', 'last', 'lecture', 'help'];
 
   // ---- listening
 
@@ -77,7 +86,10 @@
       return;
     }
     const digit = /^[0-9]$/.test(key);
-    const name = keys.get(key);
+    // In a panel these keys scroll, and Space presses a button.
+    const isRemote = !inPanel && !(key === 'Space' && !see.lecture && event.target instanceof HTMLButtonElement);
+    const wanted = key === 'Space' && event.shiftKey && isRemote ? 'back' : keys.get(key) ?? (isRemote ? REMOTE[key] : undefined);
+    const name = see.lecture && !IN_LECTURE.includes(wanted) ? undefined : wanted;
     if (digit && see.count === '') see.before = see.panel;
     // The digits were the number of a step, not of a panel.
     if (name === 'go' && see.count !== '') see.panel = see.before;
@@ -130,12 +142,13 @@
     $('prompt').hidden = true;
     prompts[asked][1](text);
   });
-  // The step and the base that the address names.
+  // The step, the base and the view that the address names.
   function linked() {
-    const [, step, base] = /^#step=(\d{1,9})(?:&compare=(\d{1,9}))?$/.exec(location.hash) ?? [];
-    if (step === undefined) return null;
+    const [, step, base, view] = /^#(?:step=(\d{1,9}))?(?:&compare=(\d{1,9}))?&?(lecture)?$/.exec(location.hash) ?? [];
+    if (step === undefined && view === undefined) return null;
+    if (see.lecture !== (view !== undefined)) lecture(!see.lecture);
     see.base = base === undefined ? see.base : clamp(Number(base) - data.first);
-    return clamp(Number(step) - data.first);
+    return clamp(Number(step ?? 0) - data.first);
   }
   window.addEventListener('hashchange', () => {
     const step = linked();
@@ -148,8 +161,9 @@
     $('help').querySelector('table').append(
       make('tr', '', make('td', '', ...names.map((key) => make('kbd', '', key))), make('td', '', title)));
   }
+  $('legend').append(...data.legend.map(([sign, meaning]) => make('span', '', make('strong', '', sign), ' ' + meaning)));
   const buttons = [['first', '|◀'], ['back', '◀'], ['next', '▶'], ['last', '▶|'], ['violation', '✗'], ['walk', '↖'],
-    ['find', '/'], ['filter', '▽'], ['compare', '='], ['watch', '+'], ['help', '?']];
+    ['find', '/'], ['filter', '▽'], ['compare', '='], ['watch', '+'], ['lecture', 'lecture'], ['help', '?']];
   for (const [name, sign] of buttons) {
     const [, names, title] = data.actions.find(([other]) => other === name);
     const button = make('button', '', sign);

@@ -14,6 +14,10 @@
     return /\p{Lu}/u.test(word) ? text.includes(word) : text.toLowerCase().includes(word);
   }
   function term(word) {
+    if (/^-[a-zA-Z]/.test(word)) {
+      const fits = term(word.slice(1));
+      return (facts) => !fits(facts);
+    }
     const [, key, value] = /^([^:]*):((?!:).*)$/s.exec(word) ?? [];
     if (key === undefined) {
       return ([sentence, fault, , , , , changed]) => [sentence, fault, ...changed].some((text) => has(text, word));

@@ -83,6 +83,8 @@
 
   /** @type {(lane: number, step: number) => Array} */
   const stateAt = (lane, step) => data.states[lane].findLast(([other]) => other <= step);
+  /** Why no message can arrive, and why each timer cannot fire. @type {(lane: number, step: number) => Array} */
+  const blockedAt = (lane, step) => data.blocked[lane].findLast(([other]) => other <= step).slice(1);
   /** @type {(timer: Array) => string} */
   const timerText = ([value, length]) => full(value, TEXT_MAX) + ' ' + length;
   /** @type {(timers: Array) => string} */
@@ -107,6 +109,8 @@
     const text = (id) => (id === null ? null : full(id, TEXT_MAX));
     const inside = (labels, before, after) => {
       const all = partsOf(before, after);
+      const rank = ([, a, b]) => (a === b ? 2 : Number(sameKind(a, b)));
+      if (kindOf(peeled(after ?? before)) === 'record') all.sort((a, b) => rank(a) - rank(b));
       const listed = all.filter(([, a, b], i) => i < PARTS_MAX || a !== b);
       listed.forEach(([label, a, b]) => part([...labels, label], a, b));
       if (listed.length < all.length) add([...labels, '…'], ' ', null, 'and ' + (all.length - listed.length) + ' more that are the same', false);
@@ -130,12 +134,19 @@
     if (timers.length || changed) {
       // A timer that fired and was set again is new, although the list is the same.
       if (add(['timers'], changed ? '~' : ' ', null, timersText(timers), true) || (hide && !changed)) {
+        const [, waits] = blockedAt(lane, step);
         timers.slice(0, PARTS_MAX).forEach((timer, i) => (
-          add(['timers', '[' + i + ']'], timer[2] > base ? '+' : ' ', null, timerText(timer) + (timer[3] ? ' (waits: ' + timer[3] + ')' : ''), false)));
+          add(['timers', '[' + i + ']'], timer[2] > base ? '+' : ' ', null, timerText(timer) + (waits[i] ? ' (waits: ' + waits[i] + ')' : ''), false)));
         gone.forEach((timer) => add(['timers', '-'], '-', timer, null, false));
       }
     }
-    return rows;
+    // Changed fields come first, each with the rows of its parts.
+    let isFirst = false;
+    const ranked = rows.map((row, i) => {
+      if (row.labels.length === 1) isFirst = row.sign !== ' ' || (i === 0 && !(wasUp && up));
+      return [row, isFirst];
+    });
+    return ranked.sort(([, a], [, b]) => b - a).map(([row]) => row);
   }
 
   const histories = new Map();
@@ -166,48 +177,49 @@
 
   /** The rows of the pending panel. @type {(step: number) => Array} */
   function pendingRows(step) {
-    const lost = new Set();
-    for (const [, again, dropped] of data.lost.filter(([at]) => at <= step)) {
-      again.forEach((id) => lost.delete(id));
-      dropped.forEach((id) => lost.add(id));
+    const flies = ([, , arrives, dropped]) => step < (arrives ?? dropped ?? Infinity);
+    const sent = data.flights.filter(([, at]) => at <= step);
+    // The copy that stands for each message: the next one to arrive, else the newest in flight, else the newest.
+    const current = new Map();
+    for (const flight of sent) {
+      const old = current.get(flight[0]);
+      if (!(old && flies(old) && (old[2] !== null || !flies(flight)))) current.set(flight[0], flight);
     }
-    const copy = ([value, from, to, , arrivals, off], sent, ends) => [value, from, to, sent, arrivals.includes(ends) ? [ends] : [], off];
-    const copies = data.flights?.filter(([id, sent, ends]) => sent <= step && step < (ends ?? Infinity) && !lost.has(id))
-      .map(([id, sent, ends]) => copy(data.messages[id], sent, ends));
+    const listed = sent.filter((flight) => (data.consumes ? flies(flight) : current.get(flight[0]) === flight && step < (flight[3] ?? Infinity)));
     const [rows, idle] = [[], []];
     const count = (n, word) => n && n + ' ' + word + (n === 1 ? '' : 's');
     const note = (indent, role, text) => rows.push([indent, [[role, text]], null]);
     for (const lane of lanes()) {
       const { name } = data.nodes[lane];
-      const [, , , up, timers] = stateAt(lane, step);
-      const isSent = ([, , to, sent]) => to === name && sent !== null && sent <= step;
-      const hasArrived = (message) => message[4][0] <= step;
-      const arrived = copies ? 0 : data.messages.filter((message) => isSent(message) && hasArrived(message)).length;
-      const open = copies?.filter(isSent)
-        ?? data.messages.filter((message, id) => isSent(message) && !hasArrived(message) && !lost.has(id)).sort((a, b) => a[3] - b[3]);
+      const [[, , , , timers], [refusal, waits]] = [stateAt(lane, step), blockedAt(lane, step)];
+      const own = listed.filter(([id]) => data.messages[id][2] === name);
+      const open = own.filter(flies);
+      const arrived = own.length - open.length;
       if (!open.length && !timers.length) { idle.push(name + (arrived ? ' (' + arrived + ' arrived)' : '')); continue; }
       const counts = [count(open.length, 'message'), count(timers.length, 'timer'), arrived && arrived + ' arrived (A)'];
       rows.push([0, [['node', name], ['dim', ' ' + counts.filter(Boolean).join(', ')]], null]);
       const senders = new Set();
-      for (const [value, from, , sent, [next], goesOff] of open.slice(0, MESSAGES_MAX)) {
-        const off = goesOff && step >= data.stage;
-        rows.push([2, [['added', sent === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(sent)],
-          ['cause', next ? ' →' + number(next) : '']], sent]);
-        if (off || !up) note(4, 'bad', 'cannot: ' + (off ? 'the search let no message from ' + from + ' to ' + name + ' through' : name + ' is down'));
-        else if (timers.some(([, , , , isOption]) => isOption)) note(4, 'bad', 'cannot: ' + name + ' must choose first');
-        else if (data.queued && senders.has(from)) note(4, 'bad', 'cannot: an earlier message from ' + from + ' must arrive first');
+      for (const [id, at, next] of open.slice(0, MESSAGES_MAX)) {
+        const [value, from, , off] = data.messages[id];
+        rows.push([2, [['added', at === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(at)],
+          ['cause', next ? ' →' + number(next) : '']], at]);
+        const queued = data.queued && senders.has(from) ? 'an earlier message from ' + from + ' must arrive first' : null;
+        const why = refusal ?? queued ?? (step >= data.stage ? off : null);
+        if (why) note(4, 'bad', 'cannot: ' + why);
         senders.add(from);
       }
       if (open.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (open.length - MESSAGES_MAX) + ' more');
-      for (const [value, length, set, blocked] of timers) {
+      for (const [place, [value, length, set]] of timers.entries()) {
         rows.push([2, [['added', set === step && step > 0 ? '*t ' : 't '], ['label', full(value, 200)], ['', ' ' + length],
           ['dim', ' set@' + number(set)]], set]);
-        if (blocked) note(4, 'bad', 'cannot: ' + blocked);
+        if (waits[place]) note(4, 'bad', 'cannot: ' + waits[place]);
       }
     }
     if (!rows.length) note(0, '', 'no event is possible');
-    [...lost].sort((a, b) => a - b).map((id) => data.messages[id]).forEach(([value, from, to], i) => (
+    const lost = [...current.values()].filter(([, , , dropped, isLost]) => isLost && dropped <= step).map(([id]) => id);
+    lost.sort((a, b) => a - b).slice(0, MESSAGES_MAX).map((id) => data.messages[id]).forEach(([value, from, to], i) => (
       note(2, 'removed', 'x' + (i + 1) + ' ' + full(value, 200) + ' ' + from + ' → ' + to + ', lost')));
+    if (lost.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (lost.length - MESSAGES_MAX) + ' more');
     if (idle.length) note(0, 'dim', 'nothing new for ' + idle.join(', '));
     note(0, '', '');
     note(0, 'dim', 'm message  t timer  * new at this step  s1@7 sent by s1 at 7');

@@ -111,10 +111,11 @@
     }
     box.setAttribute('aria-labelledby', 'tab-' + see.panel);
   }
-  const SIGNS = { t: '✓', f: '✗', '?': '?' };
+  const SIGNS = { t: '✓', f: '✗', '?': '?', ' ': '' };
+  const TRUTHS = { t: 'true', f: 'false', '?': 'not known', ' ': 'not evaluated' };
   function cell(row, step) {
     const truth = row.truth[step];
-    return row.must ? SIGNS[truth] : { t: '+', f: '-', '?': '?' }[truth];
+    return (row.must ? SIGNS : { ...SIGNS, t: '+', f: '-' })[truth];
   }
   // The strip has cells for three pages of steps around the selected one.
   const PAGE = 100;
@@ -138,11 +139,11 @@
           const bad = row.must && row.truth[step] === 'f';
           const one = make('span', bad ? 'bad' : row.must && row.truth[step] === 't' ? 'good' : '', cell(row, step));
           one.dataset.step = step;
-          one.title = number(step) + ': ' + { t: 'true', f: 'false', '?': 'not known' }[row.truth[step]];
+          one.title = number(step) + ': ' + TRUTHS[row.truth[step]];
           cells.append(one);
         }
         const flips = row.flips.map((s) => (row.truth[s] === 't' ? 'true' : 'false') + ' from step ' + number(s));
-        const begin = { t: 'true', f: 'false', '?': 'not known' }[row.truth[0]];
+        const begin = TRUTHS[row.truth[0]];
         cells.setAttribute('aria-label', [begin + ' at step ' + number(0), ...flips].join(', '));
         line.append(make('span', 'sign', ''), name, cells);
         box.append(line);
@@ -221,6 +222,7 @@
   }
 
   function draw() {
+    if (see.lecture) return slide();
     const here = data.steps[see.step];
     $('here').replaceChildren(
       make('strong', '', 'step ' + number(see.step) + ' of ' + number(last)), ' ', here.facts[0]);

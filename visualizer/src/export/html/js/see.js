@@ -12,7 +12,7 @@
   const see = {
     step: 0, panel: 'state', predicate: 0, node: 0, hide: false, lit: null,
     folds: new Map(), field: null, found: [], count: '', linking: 0,
-    base: null, filter: null, watches: [], site: null, before: 'state',
+    base: null, filter: null, watches: [], site: null, before: 'state', lecture: false,
   };
 
   // Elements: make('td', 'class', child, …); a child is an element or a text.
@@ -42,7 +42,7 @@
     draw();
   }
   function address() {
-    return '#step=' + number(see.step) + (see.base === null ? '' : '&compare=' + number(see.base));
+    return '#step=' + number(see.step) + (see.base === null ? '' : '&compare=' + number(see.base)) + (see.lecture ? '&lecture' : '');
   }
   // The next of the steps that are listed.
   function along(by) {

@@ -1,0 +1,59 @@
+//! The few words that the lecture view says about each step, and the findings that it holds back until their steps.
+
+use serde::Serialize;
+use trace::Model;
+use trace::model::line::harmless;
+use trace::model::spacetime::lost_text;
+use trace::text::{self, Explanation, fit};
+
+/// The longest sentence for a step, for its effects and for a finding, in characters.
+const SENTENCE_MAX: usize = 80;
+const EFFECTS_MAX: usize = 110;
+const FINDING_MAX: usize = 400;
+
+#[derive(Serialize)]
+pub(super) struct Lecture {
+    /// For each step its sentence, its effects, and the notes on it.
+    steps: Vec<[String; 3]>,
+    /// The names of the stages, each with the first step that belongs to it.
+    chapters: Vec<(usize, String)>,
+    /// The first wrong step and the verdict, each with the step that shows it.
+    findings: Vec<(usize, String)>,
+}
+
+pub(super) fn of(model: &Model) -> Lecture {
+    let file = model.file();
+    let mut steps: Vec<[String; 3]> = (0..=model.len())
+        .map(|step| {
+            let parts = [text::effects(model, step, EFFECTS_MAX)]
+                .into_iter()
+                .filter(|it| !it.is_empty())
+                .chain(lost_text(model, step));
+            let effects = fit(&parts.collect::<Vec<_>>().join("; "), 2 * EFFECTS_MAX);
+            [harmless(&model.short_sentence(step, SENTENCE_MAX)), harmless(&effects), String::new()]
+        })
+        .collect();
+    file.notes.iter().for_each(|note| steps[note.step][2] += &harmless(&format!("{} ", note.text)));
+    let names = (0..=model.len()).filter_map(|step| Some((step, model.chapter_of(step)?)));
+    let mut chapters: Vec<(usize, &str)> = names.collect();
+    chapters.dedup_by_key(|(_, name)| *name);
+    let explanation = Explanation::of(model).filter(|it| it.rule.is_some());
+    let wrong = explanation.and_then(|it| Some((model.step_called(it.event?), it.sentence)));
+    let shown_at = if file.verdict.round > 0 { None } else { model.failing_step() };
+    let shown_at = shown_at.unwrap_or(model.len());
+    // One reason is enough for one step.
+    let text = match &wrong {
+        Some((step, _)) if *step == shown_at => {
+            format!("{}: {}", file.verdict.kind.replace('-', " "), file.verdict.name)
+        }
+        _ => text::verdict(file),
+    };
+    let verdict = (file.verdict.kind != trace::file::EXPLORED).then_some((shown_at, text));
+    let findings =
+        wrong.into_iter().chain(verdict).map(|(step, text)| (step, harmless(&fit(&text, FINDING_MAX))));
+    Lecture {
+        steps,
+        chapters: chapters.into_iter().map(|(step, name)| (step, harmless(name))).collect(),
+        findings: findings.collect(),
+    }
+}
