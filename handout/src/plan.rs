@@ -33,7 +33,7 @@ const ROOT: [&str; 7] = [
 const CRATES: [&str; 3] = ["framework", "search", "visualizer"];
 
 /// Prefixes of the paths that serve only readers and protocols outside the course.
-const OUTSIDE: [&str; 11] = [
+const OUTSIDE: [&str; 12] = [
     "search/asynchronous/",
     "search/foreign/",
     "search/isolation/",
@@ -43,6 +43,7 @@ const OUTSIDE: [&str; 11] = [
     "docs/async",
     "docs/disks.md",
     "docs/foreign.md",
+    "docs/lecture.png",
     "docs/library.md",
     "docs/tutorial.md",
 ];
