@@ -599,8 +599,8 @@ fn derived_rows_agree_with_the_model() {
     for trace in [trace::sample::crashed(), trace::sample::different_entries(), lossy, ordered] {
         let file = written(&page, &trace);
         page.open(&file, "#step=0");
-        let mut session = Session::new(Model::new(trace.clone()), None);
-        for here in 1..=trace.steps.len() {
+        let mut session = Session::new(Model::whole(trace.clone()), None);
+        for here in 1..=session.model().len() {
             session.move_to(here);
             page.press_quickly(". 3");
             let shown = page

@@ -71,21 +71,27 @@ fn every_export_has_every_event() {
         let itf: Value = serde_json::from_str(&exported("itf")).unwrap();
         assert_eq!(itf["states"].as_array().unwrap().len(), len + 1, "seed {seed}");
         let copy = TraceFile::parse("copy".as_ref(), exported("json").as_bytes()).unwrap();
-        assert!(copy.events().eq(steps[..len].iter().map(|step| &step.event)), "seed {seed}");
+        let nodes = steps[..len].iter().map(|step| file.node_of(&step.event));
+        assert!(copy.events().map(|event| copy.node_of(event)).eq(nodes), "seed {seed}");
     }
 }
 
 #[test]
-fn an_export_says_if_the_trace_lacks_the_effects_of_earlier_events() {
+fn an_export_says_what_the_trace_lacks() {
     let (mut file, path) = (trace::sample::explained(), tempfile::NamedTempFile::new().unwrap());
     file.set_earlier(None);
+    (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
+    file.verdict.kind = "time-up".to_owned();
+    file.steps.iter_mut().for_each(|step| step.truth.clone_from(&file.start.truth));
     serde_json::to_writer(&path, &file).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_viewer"));
-    let output = command.arg("export").arg(path.path()).args(["--to", "svg"]).output().unwrap();
+    let output = command.arg("export").arg(path.path()).args(["--to", "mermaid"]).output().unwrap();
+    let [text, warnings] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
     assert!(
-        String::from_utf8_lossy(&output.stderr).contains("the export begins after 3 events"),
-        "{output:?}"
+        warnings.contains("begins after 3 events") && warnings.contains("at event 5 of 900"),
+        "{warnings}"
     );
+    assert!(text.contains("at event 5 of 900, before the run fails"), "{text}");
 }
 
 #[test]

@@ -13,7 +13,7 @@ use trace::model::expression::Expression;
 use trace::model::label::count;
 
 use super::html::source;
-use super::{Cut, Format, export_with};
+use super::{Cut, Format, cut_text, export_with};
 
 /// The command line of `export`.
 pub(crate) fn definition() -> Command {
@@ -96,7 +96,11 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             return ExitCode::Usage;
         }
     };
-    let saved = trace.view.watch.iter().filter_map(|text| Expression::parse(text).ok());
+    let saved = trace
+        .view
+        .watch
+        .iter()
+        .filter_map(|text| Expression::parse(text).ok().filter(|_| format == Format::Html));
     let mut watches: Vec<Expression> = saved.collect();
     // The file itself keeps its stages apart, so that it can be replayed.
     let model = if format == Format::Json { Model::new(trace) } else { Model::whole(trace) };
@@ -135,6 +139,9 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             console.err,
             "warning: the export begins after {earlier}, whose effects the trace does not have"
         );
+    }
+    if let Some(cut) = cut_text(&model).filter(|_| format != Format::Json) {
+        let _nobody_reads = writeln!(console.err, "warning: {cut}");
     }
     let Some(output) = matches.get_one::<PathBuf>("output") else {
         let written = console.out.write_all(text.as_bytes()).and_then(|()| console.out.flush());

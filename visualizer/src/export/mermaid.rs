@@ -2,15 +2,14 @@
 
 use std::fmt::{self, Write};
 
-use trace::file::Happening;
+use trace::file::{EXPLORED, Happening};
 use trace::model::Model;
 use trace::model::cause::Cause;
 use trace::model::line::harmless;
 use trace::model::pending::is_shown_lost;
 use trace::model::spacetime::is_duplicate;
-use trace::text::verdict;
 
-use super::{ExportError, Output, words};
+use super::{ExportError, Output, verdict_text, words};
 
 /// The longest label of an arrow, in characters.
 const LABEL_MAX: usize = 60;
@@ -59,7 +58,7 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
     let finding = model.first_violation();
     write_after(model, 0, &names, out)?;
     for step in 1..=model.len() {
-        let here = step == finding;
+        let here = step == finding && model.file().verdict.kind != EXPLORED;
         // No step shows what did not happen.
         let is_framed = here && !model.file().verdict.is_absence();
         if is_framed {
@@ -126,7 +125,7 @@ fn write_step(model: &Model, step: usize, names: &[String], out: &mut Output) ->
 
 fn write_finding(model: &Model, step: usize, names: &[String], out: &mut Output) -> fmt::Result {
     let Some(node) = model.acting(step) else { return Ok(()) };
-    writeln!(out, "    Note over {}: {}", names[node], text(&verdict(model.file()), REASON_MAX))
+    writeln!(out, "    Note over {}: {}", names[node], text(&verdict_text(model), REASON_MAX))
 }
 
 /// Escapes a text: characters with a meaning in Mermaid, or in the HTML it makes, are written as their numbers.

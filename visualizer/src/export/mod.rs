@@ -224,3 +224,15 @@ fn words(model: &Model, taken: &[&str]) -> Vec<String> {
     }
     words
 }
+
+/// Says that a run has failed only after the end of its trace; `None` if it has not.
+fn cut_text(model: &Model) -> Option<String> {
+    let (saved, all) = (model.number(model.len()), model.file().search.found_len);
+    model.is_cut().then(|| format!("the trace ends at event {saved} of {all}, before the run fails"))
+}
+
+/// The verdict as it is told at the step that shows it.
+fn verdict_text(model: &Model) -> String {
+    let verdict = trace::text::verdict(model.file());
+    cut_text(model).map_or_else(|| verdict.clone(), |cut| format!("{cut}: {verdict}"))
+}

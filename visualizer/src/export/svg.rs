@@ -81,7 +81,8 @@ impl Look {
 /// The title of a drawing: the name of the trace and its verdict.
 pub(super) fn title(model: &Model, name: &str) -> String {
     let verdict = &model.file().verdict;
-    format!("{name}: {}: {}", verdict.kind.replace('-', " "), verdict.name)
+    let cut = if model.is_cut() { " (the start of a longer run)" } else { "" };
+    format!("{name}{cut}: {}: {}", verdict.kind.replace('-', " "), verdict.name)
 }
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {

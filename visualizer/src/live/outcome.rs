@@ -30,7 +30,7 @@ impl Outcome {
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));
         }
         if matches!(old.verdict.kind.as_str(), EXPLORED | "goal-found") {
-            return new(ExitCode::Success, "nothing fails on these events");
+            return new(ExitCode::Success, "no handler or invariant fails on these events");
         }
         // A harmless change, such as a new field in a message, makes events impossible as well as a fix does.
         if old.test().is_some() {

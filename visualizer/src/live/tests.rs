@@ -364,6 +364,39 @@ fn a_saved_trace_branches_in_any_stage_and_across_its_partition() {
 }
 
 #[test]
+fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
+    let mut file = sample::violated();
+    file.steps.pop();
+    (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
+    file.verdict.kind = "time-up".to_owned();
+    let mut session = shown(Register, file.clone());
+    let (text, errors) = said(&mut session, "last; crash server1; switch main; go 2; drop m1; switch main");
+    assert!(errors == 0 && text.contains("not for the saved failure"), "{text}");
+    let shows = Vec::from_iter(session.branches().into_iter().map(|branch| branch.shows));
+    assert_eq!(shows, ["time up", "", ""]);
+    let folder = tempfile::tempdir().unwrap();
+    let mut saved = |branch: &str| {
+        let path = folder.path().join(branch);
+        assert_eq!(said(&mut session, &format!("switch {branch}; save {}", path.display())).1, 0);
+        TraceFile::load(&path).unwrap()
+    };
+    let (main, branch) = (saved("main"), saved("main.1"));
+    assert_eq!((main.verdict, main.search), (file.verdict, file.search));
+    assert!(branch.is_of_run() && branch.verdict.kind == "explored");
+}
+
+#[test]
+fn a_trace_stays_as_it_is_if_todays_code_cannot_reach_its_start() {
+    let mut file = sample::staged();
+    file.set_earlier(None);
+    file.origin.options.own.clear();
+    let mut session = shown(Changed { says: "with", touchy: false, forgets: false }, file.clone());
+    let (text, errors) = said(&mut session, "note precious; crash server1");
+    assert!(errors == 1 && text.contains("cannot continue the trace"), "{text}");
+    assert_eq!((&session.model().file().steps, session.model().file().notes.len()), (&file.steps, 1));
+}
+
+#[test]
 fn no_event_is_taken_in_a_state_that_todays_code_does_not_reach() {
     let mut file = sample::violated();
     file.origin.options.own.clear();

@@ -13,6 +13,7 @@ use trace::file::{
 struct Node {
     /// The previous step; `None` for the first.
     before: Option<usize>,
+    /// Without its losses, which belong to a branch.
     step: Step,
     sites: Sites,
     /// The row of its node in the picture.
@@ -21,6 +22,11 @@ struct Node {
     clocks: Option<Arc<Clocks>>,
     /// The events that a budget or a lease rules out after it.
     disabled: Vec<Disabled>,
+    /// The verdict of the saved trace that ends here, which the steps alone may not show.
+    verdict: Option<Finding>,
+    /// Whether the explaining rules have judged the path that ends here, and its first wrong step.
+    is_judged: bool,
+    wrong: Option<WrongStep>,
 }
 
 /// A path from the start.
@@ -30,6 +36,8 @@ pub(crate) struct Branch {
     pub(crate) name: String,
     /// Its steps.
     path: Vec<usize>,
+    /// The messages that are dropped at the start and after each step.
+    lost: Vec<Vec<MessageId>>,
     /// The step at which the person left it.
     pub(crate) at: usize,
     /// Whether it is the recorded branch, which does not run with today's code.
@@ -56,18 +64,13 @@ pub(crate) struct Tree {
     nodes: Vec<Node>,
     branches: Vec<Branch>,
     current: usize,
-    /// The messages that were dropped at the start.
-    lost: Vec<MessageId>,
-    /// The path that the explaining rules have judged, and its first wrong step.
-    judged: Option<(Vec<usize>, Option<WrongStep>)>,
 }
 
 impl Tree {
     /// A tree with one branch.
     pub(crate) fn new(name: &str, steps: Vec<Step>) -> Self {
-        let branch = Branch { name: name.to_owned(), ..Branch::default() };
-        let mut tree =
-            Self { nodes: Vec::new(), branches: vec![branch], current: 0, lost: Vec::new(), judged: None };
+        let branch = Branch { name: name.to_owned(), lost: vec![Vec::new()], ..Branch::default() };
+        let mut tree = Self { nodes: Vec::new(), branches: vec![branch], current: 0 };
         tree.append(steps);
         tree
     }
@@ -100,17 +103,22 @@ impl Tree {
 
     /// The steps of a branch.
     pub(crate) fn steps(&self, branch: usize) -> Vec<Step> {
-        self.branches[branch].path.iter().map(|node| self.nodes[*node].step.clone()).collect()
+        let Branch { path, lost, .. } = &self.branches[branch];
+        let step = |(node, lost): (&usize, &Vec<MessageId>)| Step {
+            lost: lost.clone(),
+            ..self.nodes[*node].step.clone()
+        };
+        path.iter().zip(&lost[1..]).map(step).collect()
     }
 
-    /// Appends steps to the current branch. A step that already follows there is reused, even if messages were dropped after it.
+    /// Appends steps to the current branch. A step that already follows there is reused.
     pub(crate) fn append(&mut self, steps: Vec<Step>) {
-        for step in steps {
+        for mut step in steps {
+            self.branch_mut().lost.push(std::mem::take(&mut step.lost));
             let before = self.branch().path.last().copied();
-            let is_it = |known: &Step| *known == Step { lost: known.lost.clone(), ..step.clone() };
             // A step is stored after the one that it follows.
             let known = (before.unwrap_or_default()..self.nodes.len())
-                .find(|node| self.nodes[*node].before == before && is_it(&self.nodes[*node].step));
+                .find(|node| self.nodes[*node].before == before && self.nodes[*node].step == step);
             let node = known.unwrap_or_else(|| {
                 self.nodes.push(Node {
                     before,
@@ -119,6 +127,9 @@ impl Tree {
                     row: Row::default(),
                     clocks: None,
                     disabled: Vec::new(),
+                    verdict: None,
+                    is_judged: false,
+                    wrong: None,
                 });
                 self.nodes.len() - 1
             });
@@ -148,16 +159,38 @@ impl Tree {
         }
     }
 
+    fn last(&self, branch: usize) -> Option<&Node> {
+        self.branches[branch].path.last().map(|node| &self.nodes[*node])
+    }
+
     /// Notes what the rules say about the current branch, whose file this is.
     pub(crate) fn keep_judgement(&mut self, file: &TraceFile) {
-        let is_judged = file.is_judged() && file.verdict.kind != EXPLORED;
-        self.judged = is_judged.then(|| (self.branch().path.clone(), file.wrong_step()));
+        if let Some(&last) =
+            self.branch().path.last().filter(|_| file.is_judged() && file.verdict.kind != EXPLORED)
+        {
+            (self.nodes[last].is_judged, self.nodes[last].wrong) = (true, file.wrong_step());
+        }
+    }
+
+    /// Gives the current branch the verdict of the saved trace that has the same steps.
+    pub(crate) fn keep_verdict(&mut self, saved: &TraceFile) {
+        self.keep_judgement(saved);
+        if let Some(&last) =
+            self.branch().path.last().filter(|_| ![EXPLORED, "goal-found"].contains(&&*saved.verdict.kind))
+        {
+            self.nodes[last].verdict = Some(saved.verdict.clone());
+        }
+    }
+
+    /// Whether the current branch has the verdict of a saved trace.
+    pub(crate) fn has_saved_verdict(&self) -> bool {
+        self.last(self.current).is_some_and(|last| last.verdict.is_some())
     }
 
     /// Gives the file of the current branch its first wrong step. What the rules say about one path does not hold for another.
     pub(crate) fn judge(&self, file: &mut TraceFile) {
-        match &self.judged {
-            Some((path, wrong)) if *path == self.branch().path => file.set_wrong_step(wrong.as_ref()),
+        match self.last(self.current) {
+            Some(last) if last.is_judged => file.set_wrong_step(last.wrong.as_ref()),
             _ if file.is_judged() => file.forget_diagnosis(),
             _ => {}
         }
@@ -188,10 +221,11 @@ impl Tree {
     pub(crate) fn fork(&mut self, at: usize, name: Option<&str>) {
         let from = self.branch();
         let path = from.path[..at.min(from.path.len())].to_vec();
+        let lost = from.lost[..=path.len()].to_vec();
         let notes = from.notes.iter().filter(|note| note.step <= at).cloned().collect();
         let marks = from.marks.iter().filter(|mark| mark.step <= at).cloned().collect();
         let name = name.map_or_else(|| self.free_name(), str::to_owned);
-        self.branches.push(Branch { name, path, at, recorded: false, notes, marks });
+        self.branches.push(Branch { name, path, lost, at, recorded: false, notes, marks });
         self.current = self.branches.len() - 1;
     }
 
@@ -235,6 +269,7 @@ impl Tree {
         let does = |branch: &Branch| {
             !branch.recorded
                 && branch.path.starts_with(here)
+                && branch.lost.starts_with(&self.branch().lost[..=here.len()])
                 && branch.path.get(at).is_some_and(|node| self.nodes[*node].step.event == *event)
         };
         if does(self.branch()) {
@@ -243,31 +278,34 @@ impl Tree {
         self.branches.iter().position(does)
     }
 
-    /// The messages that were dropped at the start.
+    /// The messages that the current branch drops at the start.
     pub(crate) fn lost_at_start(&self) -> &[MessageId] {
-        &self.lost
+        &self.branch().lost[0]
     }
 
-    /// Drops messages after a step of the current branch.
-    pub(crate) fn lose(&mut self, at: usize, messages: &[MessageId]) {
-        let place = at.checked_sub(1).and_then(|i| self.branch().path.get(i).copied());
-        let lost = place.map_or(&mut self.lost, |node| &mut self.nodes[node].step.lost);
-        lost.extend(messages);
+    /// Drops messages at the start of all branches.
+    pub(crate) fn lose_at_start(&mut self, messages: &[MessageId]) {
+        self.branches.iter_mut().for_each(|branch| branch.lost[0] = messages.to_vec());
+    }
+
+    /// Drops a message after a step of the current branch.
+    pub(crate) fn lose(&mut self, at: usize, message: MessageId) {
+        let lost = &mut self.branch_mut().lost[at];
+        lost.push(message);
         lost.sort_unstable();
         lost.dedup();
     }
 
-    /// Restores a dropped message after a step, wherever it was dropped before.
+    /// Restores a dropped message after a step of the current branch, wherever it was dropped before.
     pub(crate) fn find_again(&mut self, at: usize, message: MessageId) {
-        self.lost.retain(|lost| *lost != message);
-        let path = self.branch().path.clone();
-        for node in path.iter().take(at) {
-            self.nodes[*node].step.lost.retain(|lost| *lost != message);
-        }
+        self.branch_mut().lost[..=at].iter_mut().for_each(|lost| lost.retain(|lost| *lost != message));
     }
 
     /// The finding of a branch.
     pub(crate) fn finding(&self, branch: usize, file: &TraceFile) -> Finding {
+        if let Some(verdict) = self.last(branch).and_then(|last| last.verdict.clone()) {
+            return verdict;
+        }
         let (predicates, start): (&[PredicateInfo], &[Truth]) = (&file.predicates, &file.start.truth);
         let steps: Vec<&Step> =
             self.branches[branch].path.iter().map(|node| &self.nodes[*node].step).collect();
@@ -369,26 +407,21 @@ mod tests {
     }
 
     #[test]
-    fn dropped_messages_belong_to_the_step_not_the_branch() {
+    fn dropped_messages_belong_to_their_branch() {
         let mut tree = Tree::new("main", vec![step("a"), step("b"), step("c")]);
         let lost = |tree: &Tree, branch| -> Vec<Vec<MessageId>> {
             tree.steps(branch).into_iter().map(|step| step.lost).collect()
         };
-        tree.lose(1, &[7]);
-        tree.lose(3, &[8, 7]);
-        tree.lose(0, &[9]);
-        assert_eq!((lost(&tree, 0), tree.lost_at_start()), (vec![vec![7], vec![], vec![7, 8]], &[9][..]));
-        // The same steps are those after which the message was dropped.
-        tree.fork(0, None);
-        tree.append(vec![step("a"), step("d")]);
-        assert_eq!(lost(&tree, 1), [vec![7], vec![]]);
-        tree.switch(0);
+        [(1, 7), (3, 8), (3, 7), (0, 9)].into_iter().for_each(|(at, message)| tree.lose(at, message));
+        tree.fork(2, None);
+        assert_eq!((lost(&tree, 1), tree.lost_at_start()), (vec![vec![7], vec![]], &[9][..]));
+        assert_eq!(tree.taken(2, &step("c").event), Some(0));
         tree.find_again(2, 7);
-        assert_eq!(
-            (lost(&tree, 0), lost(&tree, 1)),
-            (vec![vec![], vec![], vec![7, 8]], vec![vec![], vec![]])
-        );
         tree.find_again(0, 9);
-        assert!(tree.lost_at_start().is_empty());
+        tree.lose(2, 5);
+        assert_eq!((lost(&tree, 1), tree.lost_at_start()), (vec![vec![], vec![5]], &[][..]));
+        assert_eq!(tree.taken(2, &step("c").event), None);
+        tree.switch(0);
+        assert_eq!((lost(&tree, 0), tree.lost_at_start()), (vec![vec![7], vec![], vec![7, 8]], &[9][..]));
     }
 }

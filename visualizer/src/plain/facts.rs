@@ -228,6 +228,9 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
         lines.push("  nothing".to_owned());
     }
     for (i, id) in lost.iter().enumerate() {
+        if one && model.ends(*id).1 != Some(session.node()) {
+            continue;
+        }
         let message = model.message(*id);
         let text = model.full(message.value, TEXT_MAX);
         lines.push(format!("  x{} lost: {text} from {} to {}", i + 1, message.from, message.to));

@@ -7,6 +7,7 @@ use trace::question::{Ask, Job, Reply};
 use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
+use crate::live::shows_failure;
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -97,7 +98,11 @@ impl Session {
         self.check_same(at, trace)?;
         let live = Live::of(&mut self.live)?;
         let branch = live.tree.branch();
-        let forks = at < branch.len() || branch.recorded;
+        let forks = at < branch.len() || branch.recorded || live.tree.has_saved_verdict();
+        let is_unchecked =
+            live.tree.has_saved_verdict() && self.model.is_failure() && !shows_failure(self.model.file());
+        let unchecked = is_unchecked
+            .then(|| "a branch is checked for invariants only, not for the saved failure".to_owned());
         if forks {
             self.remember_branch();
             Live::of(&mut self.live)?.tree.fork(at, None);
@@ -108,7 +113,8 @@ impl Session {
         let crossed = happened.and_then(|step| pending::switched_off(&self.model, &step.event, at));
         let crossed = crossed.map(|why| format!("this leaves the test's settings: {why}"));
         let forked = forks.then(|| format!("branch {}; the other branch is kept", self.model.branch()));
-        let said = forked.into_iter().chain(crossed).reduce(|forked, crossed| format!("{forked}; {crossed}"));
+        let said =
+            forked.into_iter().chain(crossed).chain(unchecked).reduce(|all, more| format!("{all}; {more}"));
         Ok(Done { message: happened.and_then(|step| step.fault.clone()).or(said), quit: false })
     }
 

@@ -77,8 +77,9 @@ impl Session {
         setup: Setup,
         stage: usize,
     ) -> Self {
-        tree.lose(0, &file.start.lost);
-        let stages = Stages::of(&file, stage);
+        tree.lose_at_start(&file.start.lost);
+        // The recorded branch comes last, if there is one.
+        let stages = Stages::of(&file, tree.steps(tree.branches().len() - 1), stage);
         let mut session = Self::new(Model::along(file, String::new(), Vec::new()), None);
         let (running, preview, orders, compared) = Default::default();
         session.live = Some(Live { engine, setup, tree, stages, running, preview, orders, compared });
@@ -324,16 +325,19 @@ impl Session {
         };
         let text = self.model.full(file.messages[message as usize].value, 60);
         let known = self.lost().contains(&message);
-        let forks = !known && is_put_back(message, &file.steps[at..], None);
+        let is_needed = !known && is_put_back(message, &file.steps[at..], None);
+        let copies = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at)).count();
+        let text = if copies > 1 { format!("each of {copies} copies of {text}") } else { text };
         self.remember_branch();
         let live = Live::of(&mut self.live)?;
+        let forks = is_needed || live.tree.has_saved_verdict();
         if forks {
             live.tree.fork(at, None);
         }
         if known {
             live.tree.find_again(at, message);
         } else {
-            live.tree.lose(at, &[message]);
+            live.tree.lose(at, message);
         }
         self.notebook.unsaved_steps = true;
         self.rebuild();

@@ -125,6 +125,8 @@ impl Session {
         }
         let harmless = |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
         let branch: String = self.model.branch().chars().map(harmless).collect();
-        Some(self.notebook.folder.as_ref()?.join(format!("{}-{branch}.json", self.model.file().origin.lab)))
+        let opened = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str());
+        let stem = opened.unwrap_or(&self.model.file().origin.lab);
+        Some(self.notebook.folder.as_ref()?.join(format!("{stem}-{branch}.json")))
     }
 }

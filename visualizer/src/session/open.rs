@@ -2,13 +2,14 @@
 
 use std::fmt;
 
+use shell::ExitCode;
 use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::{Model, TraceFile};
 
 use super::{Done, Session};
 use crate::live::tree::Tree;
-use crate::live::{Engine, Outcome, RECORDED, compare, way};
+use crate::live::{Engine, Outcome, RECORDED, compare, shows_failure, way};
 
 /// The number of events before and after an earlier event that become steps.
 const AROUND: usize = 250;
@@ -43,7 +44,16 @@ impl Session {
     pub(crate) fn go_live(&mut self) -> Result<Option<Done>, String> {
         let Some(Builder(build)) = &self.builder else { return Ok(None) };
         let (number, node) = (self.model.number(self.step()), self.node());
-        let Opened { session, said, same, .. } = rerun(build()?, &self.model.saved(), false)?;
+        let opened = rerun(build()?, &self.model.saved(), false).map_err(|problem| {
+            format!(
+                "cannot continue the trace: {problem}; `{} replay` goes as far as it can",
+                shell::program()
+            )
+        });
+        let Opened { session, said, same, .. } = opened?;
+        if let (None, Some(unsaved)) = (same, self.notebook.unsaved()) {
+            return Err(format!("today's code starts in another state, and {unsaved}; `save` them first"));
+        }
         let Self { model, live, .. } = session;
         (self.model, self.live, self.builder) = (model, live, None);
         self.rebuild();
@@ -92,8 +102,8 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     let job = Job { setup: setup.clone(), way, from: 0, dropped: Vec::new(), ask: Ask::Run };
     let performed = engine.start(job).wait();
     // An event of the history may have become impossible. Any other problem is reported by the second replay too.
-    if performed.is_err() && !old.history.is_empty() {
-        let outcome = judges.then(|| Outcome::of(old, None, &*engine));
+    if judges && performed.is_err() && !old.history.is_empty() {
+        let outcome = Some(Outcome::of(old, None, &*engine));
         return Ok(Opened { outcome, ..replay_around(engine, old, old.events().count())? });
     }
     let Reply::Ran { mut trace, stuck } = performed? else {
@@ -109,11 +119,22 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     let end = tree.branch().len();
     tree.branch_mut().notes.retain(|note| note.step <= end);
     tree.branch_mut().marks.retain(|mark| mark.step <= end);
+    let outcome = judges.then(|| Outcome::of(old, Some(&compared.file), &*engine));
+    // Equal steps have the same livelock, timeout or results, which no invariant shows.
+    let is_fixed = outcome.as_ref().is_some_and(|outcome| outcome.code == ExitCode::Success);
+    if compared.same == Some(old.steps.len())
+        && !is_fixed
+        && !shows_failure(old)
+        && !shows_failure(&compared.file)
+    {
+        tree.keep_verdict(old);
+    }
     let mut said = compared.said;
-    if let Some(steps) = compared.recorded {
-        tree.fork(0, Some(RECORDED));
-        tree.append(steps);
+    if let Some((mut steps, same)) = compared.recorded.zip(compared.same) {
+        tree.fork(same, Some(RECORDED));
+        tree.append(steps.split_off(same));
         tree.locate(old);
+        tree.keep_verdict(old);
         let branch = tree.branch_mut();
         branch.recorded = true;
         branch.notes.clone_from(&old.notes);
@@ -121,7 +142,6 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         tree.switch(0);
         said.push(format!("the branch `{RECORDED}` is as the file has it"));
     }
-    let outcome = judges.then(|| Outcome::of(old, Some(&compared.file), &*engine));
     let mut session = Session::live(compared.file, tree, engine, setup, stage);
     session.move_to(end);
     Ok(Opened { session, said, outcome, same: compared.same.map(|same| old.history.len() + same) })

@@ -1,6 +1,6 @@
 //! The stages and the partition of a test along a branch. A branch keeps the last stage only if it has all events before it.
 
-use trace::file::{Happening, Network, Stage, TraceFile};
+use trace::file::{Happening, Network, Stage, Step, TraceFile};
 use trace::model::pending;
 use trace::question::Setup;
 
@@ -18,8 +18,8 @@ pub(super) struct Stages {
 }
 
 impl Stages {
-    pub(super) fn of(file: &TraceFile, last: usize) -> Self {
-        let events = file.steps.iter().map(|step| step.event.clone()).collect();
+    pub(super) fn of(file: &TraceFile, steps: Vec<Step>, last: usize) -> Self {
+        let events = steps.into_iter().map(|step| step.event).collect();
         Self { events, named: file.stages(), last, network: file.network.clone() }
     }
 

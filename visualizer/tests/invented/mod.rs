@@ -49,7 +49,7 @@ pub(crate) fn trace(seed: u64) -> Invented {
     (file.history, file.steps) = (earlier.iter().map(|step| step.event.clone()).collect(), own.to_vec());
     if stage > 0 {
         file.set_earlier(Some(&Earlier::new(initial, earlier.to_vec(), None)));
-        file.set_stages(&[Stage::new(0, "opening"), Stage::new(2, "middle"), Stage::new(stage, "ending")]);
+        file.set_stages(&[Stage::new(0, "opening"), Stage::new(2, "middle"), Stage::new(stage, "last part")]);
     }
     file.verdict.round = if file.is_of_run() { 0 } else { 4 * random.below(2) };
     file.verdict.kind = if file.verdict.round > 0 { "livelock" } else { "violated" }.to_owned();

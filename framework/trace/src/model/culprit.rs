@@ -80,7 +80,7 @@ impl Model {
     }
 
     /// Whether the trace is only the beginning of a run, whose failure came later.
-    pub(crate) fn is_cut(&self) -> bool {
+    pub fn is_cut(&self) -> bool {
         let file = self.file();
         goes_on(file)
             && (file.verdict.blame.is_empty() || file.verdict.is_absence())

@@ -18,7 +18,7 @@ pub struct PendingMessage {
     pub id: MessageId,
     /// The step that sent it; 0 if it was there at the start.
     pub sent: usize,
-    /// The earlier steps that delivered it, if no copy is in flight; 0 stands for one before the first step. It may arrive again.
+    /// The steps that have delivered it since, if no copy is in flight; 0 stands for one before the first step. It may arrive again.
     pub arrived: Vec<usize>,
     /// The next step of the trace that delivers it, if any.
     pub arrives: Option<usize>,
@@ -68,6 +68,7 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
         }
         let (before, later) =
             model.arrivals(id).split_at(model.arrivals(id).partition_point(|at| *at <= step));
+        let before = &before[before.partition_point(|at| *at <= flight.sent)..];
         let arrived = if before.is_empty() { vec![0] } else { before.to_vec() };
         let arrives = later.first().copied().filter(|at| model.repeated_arrival(*at).is_some());
         PendingMessage { id, sent: flight.sent, arrived, arrives, blocked }

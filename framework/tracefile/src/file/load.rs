@@ -386,8 +386,11 @@ mod tests {
         let mut has: Vec<&str> =
             schema["properties"].as_object().unwrap().keys().map(String::as_str).collect();
         has.sort_unstable();
-        let mut known =
-            [&KNOWN[..], &["clocks", "picture", "earlier", "code", "links", "test", "wrong"]].concat();
+        let mut known = [
+            &KNOWN[..],
+            &["clocks", "picture", "earlier", "code", "links", "test", "wrong", "stages", "disabled"],
+        ]
+        .concat();
         known.sort_unstable();
         assert_eq!(known, has);
     }

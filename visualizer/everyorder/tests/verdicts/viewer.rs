@@ -99,7 +99,9 @@ fn the_viewer_and_the_model_enable_the_same_events() {
     for ((links, has_leases), seed) in Links::ALL.iter().flat_map(|it| [(it, false), (it, true)]).zip(0..) {
         let model = Model::new().node(SERVER, Busy { has_leases }).links(*links);
         let model = model.client(CLIENT, Busy { has_leases }, Workload::commands([(); STEPS]));
-        let model = model.action(Action::new(7_u8).budget_per_node(3)).action(Action::new(8_u8).budget(2));
+        let model = model
+            .action(Action::new(7_u8).budget_per_node(3))
+            .action(Action::new(8_u8).at([SERVER, CLIENT]).budget(2));
         let model = if has_leases { model.drift(Drift::percent(1)) } else { model };
         for delivery in &deliveries {
             let mut random = Random::new(seed);
@@ -124,5 +126,5 @@ fn the_viewer_and_the_model_enable_the_same_events() {
             }
         }
     }
-    assert_eq!(reasons.len(), 2, "both a shared budget and a lease rule out some event");
+    assert_eq!(reasons, [false, true].into(), "both a lease and a shared budget rule out some event");
 }

@@ -46,7 +46,7 @@ pub(super) fn of(model: &Model) -> Lecture {
         Some((step, _)) if *step == shown_at => {
             format!("{}: {}", file.verdict.kind.replace('-', " "), file.verdict.name)
         }
-        _ => text::verdict(file),
+        _ => crate::export::verdict_text(model),
     };
     let verdict = (file.verdict.kind != trace::file::EXPLORED).then_some((shown_at, text));
     let findings =

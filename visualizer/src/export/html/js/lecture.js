@@ -27,7 +27,7 @@
     }
     const lanes = Number($('scroll').querySelector('svg').getAttribute('width'));
     // The picture takes what the lanes leave. If its type would be too small there, it gets the whole width below the diagram.
-    const beside = Math.min(columns * 0.61 * TYPE_MAX + 40, Math.max(innerWidth * 0.55, innerWidth - 1.1 * lanes));
+    const beside = Math.min(Math.max(columns * 0.61 * TYPE_MAX + 40, innerWidth / 2), Math.max(innerWidth * 0.55, innerWidth - 1.1 * lanes));
     const isWide = beside - 40 < columns * 0.61 * Math.min(TYPE_MAX, innerWidth / COLUMNS_MAX / 0.61);
     const wanted = isWide ? innerWidth * 0.58 : beside;
     document.body.classList.toggle('wide', isWide);
@@ -39,6 +39,14 @@
     const { clientWidth, clientHeight } = $('board');
     $('board').style.fontSize = Math.min(TYPE_MAX, (clientWidth - 40) / (columns * 0.61), clientHeight / (rows * 1.4)) + 'px';
     $('trace').style.zoom = see.lecture ? Math.min(ZOOM_MAX, room / (lanes + (hasLabels ? LABELS_MIN : 0))) : '';
+  }
+
+  /** Makes the type of a box smaller until its text fits, since a remote cannot scroll. @type {(box: HTMLElement) => void} */
+  function shrink(box) {
+    for (let percent = 100; percent >= 60; percent -= 5) {
+      box.style.fontSize = percent + '%';
+      if (box.scrollHeight <= box.clientHeight) return;
+    }
   }
 
   function slide() {
@@ -53,6 +61,7 @@
     $('finding').className = data.bad ? 'bad' : 'good';
     if (earlier && !here.length) $('finding').append(make('span', 'earlier', 'step ' + number(earlier[0]) + ': ' + earlier[1]));
     if (here.length > 1) $('finding').append(make('span', 'earlier', here[1]));
+    ['words', 'told'].map($).forEach(shrink);
     const lines = pictureAt(see.step);
     $('board').replaceChildren(...lines.map((line, row) => (
       make('div', '', ...line.map(([role, text], at) => make('span', role + (isRemark(lines, row, at) ? ' remark' : ''), text))))));
