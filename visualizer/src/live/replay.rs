@@ -75,7 +75,8 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     } else if stuck.is_none() {
         said.push("every step does what was recorded".to_owned());
     }
-    let tree = Tree::new("main", steps);
+    let mut tree = Tree::new("main", steps);
+    tree.preferred.clone_from(&old.verdict.name);
     let now = tree.finding(0, &today);
     // The test says the rest.
     if old.test().is_none() || super::shows_failure(old) {

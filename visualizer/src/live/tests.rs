@@ -370,10 +370,10 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     (file.search.strategy, file.search.found_len) = ("run".to_owned(), 900);
     file.verdict.kind = "time-up".to_owned();
     let mut session = shown(Register, file.clone());
-    let (text, errors) = said(&mut session, "last; crash server1; switch main; go 2; drop m1; switch main");
+    let (text, errors) = said(&mut session, "last; crash server1; switch main; last; drop m1; switch main");
     assert!(errors == 0 && text.contains("not for the saved failure"), "{text}");
     let shows = Vec::from_iter(session.branches().into_iter().map(|branch| branch.shows));
-    assert_eq!(shows, ["time up", "", ""]);
+    assert_eq!(shows, ["time up, as saved", "", ""]);
     let folder = tempfile::tempdir().unwrap();
     let mut saved = |branch: &str| {
         let path = folder.path().join(branch);
@@ -383,6 +383,32 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     let (main, branch) = (saved("main"), saved("main.1"));
     assert_eq!((main.verdict, main.search), (file.verdict, file.search));
     assert!(branch.is_of_run() && branch.verdict.kind == "explored");
+}
+
+#[test]
+fn a_drop_takes_all_copies_of_a_message_also_in_a_run() {
+    let mut explored = live(PingPong, "--pings 1");
+    assert_eq!(said(&mut explored, "fire 1; fire 1").1, 0);
+    for strategy in ["run", "bfs"] {
+        let mut file = explored.model().file().clone();
+        strategy.clone_into(&mut file.search.strategy);
+        let mut session = shown(PingPong, file);
+        let (text, _) = said(&mut session, "last; drop m1");
+        assert!(text.contains("each of 3 copies") && text.contains("is lost from here on"), "{text}");
+        assert!(session.model().copies().iter().all(trace::model::Flight::is_lost), "{strategy}");
+    }
+}
+
+#[test]
+fn notes_outlive_other_actions_and_a_save_names_those_that_it_leaves_out() {
+    let (mut session, folder) = (shown(Register, sample::violated()), tempfile::tempdir().unwrap());
+    let script = "go 2; crash server1; note one; rename other; note two; restart server1";
+    assert_eq!((said(&mut session, script).1, session.model().file().notes.len()), (0, 2));
+    let (text, _) = said(&mut session, &format!("switch main; save {}", folder.path().join("t").display()));
+    assert!(
+        text.contains("without the notes of branch other") && session.notebook.unsaved().is_some(),
+        "{text}"
+    );
 }
 
 #[test]

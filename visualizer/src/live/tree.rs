@@ -22,8 +22,6 @@ struct Node {
     clocks: Option<Arc<Clocks>>,
     /// The events that a budget or a lease rules out after it.
     disabled: Vec<Disabled>,
-    /// The verdict of the saved trace that ends here, which the steps alone may not show.
-    verdict: Option<Finding>,
     /// Whether the explaining rules have judged the path that ends here, and its first wrong step.
     is_judged: bool,
     wrong: Option<WrongStep>,
@@ -38,6 +36,8 @@ pub(crate) struct Branch {
     path: Vec<usize>,
     /// The messages that are dropped at the start and after each step.
     lost: Vec<Vec<MessageId>>,
+    /// The failure of the saved trace, while the branch has exactly its steps and losses. The steps alone may not show it.
+    pub(crate) verdict: Option<Finding>,
     /// The step at which the person left it.
     pub(crate) at: usize,
     /// Whether it is the recorded branch, which does not run with today's code.
@@ -64,13 +64,16 @@ pub(crate) struct Tree {
     nodes: Vec<Node>,
     branches: Vec<Branch>,
     current: usize,
+    /// The invariant that a finding names if several are false at one step.
+    pub(crate) preferred: String,
 }
 
 impl Tree {
     /// A tree with one branch.
     pub(crate) fn new(name: &str, steps: Vec<Step>) -> Self {
         let branch = Branch { name: name.to_owned(), lost: vec![Vec::new()], ..Branch::default() };
-        let mut tree = Self { nodes: Vec::new(), branches: vec![branch], current: 0 };
+        let mut tree =
+            Self { nodes: Vec::new(), branches: vec![branch], current: 0, preferred: String::new() };
         tree.append(steps);
         tree
     }
@@ -114,6 +117,7 @@ impl Tree {
     /// Appends steps to the current branch. A step that already follows there is reused.
     pub(crate) fn append(&mut self, steps: Vec<Step>) {
         for mut step in steps {
+            self.branch_mut().verdict = None;
             self.branch_mut().lost.push(std::mem::take(&mut step.lost));
             let before = self.branch().path.last().copied();
             // A step is stored after the one that it follows.
@@ -127,7 +131,6 @@ impl Tree {
                     row: Row::default(),
                     clocks: None,
                     disabled: Vec::new(),
-                    verdict: None,
                     is_judged: false,
                     wrong: None,
                 });
@@ -147,7 +150,7 @@ impl Tree {
             if self.nodes[*node].disabled.is_empty() {
                 self.nodes[*node].disabled = disabled.iter().filter_map(|it| it.at(index + 1)).collect();
             }
-            if let Some(row) = rows.pop().filter(|row| !row.is_empty()) {
+            if let Some(row) = rows.pop().filter(|_| self.nodes[*node].row.is_empty()) {
                 self.nodes[*node].row = row;
             }
             if self.nodes[*node].sites.is_empty() {
@@ -157,10 +160,6 @@ impl Tree {
                 self.nodes[*node].clocks.clone_from(&clocks);
             }
         }
-    }
-
-    fn last(&self, branch: usize) -> Option<&Node> {
-        self.branches[branch].path.last().map(|node| &self.nodes[*node])
     }
 
     /// Notes what the rules say about the current branch, whose file this is.
@@ -175,21 +174,18 @@ impl Tree {
     /// Gives the current branch the verdict of the saved trace that has the same steps.
     pub(crate) fn keep_verdict(&mut self, saved: &TraceFile) {
         self.keep_judgement(saved);
-        if let Some(&last) =
-            self.branch().path.last().filter(|_| ![EXPLORED, "goal-found"].contains(&&*saved.verdict.kind))
-        {
-            self.nodes[last].verdict = Some(saved.verdict.clone());
-        }
+        let is_failure = ![EXPLORED, "goal-found"].contains(&&*saved.verdict.kind);
+        self.branch_mut().verdict = is_failure.then(|| saved.verdict.clone());
     }
 
     /// Whether the current branch has the verdict of a saved trace.
     pub(crate) fn has_saved_verdict(&self) -> bool {
-        self.last(self.current).is_some_and(|last| last.verdict.is_some())
+        self.branch().verdict.is_some()
     }
 
     /// Gives the file of the current branch its first wrong step. What the rules say about one path does not hold for another.
     pub(crate) fn judge(&self, file: &mut TraceFile) {
-        match self.last(self.current) {
+        match self.branch().path.last().map(|last| &self.nodes[*last]) {
             Some(last) if last.is_judged => file.set_wrong_step(last.wrong.as_ref()),
             _ if file.is_judged() => file.forget_diagnosis(),
             _ => {}
@@ -222,10 +218,11 @@ impl Tree {
         let from = self.branch();
         let path = from.path[..at.min(from.path.len())].to_vec();
         let lost = from.lost[..=path.len()].to_vec();
+        let verdict = from.verdict.clone().filter(|_| path.len() == from.len());
         let notes = from.notes.iter().filter(|note| note.step <= at).cloned().collect();
         let marks = from.marks.iter().filter(|mark| mark.step <= at).cloned().collect();
         let name = name.map_or_else(|| self.free_name(), str::to_owned);
-        self.branches.push(Branch { name, path, lost, at, recorded: false, notes, marks });
+        self.branches.push(Branch { name, path, lost, verdict, at, recorded: false, notes, marks });
         self.current = self.branches.len() - 1;
     }
 
@@ -290,6 +287,7 @@ impl Tree {
 
     /// Drops a message after a step of the current branch.
     pub(crate) fn lose(&mut self, at: usize, message: MessageId) {
+        self.branch_mut().verdict = None;
         let lost = &mut self.branch_mut().lost[at];
         lost.push(message);
         lost.sort_unstable();
@@ -298,12 +296,13 @@ impl Tree {
 
     /// Restores a dropped message after a step of the current branch, wherever it was dropped before.
     pub(crate) fn find_again(&mut self, at: usize, message: MessageId) {
+        self.branch_mut().verdict = None;
         self.branch_mut().lost[..=at].iter_mut().for_each(|lost| lost.retain(|lost| *lost != message));
     }
 
     /// The finding of a branch.
     pub(crate) fn finding(&self, branch: usize, file: &TraceFile) -> Finding {
-        if let Some(verdict) = self.last(branch).and_then(|last| last.verdict.clone()) {
+        if let Some(verdict) = self.branches[branch].verdict.clone() {
             return verdict;
         }
         let (predicates, start): (&[PredicateInfo], &[Truth]) = (&file.predicates, &file.start.truth);
@@ -331,8 +330,10 @@ impl Tree {
         let truths = || std::iter::once(start).chain(steps.iter().map(|step| step.truth.as_slice()));
         let is =
             |truth: &[Truth], i: usize, holds| truth.get(i).is_some_and(|t: &Truth| t.holds == Some(holds));
+        let mut ordered = Vec::from_iter(predicates.iter().enumerate());
+        ordered.sort_by_key(|(_, asked)| asked.name != self.preferred);
         for truth in truths() {
-            for (i, asked) in predicates.iter().enumerate() {
+            for &(i, asked) in &ordered {
                 let must = matches!(asked.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
                 if must && is(truth, i, false) {
                     let Truth { reason, blame, .. } = truth[i].clone();

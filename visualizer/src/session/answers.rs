@@ -73,6 +73,7 @@ impl Session {
             }
             (Then::Orders, Reply::Orders(orders)) => {
                 let changing = orders.iter().filter(|order| order.holds == Some(true)).count();
+                let unknown = orders.iter().filter(|order| order.holds.is_none()).count();
                 let tried = trace::model::label::count(orders.len(), "other order");
                 let live = Live::of(&mut self.live)?;
                 live.orders = orders;
@@ -80,6 +81,9 @@ impl Session {
                 let holds = self.why().holds;
                 let name = &self.model.predicates()[self.cursor.predicate].name;
                 let message = match (holds, changing) {
+                    (Some(false), 0) if unknown > 0 => {
+                        format!("{tried} tried: `{name}` is not known in {unknown}")
+                    }
                     (Some(false), 0) => format!("{tried} tried: `{name}` fails in each"),
                     (Some(false), some) => {
                         format!("{tried} tried: `{name}` holds in {some}; `orders 1` opens the first")
@@ -103,8 +107,8 @@ impl Session {
             live.tree.has_saved_verdict() && self.model.is_failure() && !shows_failure(self.model.file());
         let unchecked = is_unchecked
             .then(|| "a branch is checked for invariants only, not for the saved failure".to_owned());
+        self.remember_branch();
         if forks {
-            self.remember_branch();
             Live::of(&mut self.live)?.tree.fork(at, None);
         }
         self.append(trace);

@@ -326,8 +326,10 @@ impl Session {
         let text = self.model.full(file.messages[message as usize].value, 60);
         let known = self.lost().contains(&message);
         let is_needed = !known && is_put_back(message, &file.steps[at..], None);
-        let copies = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at)).count();
-        let text = if copies > 1 { format!("each of {copies} copies of {text}") } else { text };
+        let flying = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at));
+        let sends = Vec::from_iter(flying.map(|copy| copy.sent));
+        // A run loses a copy at its send.
+        let places = if file.is_of_run() && !sends.is_empty() { sends.clone() } else { vec![at] };
         self.remember_branch();
         let live = Live::of(&mut self.live)?;
         let forks = is_needed || live.tree.has_saved_verdict();
@@ -337,21 +339,21 @@ impl Session {
         if known {
             live.tree.find_again(at, message);
         } else {
-            live.tree.lose(at, message);
+            places.into_iter().for_each(|place| live.tree.lose(place, message));
         }
         self.notebook.unsaved_steps = true;
         self.rebuild();
         let branch = if forks { format!("branch {}: ", self.model.branch()) } else { String::new() };
-        match (known, self.lost().contains(&message)) {
-            (true, true) => Err(format!("{text} was lost when a later message of its link arrived")),
-            (true, false) => Ok(Done::message(format!("{text} is in the network again"))),
-            (false, true) => Ok(Done::message(format!(
-                "{branch}{text} is lost from here on, also for searches; a node may send it again"
-            ))),
-            (false, false) => {
-                Ok(Done::message(format!("{branch}{text} has arrived before, and cannot arrive once more")))
+        let lost = "is lost from here on, also for searches; a node may send it again";
+        Ok(Done::message(match sends.len() {
+            _ if known && self.lost().contains(&message) => {
+                return Err(format!("{text} was lost when a later message of its link arrived"));
             }
-        }
+            _ if known => format!("{branch}{text} is in the network again"),
+            0 => format!("{branch}{text} has arrived before, and cannot arrive once more"),
+            1 => format!("{branch}{text} {lost}"),
+            copies => format!("{branch}each of {copies} copies of {text} {lost}"),
+        }))
     }
 
     /// The messages that are lost at this step, in the order of their numbers.

@@ -114,8 +114,14 @@ impl Session {
         let saved =
             if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
         saved.map_err(|error| error.to_string())?;
-        (self.notebook.unsaved, self.notebook.unsaved_steps) = (false, false);
-        Ok(Done::message(format!("saved as {}", path.display())))
+        let notes = &self.model.file().notes;
+        let other = self.live.as_ref().filter(|_| self.notebook.unsaved).and_then(|live| {
+            let mut others = live.tree.branches().iter().filter(|it| it.name != self.model.branch());
+            others.find(|it| it.notes.iter().any(|note| !notes.contains(note)))
+        });
+        let left = other.map(|other| format!(", without the notes of branch {}", other.name));
+        (self.notebook.unsaved, self.notebook.unsaved_steps) = (left.is_some(), false);
+        Ok(Done::message(format!("saved as {}{}", path.display(), left.unwrap_or_default())))
     }
 
     /// The file of the trace; of a branch, one in the folder of traces with its name.

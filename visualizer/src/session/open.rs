@@ -40,10 +40,11 @@ impl Session {
     }
 
     /// Replays the saved trace with today's code, and stays at the same step. Returns what the person has to know before they choose an
-    /// event: that today's code does not lead to the state that they looked at.
+    /// event: that today's code does not repeat the trace.
     pub(crate) fn go_live(&mut self) -> Result<Option<Done>, String> {
         let Some(Builder(build)) = &self.builder else { return Ok(None) };
         let (number, node) = (self.model.number(self.step()), self.node());
+        let last = self.model.number(self.model.len());
         let opened = rerun(build()?, &self.model.saved(), false).map_err(|problem| {
             format!(
                 "cannot continue the trace: {problem}; `{} replay` goes as far as it can",
@@ -59,10 +60,12 @@ impl Session {
         self.rebuild();
         self.move_to(self.model.step_called(number));
         self.look_at(node);
-        let differs = same.is_none_or(|same| same < number);
-        let message = differs.then(|| {
-            format!("today's code does not lead to the state of step {number}: {}", said.join("; "))
-        });
+        let difference = match same {
+            Some(same) if same == last => None,
+            Some(same) if same >= number => Some(format!("today's code differs after step {same}")),
+            _ => Some(format!("today's code does not lead to the state of step {number}")),
+        };
+        let message = difference.map(|difference| format!("{difference}: {}", said.join("; ")));
         self.opening = said;
         Ok(message.map(Done::message))
     }
@@ -112,6 +115,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     forget_earlier_truth(&mut trace, stage);
     let compared = compare(old, *trace, stuck.as_ref());
     let mut tree = Tree::new("main", compared.file.steps.clone());
+    tree.preferred.clone_from(&old.verdict.name);
     tree.locate(&compared.file);
     tree.keep_judgement(&compared.file);
     tree.branch_mut().notes.clone_from(&old.notes);

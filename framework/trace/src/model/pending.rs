@@ -76,11 +76,18 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
     own.map(message).collect()
 }
 
-/// The messages whose last copy is lost after a step, in the order of their numbers. Those that a run lost before its first step are
-/// left out.
+/// The messages that are dropped after a step, with a copy that has not arrived, in the order of their numbers. Those that a run lost before
+/// its first step are left out.
 pub fn lost(model: &Model, step: usize) -> Vec<MessageId> {
-    let is_lost = |flight: &&Flight| is_shown_lost(model, flight) && flight.dropped <= Some(step);
-    model.current_copies(step).into_values().filter(is_lost).map(|flight| flight.id).collect()
+    let current = model.current_copies(step);
+    let is_lost = |flight: &&Flight| {
+        is_shown_lost(model, flight)
+            && flight.dropped <= Some(step)
+            && flight.dropped == current[&flight.id].dropped
+    };
+    Vec::from_iter(BTreeSet::from_iter(
+        model.copies_until(step).iter().filter(is_lost).map(|flight| flight.id),
+    ))
 }
 
 /// Whether lists and diagrams show a copy as lost.

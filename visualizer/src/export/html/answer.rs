@@ -15,7 +15,7 @@ use super::data::role;
 use super::source::Files;
 
 /// The room for a picture beside the diagram.
-const ROOM: Room = Room { width: 76, nodes: 9 };
+const ROOM: Room = Room { width: 100, nodes: 9 };
 /// The number of steps before and after the first one shown that have a picture.
 const AROUND: usize = 1_000;
 /// The width at which a source line is cut.

@@ -58,6 +58,14 @@ fn a_run_loses_one_copy_and_may_duplicate_another() {
 }
 
 #[test]
+fn a_message_is_listed_as_lost_if_a_drop_takes_an_older_copy() {
+    assert_eq!(
+        ["ssax", "sax"].map(|steps| pending::lost(&Model::new(trace(steps)), steps.len()).len()),
+        [1, 0]
+    );
+}
+
+#[test]
 fn a_message_is_pending_again_when_it_is_sent_again() {
     let model = Model::new(trace("sasx"));
     let receiver = model.ends(model.copies()[0].id).1.unwrap();
