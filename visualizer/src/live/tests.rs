@@ -400,6 +400,31 @@ fn a_drop_takes_all_copies_of_a_message_also_in_a_run() {
 }
 
 #[test]
+fn a_drop_of_an_older_copy_in_a_run_is_listed_and_holds_for_searches() {
+    let mut explored = live(PingPong, "--pings 1");
+    assert_eq!(said(&mut explored, "fire 1; deliver m1").1, 0);
+    let mut file = explored.model().file().clone();
+    "run".clone_into(&mut file.search.strategy);
+    let mut session = shown(PingPong, file);
+    let (text, _) = said(&mut session, "last; drop m1");
+    let request = session.model().copies()[0].id;
+    assert_eq!((session.lost(), session.model().lost(2)), (vec![request], vec![request]), "{text}");
+}
+
+#[test]
+fn a_save_neither_overwrites_another_session_nor_hides_an_unsaved_branch() {
+    let folder = tempfile::tempdir().unwrap();
+    for name in ["t-main.2.json", "t-main.2-2.json"] {
+        let mut session = shown(Register, sample::violated());
+        (session.notebook.path, session.notebook.folder) =
+            (Some("t.json".into()), Some(folder.path().into()));
+        let (text, _) = said(&mut session, "go 2; crash server1; go 1; crash server1; save; save");
+        assert_eq!(text.matches(name).count(), 2, "{text}");
+        assert!(session.notebook.unsaved().is_some());
+    }
+}
+
+#[test]
 fn notes_outlive_other_actions_and_a_save_names_those_that_it_leaves_out() {
     let (mut session, folder) = (shown(Register, sample::violated()), tempfile::tempdir().unwrap());
     let script = "go 2; crash server1; note one; rename other; note two; restart server1";

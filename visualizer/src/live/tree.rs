@@ -42,6 +42,8 @@ pub(crate) struct Branch {
     pub(crate) at: usize,
     /// Whether it is the recorded branch, which does not run with today's code.
     pub(crate) recorded: bool,
+    /// Whether it has changed since it was made or saved.
+    pub(crate) is_unsaved: bool,
     pub(crate) notes: Vec<Note>,
     pub(crate) marks: Vec<Mark>,
 }
@@ -222,7 +224,17 @@ impl Tree {
         let notes = from.notes.iter().filter(|note| note.step <= at).cloned().collect();
         let marks = from.marks.iter().filter(|mark| mark.step <= at).cloned().collect();
         let name = name.map_or_else(|| self.free_name(), str::to_owned);
-        self.branches.push(Branch { name, path, lost, verdict, at, recorded: false, notes, marks });
+        self.branches.push(Branch {
+            name,
+            path,
+            lost,
+            verdict,
+            at,
+            recorded: false,
+            is_unsaved: false,
+            notes,
+            marks,
+        });
         self.current = self.branches.len() - 1;
     }
 

@@ -148,6 +148,7 @@ impl Session {
         if let Some(live) = &mut self.live {
             live.tree.append(steps);
             live.tree.locate(trace);
+            live.tree.branch_mut().is_unsaved = true;
         }
         self.notebook.unsaved_steps = true;
         self.rebuild();

@@ -328,8 +328,8 @@ impl Session {
         let is_needed = !known && is_put_back(message, &file.steps[at..], None);
         let flying = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at));
         let sends = Vec::from_iter(flying.map(|copy| copy.sent));
-        // A run loses a copy at its send.
-        let places = if file.is_of_run() && !sends.is_empty() { sends.clone() } else { vec![at] };
+        // In a run, a loss at the step of a send takes only that copy.
+        let places = if file.is_of_run() && sends.last() == Some(&at) { sends.clone() } else { vec![at] };
         self.remember_branch();
         let live = Live::of(&mut self.live)?;
         let forks = is_needed || live.tree.has_saved_verdict();
@@ -341,7 +341,7 @@ impl Session {
         } else {
             places.into_iter().for_each(|place| live.tree.lose(place, message));
         }
-        self.notebook.unsaved_steps = true;
+        (live.tree.branch_mut().is_unsaved, self.notebook.unsaved_steps) = (true, true);
         self.rebuild();
         let branch = if forks { format!("branch {}: ", self.model.branch()) } else { String::new() };
         let lost = "is lost from here on, also for searches; a node may send it again";
@@ -356,7 +356,7 @@ impl Session {
         }))
     }
 
-    /// The messages that are lost at this step, in the order of their numbers.
+    /// The messages that are lost at this step, in the order of sending.
     pub(crate) fn lost(&self) -> Vec<MessageId> {
         pending::lost(&self.model, self.step())
     }

@@ -1,5 +1,6 @@
 //! The notes, bookmarks and watches of a person, and saving them.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use trace::file::{Mark, Note};
@@ -29,6 +30,8 @@ pub struct Notebook {
     unsaved: bool,
     /// Whether something has happened since it was saved.
     pub(super) unsaved_steps: bool,
+    /// The files that this session has written.
+    written: BTreeSet<PathBuf>,
 }
 
 impl Notebook {
@@ -114,13 +117,18 @@ impl Session {
         let saved =
             if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
         saved.map_err(|error| error.to_string())?;
+        self.notebook.written.insert(path.clone());
+        self.notebook.unsaved_steps = self.live.as_mut().is_some_and(|live| {
+            live.tree.branch_mut().is_unsaved = false;
+            live.tree.branches().iter().any(|branch| branch.is_unsaved)
+        });
         let notes = &self.model.file().notes;
         let other = self.live.as_ref().filter(|_| self.notebook.unsaved).and_then(|live| {
             let mut others = live.tree.branches().iter().filter(|it| it.name != self.model.branch());
             others.find(|it| it.notes.iter().any(|note| !notes.contains(note)))
         });
         let left = other.map(|other| format!(", without the notes of branch {}", other.name));
-        (self.notebook.unsaved, self.notebook.unsaved_steps) = (left.is_some(), false);
+        self.notebook.unsaved = left.is_some();
         Ok(Done::message(format!("saved as {}{}", path.display(), left.unwrap_or_default())))
     }
 
@@ -131,8 +139,13 @@ impl Session {
         }
         let harmless = |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
         let branch: String = self.model.branch().chars().map(harmless).collect();
-        let opened = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str());
-        let stem = opened.unwrap_or(&self.model.file().origin.lab);
-        Some(self.notebook.folder.as_ref()?.join(format!("{stem}-{branch}.json")))
+        let folder = self.notebook.folder.as_ref()?;
+        let Some(stem) = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str()) else {
+            return Some(folder.join(format!("{}-{branch}.json", self.model.file().origin.lab)));
+        };
+        // Every session on a trace has a branch `main.1`.
+        let suffixes = [String::new()].into_iter().chain((2..).map(|number: u32| format!("-{number}")));
+        let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}-{branch}{suffix}.json")));
+        paths.find(|path| self.notebook.written.contains(path) || !path.exists())
     }
 }

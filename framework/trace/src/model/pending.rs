@@ -76,7 +76,7 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
     own.map(message).collect()
 }
 
-/// The messages that are dropped after a step, with a copy that has not arrived, in the order of their numbers. Those that a run lost before
+/// The messages that are dropped after a step, with a copy that has not arrived, in the order of sending. Those that a run lost before
 /// its first step are left out.
 pub fn lost(model: &Model, step: usize) -> Vec<MessageId> {
     let current = model.current_copies(step);
@@ -85,9 +85,8 @@ pub fn lost(model: &Model, step: usize) -> Vec<MessageId> {
             && flight.dropped <= Some(step)
             && flight.dropped == current[&flight.id].dropped
     };
-    Vec::from_iter(BTreeSet::from_iter(
-        model.copies_until(step).iter().filter(is_lost).map(|flight| flight.id),
-    ))
+    let (lost, mut listed) = (model.copies_until(step).iter().filter(is_lost), BTreeSet::new());
+    lost.map(|flight| flight.id).filter(|id| listed.insert(*id)).collect()
 }
 
 /// Whether lists and diagrams show a copy as lost.

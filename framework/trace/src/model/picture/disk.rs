@@ -45,7 +45,7 @@ impl Model {
     }
 }
 
-/// Adds the fields of a value. A collection that is too long is given by its size, and nested ones that are empty are left out.
+/// Adds the fields of a value. A collection that is too long is given by its size, and a nested `None` is left out.
 fn flatten(pool: &Values, name: &str, value: ValueId, depth: usize, fields: &mut Vec<String>) {
     let size = match pool.entry(value) {
         _ if fields.len() >= FIELDS_MAX => return,
@@ -62,7 +62,6 @@ fn flatten(pool: &Values, name: &str, value: ValueId, depth: usize, fields: &mut
     };
     let text = label::brief(pool, value, "", VALUE_MAX);
     let text = match size {
-        Some(0) if depth > 1 => return,
         Some(size) if text.ends_with('…') => label::count(size, "item"),
         _ => text,
     };

@@ -412,10 +412,12 @@ pub fn is_duplicate(model: &Model, step: usize) -> bool {
 
 /// The messages that a step sends and that are lost: `lost: Accept to server2, server3`.
 pub fn lost_text(model: &Model, step: usize) -> Option<String> {
-    let mut kinds: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    let mut kinds: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
     for flight in model.copies_sent(step).iter().filter(|flight| pending::is_shown_lost(model, flight)) {
         let message = model.message(flight.id);
-        kinds.entry(&message.kind).or_default().insert(&message.to);
+        // At the start, all nodes send.
+        let sender = if step == 0 { format!("{}'s ", message.from) } else { String::new() };
+        kinds.entry(sender + &message.kind).or_default().insert(&message.to);
     }
     let texts = kinds.into_iter().map(|(kind, to)| format!("{kind} to {}", Vec::from_iter(to).join(", ")));
     Some(format!("lost: {}", texts.reduce(|all, next| format!("{all}; {next}"))?))

@@ -218,7 +218,7 @@
     if (!rows.length) note(0, '', 'no event is possible');
     const isGone = ([id, , , dropped, isLost]) => isLost && dropped <= step && dropped === current.get(id)[3];
     const lost = [...new Set(sent.filter(isGone).map(([id]) => id))];
-    lost.sort((a, b) => a - b).slice(0, MESSAGES_MAX).map((id) => data.messages[id]).forEach(([value, from, to], i) => (
+    lost.slice(0, MESSAGES_MAX).map((id) => data.messages[id]).forEach(([value, from, to], i) => (
       note(2, 'removed', 'x' + (i + 1) + ' ' + full(value, 200) + ' ' + from + ' → ' + to + ', lost')));
     if (lost.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (lost.length - MESSAGES_MAX) + ' more');
     if (idle.length) note(0, 'dim', 'nothing new for ' + idle.join(', '));
