@@ -278,7 +278,7 @@ impl Failure {
         &self.0.now.waits
     }
 
-    /// The nodes that were up and had no timer any more, although they once had one: they only react to messages.
+    /// The nodes that were up and had no timer, although they once had one or waited for a response: they only react to messages.
     pub fn timerless(&self) -> &[Address] {
         &self.0.now.timerless
     }

@@ -209,13 +209,12 @@ impl World {
         all.reduce(|longest, next| if next.length() > longest.length() { next } else { longest })
     }
 
-    /// The nodes that are up and once had a timer, but have none now. Clients without a command to wait for need none.
+    /// The nodes that are up and have no timer: clients that wait for a response, and servers that once had one.
     fn timerless(&self) -> Vec<Address> {
         let is_timerless = |node: &&Cell| {
             let Some(local) = node.local.as_ref().filter(|local| local.up) else { return false };
-            let needs_one =
-                local.node.as_worker().is_none_or(|worker| worker.sent_count() > worker.result_count());
-            needs_one && node.timers.were_set() && local.timers.as_slice().is_empty()
+            let is_waiting = local.node.as_worker().map(|worker| worker.sent_count() > worker.result_count());
+            is_waiting.unwrap_or_else(|| node.timers.were_set()) && local.timers.as_slice().is_empty()
         };
         self.nodes.iter().filter(is_timerless).map(|node| node.address).collect()
     }

@@ -191,9 +191,8 @@ fn situation(run: &runner::Failure) -> Vec<String> {
     let timerless: Vec<String> = run.timerless().iter().map(Address::to_string).collect();
     match &timerless[..] {
         [] => {}
-        [node] => lines.push(format!("No timer of {node} is set any more, so it only reacts to messages.")),
-        nodes => lines
-            .push(format!("No timer is set any more at {}: they only react to messages.", nodes.join(", "))),
+        [node] => lines.push(format!("{node} has no timer, so it only reacts to messages.")),
+        nodes => lines.push(format!("{} have no timer, so they only react to messages.", nodes.join(", "))),
     }
     lines
 }

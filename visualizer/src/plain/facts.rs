@@ -340,7 +340,7 @@ pub(super) fn why(session: &mut Session) -> Vec<String> {
     }
     for race in &why.races {
         lines.push(format!(
-            "order that may matter: at {}, step {} ({}) came before step {} ({}), which was sent at step {} already",
+            "order that may matter: at {}, step {} ({}) came before step {} ({}), which was first sent at step {}",
             model.address(race.node),
             model.number(race.first),
             plain(&model.label(race.first, 60)),

@@ -167,6 +167,7 @@ fn cells(group: &[Entry], name: &str, room: usize) -> Vec<Line> {
             *line = dots(entry).with(Role::Dim, format!(" ends at {}", last.number));
         }
     }
-    lines.iter_mut().for_each(|line| line.pad_to(at + 1));
+    let end = lines.iter().map(Line::width).fold(at, usize::max);
+    lines.iter_mut().for_each(|line| line.pad_to(end + 1));
     lines
 }
