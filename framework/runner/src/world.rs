@@ -372,7 +372,7 @@ impl World {
         let mut parcels = Vec::new();
         for (envelope, slot) in std::mem::take(&mut self.blocked) {
             match self.find_any(envelope.to).filter(|to| self.may_arrive(envelope.from, *to)) {
-                // Only links that lose nothing block, and nobody asks when their messages were sent.
+                // Only links that lose nothing block, and they record no departures.
                 Some(to) => parcels.push(Parcel { at: self.now, to, envelope, slot, sent: 0 }),
                 None => self.blocked.push((envelope, slot)),
             }

@@ -425,5 +425,7 @@ fn a_result_that_is_a_struct_around_an_enum_has_the_kind_of_the_struct() {
 
     let (mut system, client) = (System::new(), Address::client(1));
     system.add_client(client, Echo, Workload::commands([()])).unwrap();
-    assert_eq!(State::initial(&system).unwrap().view().worker(client).unwrap().result_kind(0), "Wrapped");
+    let (initial, delivery) = (State::initial(&system).unwrap(), search::Delivery::default());
+    let answered = initial.step(&initial.events(&delivery)[0], &delivery).unwrap();
+    assert_eq!(answered.view().worker(client).unwrap().result_kind(0), "Wrapped");
 }

@@ -231,7 +231,7 @@ fn cut_text(model: &Model) -> Option<String> {
     model.is_cut().then(|| format!("the trace ends at event {saved} of {all}, before the run fails"))
 }
 
-/// The verdict as it is told at the step that shows it.
+/// The verdict as it is printed at the step that shows it.
 fn verdict_text(model: &Model) -> String {
     let verdict = trace::text::verdict(model.file());
     cut_text(model).map_or_else(|| verdict.clone(), |cut| format!("{cut}: {verdict}"))

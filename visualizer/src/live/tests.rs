@@ -364,6 +364,31 @@ fn a_saved_trace_branches_in_any_stage_and_across_its_partition() {
 }
 
 #[test]
+fn a_violation_outside_the_settings_of_a_test_decides_nothing() {
+    let mut session = shown(Register, sample::staged());
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("branch.json");
+    let (text, errors) =
+        said(&mut session, &format!("go 2; deliver m2; search violation; tree; save {}", path.display()));
+    assert!(errors == 0 && text.contains("perhaps no bug") && text.contains("outside the test"), "{text}");
+    let saved = TraceFile::load(&path).unwrap();
+    assert!(saved.verdict.reason.contains("perhaps no bug"));
+    let outcome = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap().outcome.unwrap();
+    assert_eq!(outcome.code, shell::ExitCode::BudgetSpent, "{}", outcome.text);
+}
+
+#[test]
+fn a_drop_or_a_refused_restore_never_makes_later_steps_impossible() {
+    for (links, script, refusals) in [
+        ("at-most-once", "fire t1; deliver m1; deliver m2; go 0; drop m1; switch main; last; deliver m1", 0),
+        ("reliable-fifo", "fire t1; deliver m1; deliver m1; drop m1; deliver m1; drop x1; deliver m1", 1),
+    ] {
+        let (text, errors) = said(&mut live(PingPong, &format!("--links {links}")), script);
+        assert!(errors == refusals && !text.contains("cannot happen again"), "{text}");
+    }
+}
+
+#[test]
 fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     let mut file = sample::violated();
     file.steps.pop();
@@ -406,7 +431,7 @@ fn a_drop_of_an_older_copy_in_a_run_is_listed_and_holds_for_searches() {
     let mut file = explored.model().file().clone();
     "run".clone_into(&mut file.search.strategy);
     let mut session = shown(PingPong, file);
-    let (text, _) = said(&mut session, "last; drop m1");
+    let (text, _) = said(&mut session, "last; drop m2");
     let request = session.model().copies()[0].id;
     assert_eq!((session.lost(), session.model().lost(2)), (vec![request], vec![request]), "{text}");
 }
@@ -431,7 +456,8 @@ fn notes_outlive_other_actions_and_a_save_names_those_that_it_leaves_out() {
     assert_eq!((said(&mut session, script).1, session.model().file().notes.len()), (0, 2));
     let (text, _) = said(&mut session, &format!("switch main; save {}", folder.path().join("t").display()));
     assert!(
-        text.contains("without the notes of branch other") && session.notebook.unsaved().is_some(),
+        text.contains("without the notes and bookmarks of branch other")
+            && session.notebook.unsaved().is_some(),
         "{text}"
     );
 }

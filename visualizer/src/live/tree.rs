@@ -8,6 +8,11 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
+/// The strategy of a saved branch that has left its test, and the warning for a violation on it.
+pub(crate) const LEFT_TEST: &str = "explore-outside";
+pub(crate) const LEFT_TEST_WARNING: &str =
+    "perhaps no bug: the invariant may assume the test's stages and partition, which this branch leaves";
+
 /// A step after another one.
 #[derive(Clone, Debug)]
 struct Node {
@@ -42,6 +47,8 @@ pub(crate) struct Branch {
     pub(crate) at: usize,
     /// Whether it is the recorded branch, which does not run with today's code.
     pub(crate) recorded: bool,
+    /// Whether it has events that the last stage of its test could not have.
+    pub(crate) has_left_test: bool,
     /// Whether it has changed since it was made or saved.
     pub(crate) is_unsaved: bool,
     pub(crate) notes: Vec<Note>,
@@ -224,17 +231,7 @@ impl Tree {
         let notes = from.notes.iter().filter(|note| note.step <= at).cloned().collect();
         let marks = from.marks.iter().filter(|mark| mark.step <= at).cloned().collect();
         let name = name.map_or_else(|| self.free_name(), str::to_owned);
-        self.branches.push(Branch {
-            name,
-            path,
-            lost,
-            verdict,
-            at,
-            recorded: false,
-            is_unsaved: false,
-            notes,
-            marks,
-        });
+        self.branches.push(Branch { name, path, lost, verdict, at, notes, marks, ..Branch::default() });
         self.current = self.branches.len() - 1;
     }
 
@@ -306,10 +303,11 @@ impl Tree {
         lost.dedup();
     }
 
-    /// Restores a dropped message after a step of the current branch, wherever it was dropped before.
+    /// Undoes the last drop of a message up to a step of the current branch.
     pub(crate) fn find_again(&mut self, at: usize, message: MessageId) {
         self.branch_mut().verdict = None;
-        self.branch_mut().lost[..=at].iter_mut().for_each(|lost| lost.retain(|lost| *lost != message));
+        let last = self.branch_mut().lost[..=at].iter_mut().rfind(|lost| lost.contains(&message));
+        last.into_iter().for_each(|lost| lost.retain(|lost| *lost != message));
     }
 
     /// The finding of a branch.
@@ -348,7 +346,10 @@ impl Tree {
             for &(i, asked) in &ordered {
                 let must = matches!(asked.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
                 if must && is(truth, i, false) {
-                    let Truth { reason, blame, .. } = truth[i].clone();
+                    let Truth { mut reason, blame, .. } = truth[i].clone();
+                    if self.branches[branch].has_left_test {
+                        reason = format!("({LEFT_TEST_WARNING}) {reason}");
+                    }
                     return Finding {
                         kind: "violated".to_owned(),
                         name: asked.name.clone(),

@@ -8,6 +8,7 @@ use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
 use crate::live::shows_failure;
+use crate::live::tree::LEFT_TEST_WARNING;
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -63,8 +64,10 @@ impl Session {
                 if trace.steps.is_empty() {
                     return Ok(Done::message(format!("{what}: here already")));
                 }
-                let done = self.branch_from(at, &trace, None)?;
-                Ok(Done::message(format!("{what}; {}", done.message.unwrap_or_default())))
+                let branch = self.branch_from(at, &trace, None)?.message.unwrap_or_default();
+                let is_doubtful = self.model.file().verdict.kind == "violated" && self.has_left_test();
+                let warning = if is_doubtful { format!("{LEFT_TEST_WARNING}; ") } else { String::new() };
+                Ok(Done::message(format!("{warning}{what}; {branch}")))
             }
             (Then::Minimize, Reply::Found { trace, what }) => {
                 let name = format!("{}.min", self.model.branch());
@@ -91,6 +94,9 @@ impl Session {
                     _ => format!("{tried} tried; `orders 1` opens the first"),
                 };
                 Ok(Done::message(message))
+            }
+            (Then::Minimize, Reply::Nothing(why)) if self.model.stage_start() > 0 => {
+                Ok(Done::message(format!("the last stage: {why}")))
             }
             (_, Reply::Nothing(why)) => Ok(Done::message(why)),
             _ => Err("the process that runs the handlers answered another question".to_owned()),

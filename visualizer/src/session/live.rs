@@ -325,13 +325,16 @@ impl Session {
         };
         let text = self.model.full(file.messages[message as usize].value, 60);
         let known = self.lost().contains(&message);
-        let is_needed = !known && is_put_back(message, &file.steps[at..], None);
+        // Where a delivery consumes its copy, any later one may depend on this copy.
+        let arrives_later = file.links().consume() && self.model.arrivals(message).last() > Some(&at);
+        let is_needed = !known && (arrives_later || is_put_back(message, &file.steps[at..], None));
         let flying = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at));
         let sends = Vec::from_iter(flying.map(|copy| copy.sent));
         // In a run, a loss at the step of a send takes only that copy.
         let places = if file.is_of_run() && sends.last() == Some(&at) { sends.clone() } else { vec![at] };
         self.remember_branch();
         let live = Live::of(&mut self.live)?;
+        let unchanged = live.tree.clone();
         let forks = is_needed || live.tree.has_saved_verdict();
         if forks {
             live.tree.fork(at, None);
@@ -346,7 +349,9 @@ impl Session {
         let branch = if forks { format!("branch {}: ", self.model.branch()) } else { String::new() };
         let lost = "is lost from here on, also for searches; a node may send it again";
         Ok(Done::message(match sends.len() {
-            _ if known && self.lost().contains(&message) => {
+            _ if known && self.lost().contains(&message) && self.model.file().links().keep_order() => {
+                Live::of(&mut self.live)?.tree = unchanged;
+                self.rebuild();
                 return Err(format!("{text} was lost when a later message of its link arrived"));
             }
             _ if known => format!("{branch}{text} is in the network again"),

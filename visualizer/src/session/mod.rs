@@ -143,11 +143,7 @@ impl Session {
     /// The explanation of the failure, if the trace shows one.
     pub(crate) fn explanation(&self) -> Option<&Explanation> {
         let explain = || {
-            let mut own = Explanation::of(&self.model)?;
-            if self.model.file().verdict.kind == "violated" && self.has_left_test() {
-                let remark = "this branch leaves the test's stages or crosses its partition, which the property may assume";
-                own.remarks.insert(0, remark.to_owned());
-            }
+            let own = Explanation::of(&self.model)?;
             Some(self.source.root.iter().fold(own, |all, root| all.with_source(root)))
         };
         self.explanation.get_or_init(explain).as_ref()

@@ -122,12 +122,15 @@ impl Session {
             live.tree.branch_mut().is_unsaved = false;
             live.tree.branches().iter().any(|branch| branch.is_unsaved)
         });
-        let notes = &self.model.file().notes;
+        let (notes, marks) = (&self.model.file().notes, &self.model.file().marks);
         let other = self.live.as_ref().filter(|_| self.notebook.unsaved).and_then(|live| {
             let mut others = live.tree.branches().iter().filter(|it| it.name != self.model.branch());
-            others.find(|it| it.notes.iter().any(|note| !notes.contains(note)))
+            others.find(|it| {
+                it.notes.iter().any(|note| !notes.contains(note))
+                    || it.marks.iter().any(|mark| !marks.contains(mark))
+            })
         });
-        let left = other.map(|other| format!(", without the notes of branch {}", other.name));
+        let left = other.map(|other| format!(", without the notes and bookmarks of branch {}", other.name));
         self.notebook.unsaved = left.is_some();
         Ok(Done::message(format!("saved as {}{}", path.display(), left.unwrap_or_default())))
     }

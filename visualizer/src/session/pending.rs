@@ -55,7 +55,7 @@ impl Session {
         self.is_live() || self.can_go_live()
     }
 
-    /// Whether only the settings of the search block an event, and a person may choose it all the same.
+    /// Whether only the settings of the search block an event, and a person may choose it anyway.
     pub(crate) fn would_cross(&self, choice: &Choice) -> bool {
         let off = pending::switched_off(&self.model, &choice.event(&self.model), self.step());
         self.may_cross() && off.is_some() && choice.blocked == off

@@ -5,8 +5,9 @@ use trace::model::pending;
 use trace::question::Setup;
 
 use super::Session;
+use crate::live::tree::LEFT_TEST;
 
-/// What the trace of a live session had when it was opened.
+/// The events and the stages of the trace that a live session has opened.
 #[derive(Debug)]
 pub(super) struct Stages {
     events: Vec<Happening>,
@@ -54,6 +55,7 @@ impl Session {
     pub(super) fn has_left_test(&self) -> bool {
         self.live.as_ref().is_some_and(|live| live.stages.last > self.model.stage_start())
             || self.crosses(self.model.len())
+            || self.model.file().search.strategy == LEFT_TEST
     }
 
     /// The system for a question about the events from step `first` on, after `until` steps. The partition applies only to events of the last

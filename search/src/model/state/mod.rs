@@ -74,7 +74,7 @@ pub(crate) type Sent = im::OrdSet<(Address, Payload)>;
 /// The time after which an `init` that has not returned is given up.
 const INIT_TIME: Duration = Duration::from_secs(5);
 
-/// What a test did between the events that led to a state, each with the depth at that time. Only traces show it.
+/// The actions of a test between the events that led to a state, each with the depth at that time. Only traces show them.
 #[derive(Clone, Default)]
 pub(crate) struct Past {
     /// The stages that have ended.

@@ -1,4 +1,4 @@
-//! What a node has on its disk, for the picture of a trace about crashes.
+//! The durable state of a node, for the picture of a trace about crashes.
 
 use crate::file::Happening;
 use crate::model::{Model, label};
