@@ -65,7 +65,8 @@ impl Session {
             Some(same) if same >= number => Some(format!("today's code differs after step {same}")),
             _ => Some(format!("today's code does not lead to the state of step {number}")),
         };
-        let message = difference.map(|difference| format!("{difference}: {}", said.join("; ")));
+        let message = difference
+            .map(|difference| format!("{difference}; repeat the command to go on: {}", said.join("; ")));
         self.opening = said;
         Ok(message.map(Done::message))
     }
