@@ -62,7 +62,13 @@ pub(super) fn search(
             };
             let goal = Predicate::holds(text.as_str(), is_true);
             if holds(&goal) {
-                return Ok(Reply::Nothing(format!("`{text}` is true here already")));
+                let counts_old = text.contains("pending(") && !start.links().consume();
+                let why = if counts_old {
+                    "; in a search, a message that has arrived is still pending"
+                } else {
+                    ""
+                };
+                return Ok(Reply::Nothing(format!("`{text}` is true here already{why}")));
             }
             settings.goals = vec![goal];
             format!("makes `{text}` true")

@@ -170,7 +170,7 @@ fn evaluate(expression: &Term, model: &Model, step: usize) -> Datum {
             let up = nodes(model, name).into_iter().map(|node| Datum::Bool(model.state(node, step).up));
             one_or_many(name, up.collect())
         }
-        Term::Pending(kind) if model.flights.links.consume() => {
+        Term::Pending(kind) if model.flights.links.consume() || model.file().is_of_run() => {
             let copies = model
                 .copies()
                 .iter()
@@ -178,10 +178,10 @@ fn evaluate(expression: &Term, model: &Model, step: usize) -> Datum {
             Datum::Int(i128::try_from(copies.count()).unwrap_or(i128::MAX))
         }
         Term::Pending(kind) => {
-            let network = model.file().messages.iter().enumerate().filter(|(id, message)| {
-                let id = u32::try_from(*id).unwrap_or(u32::MAX);
-                message.kind == *kind && model.first_sent(id).is_some_and(|sent| sent <= step)
-            });
+            // A message that has arrived can arrive again, until it is dropped.
+            let network = model.current_copies(step).into_values();
+            let network = network
+                .filter(|it| model.message(it.id).kind == *kind && it.dropped.is_none_or(|at| at > step));
             Datum::Int(i128::try_from(network.count()).unwrap_or(i128::MAX))
         }
     }

@@ -1,6 +1,7 @@
 //! Which copy a delivery belongs to.
 
 use crate::file::{Happening, Step};
+use crate::model::expression::{Datum, Expression};
 use crate::model::pending;
 use crate::{Model, TraceFile, sample};
 
@@ -63,6 +64,20 @@ fn a_message_is_listed_as_lost_if_a_drop_takes_an_older_copy() {
         ["ssax", "sax"].map(|steps| pending::lost(&Model::new(trace(steps)), steps.len()).len()),
         [1, 0]
     );
+}
+
+#[test]
+fn an_expression_counts_no_lost_message_and_in_a_run_none_that_has_arrived() {
+    let pending = |steps: &str, strategy: &str| {
+        let mut file = trace(steps);
+        strategy.clone_into(&mut file.search.strategy);
+        let model = Model::new(file);
+        let expression = Expression::parse(&format!("pending({})", model.message(model.copies()[0].id).kind));
+        expression.unwrap().at(&model, steps.len())
+    };
+    let counts =
+        [("sa", "bfs"), ("sax", "bfs"), ("ssl", "run"), ("sal", "run")].map(|(steps, it)| pending(steps, it));
+    assert_eq!(counts, [1, 0, 2, 0].map(Datum::Int));
 }
 
 #[test]
