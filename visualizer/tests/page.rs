@@ -207,6 +207,25 @@ fn a_lecture_shows_nothing_before_its_step() {
     page.was_quiet();
 }
 
+#[test]
+fn a_lecture_hides_no_row_below_a_long_disk() {
+    use framework::testing::Value;
+
+    let mut page = page!("disk");
+    let mut trace = trace::sample::crashed();
+    let fields = (0..12).map(|number| (format!("field_{number}"), Value::Text("long ".repeat(9)))).collect();
+    let disk = trace.pool.add(&Value::Record { name: "Disk".to_owned(), fields });
+    trace.steps.iter_mut().filter_map(|step| step.after.as_mut()).for_each(|node| node.durable = Some(disk));
+    let file = written(&page, &trace);
+    page.resize(1280, 400);
+    page.open(&file, "#lecture");
+    for here in 0..=trace.steps.len() {
+        let fits = "['board', 'words', 'told'].map((id) => document.getElementById(id)).every((it) => it.scrollHeight <= it.clientHeight)";
+        assert_eq!(page.ask(fits), true, "at {here}");
+        page.press("PageDown");
+    }
+}
+
 /// The tree of each node: what it was, what it is, and opening and closing.
 #[test]
 fn the_states_are_shown_with_what_changed() {

@@ -37,14 +37,14 @@
     document.body.classList.toggle('bare', !hasLabels);
     document.querySelector('main').style.setProperty('--slide', wanted + 'px');
     const { clientWidth, clientHeight } = $('board');
-    $('board').style.fontSize = Math.min(TYPE_MAX, (clientWidth - 40) / (columns * 0.61), clientHeight / (rows * 1.4)) + 'px';
+    $('board').style.setProperty('--type', Math.min(TYPE_MAX, (clientWidth - 40) / (columns * 0.61), clientHeight / (rows * 1.4)) + 'px');
     $('trace').style.zoom = see.lecture ? Math.min(ZOOM_MAX, room / (lanes + (hasLabels ? LABELS_MIN : 0))) : '';
   }
 
   /** Makes the type of a box smaller until its text fits, since a remote cannot scroll. @type {(box: HTMLElement) => void} */
   function shrink(box) {
-    for (let percent = 100; percent >= 60; percent -= 5) {
-      box.style.fontSize = percent + '%';
+    for (let percent = 100; percent >= 40; percent -= 5) {
+      box.style.fontSize = 'calc(var(--type, 1em) * ' + percent / 100 + ')';
       if (box.scrollHeight <= box.clientHeight) return;
     }
   }
@@ -61,10 +61,10 @@
     $('finding').className = data.bad ? 'bad' : 'good';
     if (earlier && !here.length) $('finding').append(make('span', 'earlier', 'step ' + number(earlier[0]) + ': ' + earlier[1]));
     if (here.length > 1) $('finding').append(make('span', 'earlier', here[1]));
-    ['words', 'told'].map($).forEach(shrink);
     const lines = pictureAt(see.step);
     $('board').replaceChildren(...lines.map((line, row) => (
       make('div', '', ...line.map(([role, text], at) => make('span', role + (isRemark(lines, row, at) ? ' remark' : ''), text))))));
+    ['words', 'told', 'board'].map($).forEach(shrink);
     document.body.classList.toggle('told', see.step >= (findings.at(-1)?.[0] ?? 0));
     const from = drawn.lecture ? drawn.step : null;
     trace();
