@@ -68,6 +68,9 @@ fn every_export_has_every_event() {
                 assert!(text.contains(&stage.name), "seed {seed}: {format} lacks {stage:?}")
             });
         }
+        let next = file.stages().into_iter().find(|stage| stage.after == 2);
+        let early = export(&file, "mermaid", &["--until", "2"]);
+        assert!(next.is_none_or(|stage| !early.contains(&stage.name)), "seed {seed}: {early}");
         let itf: Value = serde_json::from_str(&exported("itf")).unwrap();
         assert_eq!(itf["states"].as_array().unwrap().len(), len + 1, "seed {seed}");
         let copy = TraceFile::parse("copy".as_ref(), exported("json").as_bytes()).unwrap();

@@ -45,7 +45,10 @@ impl Cut {
                 trace.set_clocks(trace.clocks().as_ref());
                 trace.set_pictures(trace.pictures().as_ref());
                 trace.set_disabled(trace.disabled());
-                trace.set_stages(&trace.stages());
+                // The name of a stage that begins at the cut would say what happens next.
+                trace.set_stages(&Vec::from_iter(
+                    trace.stages().into_iter().filter(|it| it.after < until.max(1)),
+                ));
                 trace.forget_diagnosis();
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);

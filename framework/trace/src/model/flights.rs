@@ -2,7 +2,7 @@
 //!
 //! A file names the message of a delivery, but not which of its equal copies arrives. Links that consume messages take the oldest. On
 //! duplicating links, the copies that arrive are the latest ones that can, and they arrive in order: a retry replaces a send that never
-//! arrived, and the arrows of a livelock stay inside its cycle. A delivery is a duplicate only if no copy is in flight.
+//! arrived, so a cycle that resends a message also delivers its own copy. A delivery is a duplicate only if no copy is in flight.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
