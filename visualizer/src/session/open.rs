@@ -66,7 +66,7 @@ impl Session {
             _ => Some(format!("today's code does not lead to the state of step {number}")),
         };
         let message = difference
-            .map(|difference| format!("{difference}; repeat the command to go on: {}", said.join("; ")));
+            .map(|difference| format!("{difference}; repeat the command to continue: {}", said.join("; ")));
         self.opening = said;
         Ok(message.map(Done::message))
     }

@@ -11,7 +11,7 @@ const FIELDS_MAX: usize = 12;
 const DEPTH_MAX: usize = 3;
 
 impl Model {
-    /// The crashes, and a wrong step that is about persisting. There are none if no node of the trace persists anything.
+    /// The crashes, if some node persists anything, and a wrong step that is about persisting.
     fn disk_steps(&self) -> &[usize] {
         self.disks.get_or_init(|| {
             let file = self.file();
