@@ -16,6 +16,8 @@ pub(super) struct Chain {
     client: usize,
     invoked: usize,
     messages: BTreeMap<MessageId, Caused>,
+    /// The messages about the client that a server repeats in vain. Another command may have caused them, and their depth is 0.
+    in_vain: BTreeMap<MessageId, Caused>,
 }
 
 /// A message of a chain.
@@ -81,7 +83,7 @@ impl Model {
         // A client may also poll for a view or a configuration.
         let command = requests.iter().find_map(|(id, _)| self.command_in(**id));
         requests.retain(|(id, _)| command.is_none() || self.command_in(**id).is_some());
-        let mut chain = Chain { client, invoked, messages: BTreeMap::new() };
+        let mut chain = Chain { client, invoked, messages: BTreeMap::new(), in_vain: BTreeMap::new() };
         requests.into_iter().for_each(|(id, step)| chain.add(*id, 1, *step));
         // For each node, the greatest depth that has reached it.
         let mut reached = vec![0; self.nodes()];
@@ -109,29 +111,52 @@ impl Model {
             };
             new.into_iter().for_each(|id| chain.add(id, depth + 1, end));
         }
+        for (id, sent) in
+            first_sent.into_iter().filter(|(id, sent)| self.is_repeated_in_vain(*id, *sent, client))
+        {
+            let arrivals = self.arrivals(id).iter().copied();
+            let ends = arrivals.filter(|step| *step > sent && self.sends_nothing(*step)).collect();
+            chain.in_vain.insert(id, Caused { depth: 0, sent, has_arrived: true, ends });
+        }
         Some(chain)
     }
 
-    /// The answer to the client, else the deepest end of a chain, among the messages that count.
+    /// The answer to the client, else a request that a server repeats in vain, else the deepest end of a chain, among the messages that
+    /// count. A chain branches, and its deepest branch may be one that has succeeded.
     ///
     /// Ties go to one that changed its receiver, then to one that reached a leader, then to the last arrival: the first
     /// may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
-        let current = chain.messages.iter().filter(|(id, _)| counts(**id));
+        let current = chain.messages.iter().chain(&chain.in_vain).filter(|(id, _)| counts(**id));
         let ends = current.filter_map(|(id, caused)| {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
             let end = caused.ends.iter().copied().rev().min_by_key(rank);
             // An immediate answer may be a refusal by a server that is not the one to ask.
             let is_answer = self.ends(*id).1 == Some(chain.client) && caused.depth > 2;
-            let order =
-                (!is_answer, Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
+            let class = (!is_answer, !chain.in_vain.contains_key(id));
+            let order = (class, Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
             (end.is_some() || !caused.has_arrived).then_some((order, *id, end, caused.sent))
         });
         let (_, id, end, sent) = ends.min()?;
         // The saved part of a run may end while the command is still making progress.
         let is_late = self.is_cut() && 4 * (sent - chain.invoked) > 3 * (self.len() - chain.invoked);
-        (!is_late).then(|| Stall { waiting: Some(chain.client), ..self.stall(id, end) })
+        (!is_late)
+            .then(|| Stall { waiting: chain.contains(id).then_some(chain.client), ..self.stall(id, end) })
+    }
+
+    /// Whether a server's timeouts keep sending a message about a client, which arrives, and which none of its receivers answers.
+    fn is_repeated_in_vain(&self, id: MessageId, first_sent: usize, client: usize) -> bool {
+        let Some(sender) = self.ends(id).0.filter(|node| !self.is_client(*node)) else { return false };
+        let sent = |step: usize| &self.file().steps[step - 1].sent;
+        let is_answered = |step: usize| {
+            let end = self.end_of_handler(step);
+            end.is_none_or(|end| sent(end).iter().any(|answer| self.ends(*answer).1 == Some(sender)))
+        };
+        self.timeouts(sender).any(|step| 2 * step > first_sent + self.len() && sent(step).contains(&id))
+            && self.clients_of(id).contains(&client)
+            && self.arrivals_of_copies(id).next().is_some()
+            && !self.arrivals_of_copies(id).any(|(step, _)| is_answered(step))
     }
 
     /// Whether a node is a running client that has sent more commands than it has results.
@@ -167,12 +192,17 @@ impl Model {
 
     /// Whether a message goes to, or mentions, other clients and not this one.
     fn is_for_others(&self, id: MessageId, client: usize) -> bool {
+        let clients = self.clients_of(id);
+        !clients.is_empty() && !clients.contains(&client)
+    }
+
+    /// The clients that a message goes to or mentions.
+    fn clients_of(&self, id: MessageId) -> Vec<usize> {
         let named = self.parts(id).into_iter().filter_map(|part| match self.pool().entry(part)? {
             Entry::Address(address) => self.file().node(address),
             _ => None,
         });
-        let clients: Vec<usize> = named.chain(self.ends(id).1).filter(|node| self.is_client(*node)).collect();
-        !clients.is_empty() && !clients.contains(&client)
+        named.chain(self.ends(id).1).filter(|node| self.is_client(*node)).collect()
     }
 }
 
@@ -191,6 +221,7 @@ mod tests {
     const NEWS: MessageId = 3;
     const REPLY: MessageId = 4;
     const TICK: MessageId = 5;
+    const LOCK: MessageId = 6;
 
     /// A run that has timed out while the client `c` waits. A step is the message that it receives, or a timer of `c`, and those that it
     /// sends.
@@ -212,6 +243,7 @@ mod tests {
             ("b", "c", "News", "view"),
             ("a", "c", "Reply", "result"),
             ("b", "a", "Tick", "view"),
+            ("a", "b", "Lock", "client"),
         ];
         let messages = messages.map(|(from, to, kind, field)| Message {
             from: from.to_owned(),
@@ -319,5 +351,35 @@ mod tests {
         let mut file = run(&[(None, &[]), (None, &[]), (None, &[REQUEST]), (Some(REQUEST), &[FORWARD])]);
         file.search.found_len = 30_000;
         assert_eq!(Model::new(file).culprit(), None);
+    }
+
+    #[test]
+    fn a_request_that_a_server_repeats_in_vain_precedes_a_deeper_end() {
+        let served: [(_, &[_]); 5] = [
+            (None, &[REQUEST]),
+            (Some(REQUEST), &[FORWARD, LOCK]),
+            (Some(FORWARD), &[TICK]),
+            (Some(TICK), &[]),
+            (Some(LOCK), &[]),
+        ];
+        let mut file = run(&[&served[..], &[(None, &[LOCK]), (Some(LOCK), &[])]].concat());
+        file.messages[LOCK as usize].value = file.pool.add(&Value::Address("c".to_owned()));
+        assert_eq!(end(file.clone()), Some((TICK, Some(4))));
+        let timer = file.steps[5].event.timer().unwrap().clone();
+        file.steps[5].event = Happening::Timer { node: "a".to_owned(), timer };
+        file.steps[5].after = Some(file.start.nodes[1].clone());
+        assert_eq!(end(file.clone()), Some((LOCK, Some(7))));
+        let mut apart = file.clone();
+        apart.steps[1].sent = vec![FORWARD];
+        apart.steps.remove(4);
+        apart.steps.push(apart.steps[4].clone());
+        let first = Model::new(apart).stalls().remove(0);
+        assert_eq!(
+            (first.message, first.waiting),
+            (LOCK, None),
+            "the command is not known to have caused it"
+        );
+        file.steps[6].sent = vec![TICK];
+        assert_eq!(end(file), Some((TICK, Some(4))));
     }
 }

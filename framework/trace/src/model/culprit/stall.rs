@@ -129,6 +129,12 @@ impl Model {
         (1..=self.len()).filter_map(|step| Some((step, self.step(step)?.event.message()?)))
     }
 
+    /// The same for a message and for the equal ones that its sender addresses to other nodes.
+    pub(super) fn arrivals_of_copies(&self, id: MessageId) -> impl Iterator<Item = (usize, MessageId)> {
+        let content = |id: MessageId| (&self.message(id).from, self.message(id).value);
+        self.deliveries().filter(move |(_, copy)| content(*copy) == content(id))
+    }
+
     /// `ignored` is the step in which the message arrived.
     pub(super) fn stall(&self, message: MessageId, ignored: Option<usize>) -> Stall {
         let steps = &self.file().steps;
@@ -164,9 +170,7 @@ impl Model {
 
     /// For each kind and link whose messages achieve nothing in the cycle, the arrival since which that is so.
     fn ignored(&self, cycle: &RangeInclusive<usize>) -> Vec<(Evidence, Stall)> {
-        let is_silent = |step: usize| {
-            self.end_of_handler(step).and_then(|end| self.step(end)).is_some_and(|end| end.sent.is_empty())
-        };
+        let is_silent = |step: usize| self.sends_nothing(step);
         let links: BTreeSet<_> =
             self.deliveries().filter(|(step, _)| cycle.contains(step)).map(|(_, id)| self.link(id)).collect();
         let judged = links.into_iter().filter_map(|link| {
@@ -207,9 +211,17 @@ impl Model {
             // A server that keeps asking another service is polling it, and rightly gets no answer until there is news.
             let type_of = |address: &str| self.file().node(address).map(|node| self.type_name(node));
             let is_polling = !is_clients(id) && type_of(link[0]) != type_of(link[1]);
-            (!is_polling).then(|| (Evidence::Unanswered, self.stall(id, Some(step))))
+            // A request to a whole group is for its leader to answer.
+            let is_for_another = !self.leads(link[1], step)
+                && self.arrivals_of_copies(id).any(|(step, copy)| self.leads(&self.message(copy).to, step));
+            (!is_polling && !is_for_another).then(|| (Evidence::Unanswered, self.stall(id, Some(step))))
         });
         judged.collect()
+    }
+
+    /// Whether a step's handler returns without having sent anything.
+    pub(super) fn sends_nothing(&self, step: usize) -> bool {
+        self.end_of_handler(step).and_then(|end| self.step(end)).is_some_and(|end| end.sent.is_empty())
     }
 
     /// Whether a step's handler leaves the fields of its node as they are.
@@ -419,5 +431,19 @@ mod tests {
         assert_eq!(said(&file), "lost: what a sent b in event 1 was dropped: Once { term: 2 }");
         file.start.nodes[1].up = false;
         assert!(said(&file).ends_with("Once { term: 2 }; b is down at the end"), "{}", said(&file));
+    }
+
+    #[test]
+    fn a_follower_need_not_answer_what_its_leader_gets_too() {
+        let mut file = livelock(&[(None, &[0, 4]), (Some(4), &[]), (Some(0), &[])]);
+        file.verdict.round = 3;
+        file.messages.push(Message { to: "c".to_owned(), ..file.messages[0].clone() });
+        file.nodes.push(NodeInfo { address: "c".to_owned(), ..file.nodes[0].clone() });
+        file.start.nodes.push(file.start.nodes[0].clone());
+        assert_eq!(stalls(file.clone()), [(4, Some(2))]);
+        let role = ("role".to_owned(), Value::Record { name: "Leader".to_owned(), fields: Vec::new() });
+        let leader = file.pool.add(&Value::Record { name: "Node".to_owned(), fields: vec![role] });
+        (file.start.nodes[1].fields, file.steps[2].after.as_mut().unwrap().fields) = (leader, leader);
+        assert_eq!(stalls(file), [(0, Some(3))]);
     }
 }
