@@ -228,6 +228,24 @@ fn explores_branches_and_quits() {
     tmux.is_given_back();
 }
 
+#[test]
+fn a_key_branches_a_saved_trace() {
+    let tmux = terminal!("branch", 80, 24);
+    let (lab, driver) = (env!("CARGO_BIN_EXE_viewer"), programs::hostile_lab());
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("saved.json");
+    let mut explore = Command::new(lab);
+    explore.args(["explore", "hostile", "--deed", "hang", "--plain", "-c"]).env("LAB_DRIVER", &driver);
+    assert!(explore.arg(format!("deliver 1; save {}", path.display())).output().unwrap().status.success());
+    tmux.type_in(&format!("LAB_DRIVER={} {lab} show {} --step 0", driver.display(), path.display()));
+    tmux.press("Enter");
+    tmux.step(0);
+    tmux.press("3 D");
+    tmux.until_screen("live: main.1");
+    tmux.step(1);
+    tmux.until_screen("crashes");
+}
+
 /// Lines of plain text end before the terminal breaks them.
 #[test]
 fn plain_text_fits() {

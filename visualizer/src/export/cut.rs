@@ -3,7 +3,7 @@
 use trace::Model;
 use trace::file::{EXPLORED, Finding, Network, TraceFile};
 
-use crate::live::tree::{LEFT_TEST, LEFT_TEST_WARNING};
+use crate::live::tree::OUTSIDE_WARNING;
 
 /// The parts of a trace that are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -30,9 +30,7 @@ impl Cut {
             if until < trace.history.len() && trace.earlier().is_some() {
                 // The last stage goes, and its partition with it.
                 trace = TraceFile { network: Network::default(), ..Model::whole(trace).flat() };
-                if !trace.is_of_run() {
-                    LEFT_TEST.clone_into(&mut trace.search.strategy);
-                }
+                trace.set_outside(trace.is_outside() || !trace.is_of_run());
             }
             let before = trace.history.len();
             let steps = until.checked_sub(before).filter(|steps| *steps <= trace.steps.len());
@@ -62,8 +60,8 @@ impl Cut {
         }
         if self.hide_reason {
             trace.forget_diagnosis();
-            let is_doubtful = trace.search.strategy == LEFT_TEST && trace.verdict.kind == "violated";
-            trace.verdict.reason = if is_doubtful { LEFT_TEST_WARNING } else { "" }.to_owned();
+            let is_doubtful = trace.is_outside() && trace.verdict.kind == "violated";
+            trace.verdict.reason = if is_doubtful { OUTSIDE_WARNING } else { "" }.to_owned();
             trace.verdict.blame.clear();
             let truths = trace.steps.iter_mut().map(|step| &mut step.truth);
             for truth in std::iter::once(&mut trace.start.truth).chain(truths).flatten() {
@@ -111,7 +109,7 @@ mod tests {
         let staged = Cut { until: Some(4), ..Cut::default() }.apply(sample::staged()).unwrap();
         assert_eq!((staged.history.len(), staged.steps.len()), (3, 1));
         let early = Cut { until: Some(2), ..Cut::default() }.apply(sample::explained()).unwrap();
-        assert_eq!(early.search.strategy, LEFT_TEST, "the last stage's invariants may not apply");
+        assert!(early.is_outside(), "the last stage's invariants may not apply");
         assert_eq!((early.history.len(), early.steps.len(), early.wrong_step()), (0, 2, None));
         assert_eq!(early.pictures().unwrap().steps.len(), 2);
         let mut bare = sample::staged();

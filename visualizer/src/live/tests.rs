@@ -378,6 +378,28 @@ fn a_violation_outside_the_settings_of_a_test_decides_nothing() {
 }
 
 #[test]
+fn a_branch_is_outside_its_test_unless_the_trace_shows_that_the_test_allows_it() {
+    let is_outside = |file: &TraceFile, script: &str| {
+        let mut file = file.clone();
+        file.set_test(Some(trace::file::TestOrigin::default()));
+        let mut session = shown(Register, file);
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("branch.json");
+        let (text, errors) = said(&mut session, &format!("{script}; save {}", path.display()));
+        assert_eq!(errors, 0, "{text}");
+        TraceFile::load(&path).unwrap().is_outside()
+    };
+    let mut file = sample::staged();
+    assert!(!is_outside(&file, "go 3; show-delivered; deliver m2"));
+    assert!(is_outside(&file, "go 3; crash server1"));
+    assert!(!is_outside(&file, "go 3; crash server1; switch main"));
+    file.start.lost.extend(std::mem::take(&mut file.steps)[0].event.message());
+    file.verdict.kind = trace::file::EXPLORED.to_owned();
+    assert!(!is_outside(&file, "go 3; branch"));
+    assert!(is_outside(&file, "go 3; drop x1"));
+}
+
+#[test]
 fn a_drop_or_a_refused_restore_never_makes_later_steps_impossible() {
     for (links, script, refusals) in [
         ("at-most-once", "fire t1; deliver m1; deliver m2; go 0; drop m1; switch main; last; deliver m1", 0),

@@ -8,10 +8,8 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The strategy of a saved branch that has left its test, and the warning for a violation on it.
-pub(crate) const LEFT_TEST: &str = "explore-outside";
-pub(crate) const LEFT_TEST_WARNING: &str =
-    "perhaps no bug: the invariant may assume the test's stages and partition, which this branch leaves";
+/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its test.
+pub(crate) const OUTSIDE_WARNING: &str = "perhaps no bug: the invariant may assume the test's stages, partition or faults, which this branch changes";
 
 /// A step after another one.
 #[derive(Clone, Debug)]
@@ -40,15 +38,13 @@ pub(crate) struct Branch {
     /// Its steps.
     path: Vec<usize>,
     /// The messages that are dropped at the start and after each step.
-    lost: Vec<Vec<MessageId>>,
+    pub(crate) lost: Vec<Vec<MessageId>>,
     /// The failure of the saved trace, while the branch has exactly its steps and losses. The steps alone may not show it.
     pub(crate) verdict: Option<Finding>,
     /// The step at which the person left it.
     pub(crate) at: usize,
     /// Whether it is the recorded branch, which does not run with today's code.
     pub(crate) recorded: bool,
-    /// Whether it has events that the last stage of its test could not have.
-    pub(crate) has_left_test: bool,
     /// Whether it has changed since it was made or saved.
     pub(crate) is_unsaved: bool,
     pub(crate) notes: Vec<Note>,
@@ -346,10 +342,7 @@ impl Tree {
             for &(i, asked) in &ordered {
                 let must = matches!(asked.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);
                 if must && is(truth, i, false) {
-                    let Truth { mut reason, blame, .. } = truth[i].clone();
-                    if self.branches[branch].has_left_test {
-                        reason = format!("({LEFT_TEST_WARNING}) {reason}");
-                    }
+                    let Truth { reason, blame, .. } = truth[i].clone();
                     return Finding {
                         kind: "violated".to_owned(),
                         name: asked.name.clone(),

@@ -101,6 +101,8 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     let more = lost.len().saturating_sub(MESSAGES_MAX);
     rows.extend((more > 0).then(|| Row::text(Line::of(Role::Dim, format!("    and {more} more")))));
+    let caveat = pending::caveat(model).map(|text| style.wrapped(&Line::of(Role::Bad, text), 2));
+    rows.extend(caveat.into_iter().flatten().map(Row::text));
     if !idle.is_empty() {
         let names = idle.into_iter().map(|(node, arrived)| match arrived {
             0 => model.address(node).to_owned(),

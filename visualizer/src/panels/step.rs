@@ -125,6 +125,7 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
             }
             None if flight.is_lost() => line.push(Role::Removed, ", is lost"),
             None if live => {}
+            None if model.file().is_of_run() => line.push(Role::Dim, ", does not arrive in this trace"),
             None if model.arrivals(flight.id).is_empty() => line.push(Role::Dim, ", does not arrive"),
             None => line.push(Role::Dim, ", this copy does not arrive"),
         }

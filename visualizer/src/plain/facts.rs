@@ -129,8 +129,7 @@ fn invariants(model: &Model, step: usize) -> Vec<String> {
         let of_states = |row: &&PredicateRow| row.kind == PredicateKind::Invariant;
         let unknown =
             model.predicates().iter().filter(of_states).filter(|row| row.holds(step).is_none()).count();
-        let rest =
-            if unknown > 0 { format!(", but for {unknown} that were not evaluated") } else { String::new() };
+        let rest = if unknown > 0 { format!(" ({unknown} not evaluated)") } else { String::new() };
         return vec![format!("  invariants: all true{rest}")];
     }
     let lines = broken.into_iter().map(|row| {

@@ -8,7 +8,7 @@ use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
 use crate::live::shows_failure;
-use crate::live::tree::LEFT_TEST_WARNING;
+use crate::live::tree::OUTSIDE_WARNING;
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -65,8 +65,9 @@ impl Session {
                     return Ok(Done::message(format!("{what}: here already")));
                 }
                 let branch = self.branch_from(at, &trace, None)?.message.unwrap_or_default();
-                let is_doubtful = self.model.file().verdict.kind == "violated" && self.has_left_test();
-                let warning = if is_doubtful { format!("{LEFT_TEST_WARNING}; ") } else { String::new() };
+                let is_doubtful =
+                    self.model.file().verdict.kind == "violated" && self.model.file().is_outside();
+                let warning = if is_doubtful { format!("{OUTSIDE_WARNING}; ") } else { String::new() };
                 Ok(Done::message(format!("{warning}{what}; {branch}")))
             }
             (Then::Minimize, Reply::Found { trace, what }) => {
@@ -75,25 +76,12 @@ impl Session {
                 Ok(Done::message(format!("{what}; {}", done.message.unwrap_or_default())))
             }
             (Then::Orders, Reply::Orders(orders)) => {
-                let changing = orders.iter().filter(|order| order.holds == Some(true)).count();
-                let unknown = orders.iter().filter(|order| order.holds.is_none()).count();
-                let tried = trace::model::label::count(orders.len(), "other order");
-                let live = Live::of(&mut self.live)?;
-                live.orders = orders;
+                let results = Vec::from_iter(orders.iter().map(|order| order.holds));
+                Live::of(&mut self.live)?.orders = orders;
                 self.cursor.panel = Panel::Why;
                 let holds = self.why().holds;
                 let name = &self.model.predicates()[self.cursor.predicate].name;
-                let message = match (holds, changing) {
-                    (Some(false), 0) if unknown > 0 => {
-                        format!("{tried} tried: `{name}` is not known in {unknown}")
-                    }
-                    (Some(false), 0) => format!("{tried} tried: `{name}` fails in each"),
-                    (Some(false), some) => {
-                        format!("{tried} tried: `{name}` holds in {some}; `orders 1` opens the first")
-                    }
-                    _ => format!("{tried} tried; `orders 1` opens the first"),
-                };
-                Ok(Done::message(message))
+                Ok(Done::message(orders_summary(name, holds, &results)))
             }
             (Then::Minimize, Reply::Nothing(why)) if self.model.stage_start() > 0 => {
                 Ok(Done::message(format!("the last stage: {why}")))
@@ -178,5 +166,36 @@ impl Session {
                 self.model.address(node)
             )),
         }
+    }
+}
+
+/// The results of other orders for a predicate. `holds` is its truth in the order of the branch.
+fn orders_summary(name: &str, holds: Option<bool>, results: &[Option<bool>]) -> String {
+    let tried = trace::model::label::count(results.len(), "other order");
+    let count = |truth| results.iter().filter(|result| **result == truth).count();
+    match (holds, results.iter().position(|result| *result == Some(true)), count(None)) {
+        (Some(false), None, 0) => format!("{tried} tried: `{name}` fails in each"),
+        (Some(false), None, unknown) => format!("{tried} tried: `{name}` is not known in {unknown}"),
+        (Some(false), Some(first), _) => {
+            let (some, first) = (count(Some(true)), first + 1);
+            format!("{tried} tried: `{name}` holds in {some}; `orders {first}` opens the first")
+        }
+        _ => format!("{tried} tried; `orders 1` opens the first"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_order_with_an_unknown_result_neither_fails_nor_holds() {
+        let said = |results: &[Option<bool>]| orders_summary("p", Some(false), results);
+        assert_eq!(said(&[Some(false)]), "1 other order tried: `p` fails in each");
+        assert_eq!(said(&[Some(false), None]), "2 other orders tried: `p` is not known in 1");
+        assert_eq!(
+            said(&[None, Some(true)]),
+            "2 other orders tried: `p` holds in 1; `orders 2` opens the first"
+        );
     }
 }

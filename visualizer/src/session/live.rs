@@ -78,8 +78,7 @@ impl Session {
         stage: usize,
     ) -> Self {
         tree.lose_at_start(&file.start.lost);
-        // The recorded branch comes last, if there is one.
-        let stages = Stages::of(&file, tree.steps(tree.branches().len() - 1), stage);
+        let stages = Stages::of(&file, &tree, stage);
         let mut session = Self::new(Model::along(file, String::new(), Vec::new()), None);
         let (running, preview, orders, compared) = Default::default();
         session.live = Some(Live { engine, setup, tree, stages, running, preview, orders, compared });
@@ -306,59 +305,61 @@ impl Session {
         self.take(Happening::Crash { node, during })
     }
 
-    /// Loses a message, or finds a lost one again.
+    /// Loses a message, or finds a lost one again by its number among the lost.
     pub(super) fn lose(&mut self, argument: &str) -> Result<Done, String> {
+        if let Some(number) = argument.strip_prefix('x').and_then(|number| number.parse::<usize>().ok()) {
+            let lost = self.lost();
+            let message = number.checked_sub(1).and_then(|place| lost.get(place));
+            let unknown = || format!("unknown message `{argument}`; {} messages are lost here", lost.len());
+            return self.find_again(*message.ok_or_else(unknown)?);
+        }
+        let message = self.chosen(argument, 'm')?.message();
+        let message = message.ok_or("only messages can be lost; a timer need not fire")?;
         let (at, file) = (self.step(), self.model.file());
-        let message = match argument.strip_prefix('x').and_then(|number| number.parse::<usize>().ok()) {
-            // A lost one is found again by its number among the lost.
-            Some(number) => {
-                let lost = self.lost();
-                let message = number.checked_sub(1).and_then(|place| lost.get(place)).copied();
-                message.ok_or_else(|| {
-                    format!("unknown message `{argument}`; {} messages are lost here", lost.len())
-                })?
-            }
-            None => {
-                let message = self.chosen(argument, 'm')?.message();
-                message.ok_or("only messages can be lost; a timer need not fire")?
-            }
-        };
-        let text = self.model.full(file.messages[message as usize].value, 60);
-        let known = self.lost().contains(&message);
+        let text = self.model.full(self.model.message(message).value, 60);
         // Where a delivery consumes its copy, any later one may depend on this copy.
         let arrives_later = file.links().consume() && self.model.arrivals(message).last() > Some(&at);
-        let is_needed = !known && (arrives_later || is_put_back(message, &file.steps[at..], None));
+        let is_needed = arrives_later || is_put_back(message, &file.steps[at..], None);
         let flying = self.model.copies().iter().filter(|it| it.id == message && it.is_in_flight(at));
         let sends = Vec::from_iter(flying.map(|copy| copy.sent));
         // In a run, a loss at the step of a send takes only that copy.
-        let places = if file.is_of_run() && sends.last() == Some(&at) { sends.clone() } else { vec![at] };
-        self.remember_branch();
-        let live = Live::of(&mut self.live)?;
-        let unchanged = live.tree.clone();
-        let forks = is_needed || live.tree.has_saved_verdict();
-        if forks {
-            live.tree.fork(at, None);
-        }
-        if known {
-            live.tree.find_again(at, message);
-        } else {
-            places.into_iter().for_each(|place| live.tree.lose(place, message));
-        }
-        (live.tree.branch_mut().is_unsaved, self.notebook.unsaved_steps) = (true, true);
-        self.rebuild();
-        let branch = if forks { format!("branch {}: ", self.model.branch()) } else { String::new() };
+        let places = if file.is_of_run() && sends.last() == Some(&at) { &sends[..] } else { &[at] };
+        let branch =
+            self.change_losses(is_needed, |tree| places.iter().for_each(|at| tree.lose(*at, message)))?;
         let lost = "is lost from here on, also for searches; a node may send it again";
         Ok(Done::message(match sends.len() {
-            _ if known && self.lost().contains(&message) && self.model.file().links().keep_order() => {
-                Live::of(&mut self.live)?.tree = unchanged;
-                self.rebuild();
-                return Err(format!("{text} was lost when a later message of its link arrived"));
-            }
-            _ if known => format!("{branch}{text} is in the network again"),
             0 => format!("{branch}{text} has arrived before, and cannot arrive once more"),
             1 => format!("{branch}{text} {lost}"),
             copies => format!("{branch}each of {copies} copies of {text} {lost}"),
         }))
+    }
+
+    fn find_again(&mut self, message: MessageId) -> Result<Done, String> {
+        let (at, text) = (self.step(), self.model.full(self.model.message(message).value, 60));
+        self.remember_branch();
+        let unchanged = Live::of(&mut self.live)?.tree.clone();
+        let branch = self.change_losses(false, |tree| tree.find_again(at, message))?;
+        if self.lost().contains(&message) && self.model.file().links().keep_order() {
+            Live::of(&mut self.live)?.tree = unchanged;
+            self.rebuild();
+            return Err(format!("{text} was lost when a later message of its link arrived"));
+        }
+        Ok(Done::message(format!("{branch}{text} is in the network again")))
+    }
+
+    /// Changes the losses, in a new branch if `forks` or if this one has a saved verdict. Returns the words that name a new branch.
+    fn change_losses(&mut self, forks: bool, change: impl FnOnce(&mut Tree)) -> Result<String, String> {
+        let at = self.step();
+        self.remember_branch();
+        let tree = &mut Live::of(&mut self.live)?.tree;
+        let forks = forks || tree.has_saved_verdict();
+        if forks {
+            tree.fork(at, None);
+        }
+        change(tree);
+        (tree.branch_mut().is_unsaved, self.notebook.unsaved_steps) = (true, true);
+        self.rebuild();
+        Ok(if forks { format!("branch {}: ", self.model.branch()) } else { String::new() })
     }
 
     /// The messages that are lost at this step, in the order of sending.

@@ -176,6 +176,7 @@ pub(crate) fn replay_around(
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     trace.set_test(old.test());
+    trace.set_outside(old.is_outside());
     trace.set_stages(&old.stages());
     let mut said = vec![format!(
         "replayed {} of {} events with today's code",

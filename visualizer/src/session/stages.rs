@@ -1,11 +1,14 @@
 //! The stages and the partition of a test along a branch. A branch keeps the last stage only if it has all events before it.
 
-use trace::file::{Happening, Network, Stage, Step, TraceFile};
+use std::mem::discriminant;
+
+use trace::file::{Happening, MessageId, Network, PredicateKind, Stage, Step, TraceFile};
 use trace::model::pending;
 use trace::question::Setup;
 
 use super::Session;
-use crate::live::tree::LEFT_TEST;
+use super::live::Live;
+use crate::live::tree::Tree;
 
 /// The events and the stages of the trace that a live session has opened.
 #[derive(Debug)]
@@ -16,18 +19,46 @@ pub(super) struct Stages {
     last: usize,
     /// The links and timers that are off from there on.
     network: Network,
+    /// The messages that are dropped at the start, and after each step until there.
+    lost: Vec<Vec<MessageId>>,
+    /// Whether the trace itself is [outside](TraceFile::is_outside) its test.
+    is_outside: bool,
 }
 
 impl Stages {
-    pub(super) fn of(file: &TraceFile, steps: Vec<Step>, last: usize) -> Self {
-        let events = steps.into_iter().map(|step| step.event).collect();
-        Self { events, named: file.stages(), last, network: file.network.clone() }
+    pub(super) fn of(file: &TraceFile, tree: &Tree, last: usize) -> Self {
+        // The recorded branch comes last, if there is one.
+        let branch = tree.branches().len() - 1;
+        Self {
+            events: tree.steps(branch).into_iter().map(|step| step.event).collect(),
+            named: file.stages(),
+            last,
+            network: file.network.clone(),
+            lost: tree.branches()[branch].lost.iter().take(last + 1).cloned().collect(),
+            is_outside: file.is_outside(),
+        }
+    }
+
+    /// The number of first steps that have the events of the trace.
+    fn shared(&self, steps: &[Step]) -> usize {
+        steps.iter().zip(&self.events).take_while(|(step, event)| step.event == **event).count()
+    }
+
+    /// Whether these steps of the last stage have a crash or a restart more than the trace has. A file does not say which ones the test
+    /// allows.
+    fn adds_fault(&self, file: &TraceFile, steps: &[Step]) -> bool {
+        let fault = |event: &Happening| {
+            let is_fault = matches!(event, Happening::Crash { .. } | Happening::Restart { .. });
+            is_fault.then(|| (discriminant(event), file.node_of(event).to_owned()))
+        };
+        let mut known = Vec::from_iter(self.events.iter().skip(self.last).filter_map(fault));
+        let mut own = steps.iter().filter_map(|step| fault(&step.event));
+        own.any(|own| known.iter().position(|it| *it == own).map(|place| known.swap_remove(place)).is_none())
     }
 
     /// Gives the file of a branch its chapters and its partition, and returns the step after which its last stage begins.
     pub(super) fn apply(&self, file: &mut TraceFile, branch: &str) -> usize {
-        let shared =
-            file.steps.iter().zip(&self.events).take_while(|(step, event)| step.event == **event).count();
+        let shared = self.shared(&file.steps);
         let fork =
             (shared < file.steps.len() && !self.named.is_empty()).then_some(file.history.len() + shared);
         let before = self.named.iter().filter(|stage| fork.is_none_or(|fork| stage.after < fork)).cloned();
@@ -36,6 +67,28 @@ impl Stages {
         let reaches_last = shared >= self.last;
         file.network = if reaches_last { self.network.clone() } else { Network::default() };
         if reaches_last { self.last } else { 0 }
+    }
+}
+
+impl Live {
+    /// Whether a branch is not known to be one that the last stage of its test could take.
+    pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
+        let (stages, steps) = (&self.stages, self.tree.steps(branch));
+        if stages.is_outside || stages.shared(&steps) < stages.last {
+            return true;
+        }
+        let own = &steps[stages.last..];
+        let crosses = |step: &Step| pending::switched_off_in(file, &stages.network, &step.event).is_some();
+        let mut losses = stages.lost.iter().zip(&self.tree.branches()[branch].lost);
+        // What a run loses is chance, and what a stage drops is a setting.
+        let puts_back = !file.is_of_run() && losses.any(|(all, own)| all.iter().any(|id| !own.contains(id)));
+        let is_pruned = |step: &Step| {
+            let mut truths = file.predicates.iter().zip(&step.truth);
+            truths.any(|(it, truth)| it.kind == PredicateKind::Prune && truth.holds == Some(true))
+        };
+        let passes_prune = own.iter().rev().skip(1).any(is_pruned);
+        own.iter().any(crosses)
+            || file.test().is_some() && (puts_back || passes_prune || stages.adds_fault(file, own))
     }
 }
 
@@ -49,13 +102,6 @@ impl Session {
     fn crosses(&self, until: usize) -> bool {
         let mut steps = self.model.file().steps[..until].iter().enumerate();
         steps.any(|(before, step)| pending::switched_off(&self.model, &step.event, before).is_some())
-    }
-
-    /// Whether the branch has events that the last stage of its test could not have.
-    pub(super) fn has_left_test(&self) -> bool {
-        self.live.as_ref().is_some_and(|live| live.stages.last > self.model.stage_start())
-            || self.crosses(self.model.len())
-            || self.model.file().search.strategy == LEFT_TEST
     }
 
     /// The system for a question about the events from step `first` on, after `until` steps. The partition applies only to events of the last

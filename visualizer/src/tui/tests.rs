@@ -236,6 +236,8 @@ fn numbers_are_panels_until_they_are_counts() {
     assert_eq!((app.session.step(), app.session.base_step()), (14, 9));
     type_in_command(&mut app, "4");
     assert_eq!(app.session.step(), 4);
+    press(&mut app, "2 . 1 . 1 4 g");
+    assert_eq!((app.session.step(), app.side), (14, Panel::State), "the digit 4 named no panel");
 }
 
 fn type_in_command(app: &mut App, text: &str) {

@@ -35,6 +35,12 @@ impl Flight {
     pub fn is_in_flight(&self, step: usize) -> bool {
         self.sent <= step && self.arrives.or(self.dropped).is_none_or(|end| step < end)
     }
+
+    /// The one of two copies that stands for their message after a step: the next to arrive, else the newer in flight, else the newer.
+    pub(super) fn or_newer<'a>(&'a self, newer: &'a Self, step: usize) -> &'a Self {
+        let stays = self.is_in_flight(step) && (self.arrives.is_some() || !newer.is_in_flight(step));
+        if stays { self } else { newer }
+    }
 }
 
 /// All copies in a trace.
@@ -223,16 +229,11 @@ impl Model {
         dropped.map(|flight| flight.id).collect()
     }
 
-    /// The copy that stands for each message after a step: the next one to arrive, else the newest in flight, else the newest.
+    /// The copy that [stands for](Flight::or_newer) each message after a step.
     pub(super) fn current_copies(&self, step: usize) -> BTreeMap<MessageId, &Flight> {
         let mut current: BTreeMap<MessageId, &Flight> = BTreeMap::new();
         for flight in self.copies_until(step) {
-            let stays = |old: &&Flight| {
-                old.is_in_flight(step) && (old.arrives.is_some() || !flight.is_in_flight(step))
-            };
-            if !current.get(&flight.id).is_some_and(stays) {
-                current.insert(flight.id, flight);
-            }
+            current.entry(flight.id).and_modify(|old| *old = old.or_newer(flight, step)).or_insert(flight);
         }
         current
     }

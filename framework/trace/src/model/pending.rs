@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use framework::model::blockers;
 
 use super::{Flight, Model, label};
-use crate::file::{Disabled, Happening, Message, MessageId, Timer};
+use crate::file::{Disabled, Happening, Message, MessageId, Network, Timer, TraceFile};
 
 /// A message in the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,14 +41,10 @@ pub struct PendingTimer<'a> {
 /// an entry for each copy, and duplicating links one for each message.
 pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> {
     let links = model.flights.links;
-    let current = if links.consume() { BTreeMap::new() } else { model.current_copies(step) };
+    let current = model.current_copies(step);
     let mut queued = BTreeMap::new();
     let own = model.copies_until(step).iter().filter(|flight| model.ends(flight.id).1 == Some(node));
-    let own = own.filter(|flight| match links.consume() {
-        true => flight.is_in_flight(step),
-        // Two copies that one step sends may be equal.
-        false => std::ptr::eq(current[&flight.id], *flight) && flight.dropped.is_none_or(|at| at > step),
-    });
+    let own = own.filter(|flight| is_listed(model, flight, current[&flight.id], step));
     let message = |flight: &Flight| {
         let (id, from) = (flight.id, &model.message(flight.id).from);
         let place = *queued.entry(from).and_modify(|place| *place += 1).or_insert(0);
@@ -80,13 +76,52 @@ pub fn messages(model: &Model, node: usize, step: usize) -> Vec<PendingMessage> 
 /// its first step are left out.
 pub fn lost(model: &Model, step: usize) -> Vec<MessageId> {
     let current = model.current_copies(step);
-    let is_lost = |flight: &&Flight| {
-        is_shown_lost(model, flight)
-            && flight.dropped <= Some(step)
-            && flight.dropped == current[&flight.id].dropped
-    };
+    let is_lost = |flight: &&Flight| is_listed_as_lost(model, flight, current[&flight.id], step);
     let (lost, mut listed) = (model.copies_until(step).iter().filter(is_lost), BTreeSet::new());
     lost.map(|flight| flight.id).filter(|id| listed.insert(*id)).collect()
+}
+
+/// `current` is the copy that stands for the message after that step.
+fn is_listed(model: &Model, flight: &Flight, current: &Flight, step: usize) -> bool {
+    if model.flights.links.consume() {
+        return flight.is_in_flight(step);
+    }
+    // Two copies that one step sends may be equal.
+    std::ptr::eq(current, flight) && flight.dropped.is_none_or(|at| at > step)
+}
+
+fn is_listed_as_lost(model: &Model, flight: &Flight, current: &Flight, step: usize) -> bool {
+    is_shown_lost(model, flight) && flight.dropped <= Some(step) && flight.dropped == current.dropped
+}
+
+/// For each of [`Model::copies`], the steps at which it enters or leaves [`messages`], and those at which it enters or leaves [`lost`].
+pub fn listings(model: &Model) -> Vec<[Vec<usize>; 2]> {
+    let mut all = vec![[Vec::new(), Vec::new()]; model.copies().len()];
+    let mut by_message: BTreeMap<MessageId, Vec<_>> = BTreeMap::new();
+    for (flight, turns) in model.copies().iter().zip(&mut all) {
+        by_message.entry(flight.id).or_default().push((flight, turns));
+    }
+    for copies in by_message.values_mut() {
+        let steps = copies.iter().flat_map(|(it, _)| [Some(it.sent), it.arrives, it.dropped]).flatten();
+        for step in BTreeSet::from_iter(steps) {
+            let sent = copies.partition_point(|(flight, _)| flight.sent <= step);
+            let flights = copies[..sent].iter().map(|(flight, _)| *flight);
+            let Some(current) = flights.reduce(|old, new| old.or_newer(new, step)) else { continue };
+            for (flight, turns) in &mut copies[..sent] {
+                let now = [is_listed, is_listed_as_lost].map(|rule| rule(model, flight, current, step));
+                for (turns, is_in) in turns.iter_mut().zip(now) {
+                    turns.extend((is_in != (turns.len() % 2 == 1)).then_some(step));
+                }
+            }
+        }
+    }
+    all
+}
+
+/// A warning for the list of pending events, if it may call disabled events possible.
+pub fn caveat(model: &Model) -> Option<&'static str> {
+    let text = "a budget or a lease may rule out some of these; the trace had no room to record that";
+    model.file().lacks_disabled().then_some(text)
 }
 
 /// Whether lists and diagrams show a copy as lost.
@@ -102,12 +137,16 @@ pub fn refuses_messages(model: &Model, node: usize, step: usize) -> Option<Strin
 
 /// The reason why the settings of the search did not allow an event after a step, although the model may.
 pub fn switched_off(model: &Model, event: &Happening, step: usize) -> Option<String> {
-    let network = Some(&model.file().network).filter(|_| step >= model.stage_start())?;
-    if let Some(Message { from, to, .. }) = event.message().map(|id| model.message(id)) {
+    switched_off_in(model.file(), &model.file().network, event).filter(|_| step >= model.stage_start())
+}
+
+/// The reason why a partition does not allow an event of a trace.
+pub fn switched_off_in(file: &TraceFile, network: &Network, event: &Happening) -> Option<String> {
+    if let Some(Message { from, to, .. }) = event.message().map(|id| &file.messages[id as usize]) {
         let is_off = network.links_off.iter().any(|link| (&link.0, &link.1) == (from, to));
         return is_off.then(|| format!("the search let no message from {from} to {to} through"));
     }
-    let node = model.file().node_of(event);
+    let node = file.node_of(event);
     let is_stoppable = event.timer().is_some_and(|timer| !timer.is_invocation() && !timer.is_choice());
     let is_off = is_stoppable && network.timers_off.iter().any(|off| off == node);
     is_off.then(|| format!("the search let no timer of {node} fire"))

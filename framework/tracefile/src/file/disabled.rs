@@ -53,8 +53,17 @@ impl TraceFile {
         known.map(|it| Disabled { last: it.last.min(end), ..it }).collect()
     }
 
-    /// Replaces the [disabled events](Self::disabled), and joins the entries of consecutive states.
+    /// Whether there were too many disabled events to record. The list is then there, but empty.
+    pub fn lacks_disabled(&self) -> bool {
+        self.unknown.get(DISABLED).and_then(|all| all.as_array()).is_some_and(Vec::is_empty)
+    }
+
+    /// Replaces the [disabled events](Self::disabled), and joins the entries of consecutive states. A trace that
+    /// [lacks](Self::lacks_disabled) them stays as it is.
     pub fn set_disabled(&mut self, mut entries: Vec<Disabled>) {
+        if self.lacks_disabled() {
+            return;
+        }
         entries.sort_by_key(|entry| entry.first);
         let (mut joined, mut latest) = (Vec::<Disabled>::new(), BTreeMap::<_, usize>::new());
         for entry in entries {
@@ -68,6 +77,26 @@ impl TraceFile {
                 }
             }
         }
-        self.set_optional(DISABLED, (!joined.is_empty()).then_some(joined), DISABLED_MAX);
+        let has_some = !joined.is_empty();
+        self.set_optional(DISABLED, has_some.then_some(joined), DISABLED_MAX);
+        if has_some {
+            self.unknown.entry(DISABLED.to_owned()).or_insert(serde_json::json!([]));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_that_is_too_long_is_known_to_be_missing() {
+        let mut file = TraceFile::default();
+        let entries =
+            |nodes| (0..nodes).map(|node| Disabled::new(0, node, None, "spent".to_owned())).collect();
+        for (nodes, expected) in [(0, (0, false)), (2, (2, false)), (1_000, (0, true)), (0, (0, true))] {
+            file.set_disabled(entries(nodes));
+            assert_eq!((file.disabled().len(), file.lacks_disabled()), expected, "{nodes}");
+        }
     }
 }

@@ -1,5 +1,5 @@
-//! The optional top-level fields `test`, `links`, `wrong` and `code`. They live in [`TraceFile::unknown`], so older readers keep them, and a
-//! malformed one counts as missing.
+//! The optional top-level fields `test`, `outside`, `links`, `wrong` and `code`. They live in [`TraceFile::unknown`], so older readers keep them,
+//! and a malformed one counts as missing.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::TraceFile;
 
 const TEST: &str = "test";
+const OUTSIDE: &str = "outside";
 const LINKS: &str = "links";
 const WRONG: &str = "wrong";
 const CODE: &str = "code";
@@ -208,6 +209,16 @@ impl TraceFile {
             Some(test) => self.unknown.insert(TEST.to_owned(), serde_json::json!(test)),
             None => self.unknown.remove(TEST),
         };
+    }
+
+    /// Whether the events are not known to be possible under the settings of the search, which its invariants may assume.
+    pub fn is_outside(&self) -> bool {
+        self.unknown.get(OUTSIDE).is_some_and(|outside| outside == true)
+    }
+
+    /// Records whether the trace is [outside](Self::is_outside) those settings.
+    pub fn set_outside(&mut self, outside: bool) {
+        self.set_optional(OUTSIDE, outside.then_some(true), usize::MAX);
     }
 
     /// The first event that broke an explaining rule, if the trace has that event.

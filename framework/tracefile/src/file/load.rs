@@ -389,6 +389,7 @@ mod tests {
         let mut known = [
             &KNOWN[..],
             &["clocks", "picture", "earlier", "code", "links", "test", "wrong", "stages", "disabled"],
+            &["outside"],
         ]
         .concat();
         known.sort_unstable();

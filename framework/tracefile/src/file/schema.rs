@@ -21,6 +21,8 @@ fn the_schema_is_current() {
     properties["test"] = test.into();
     let links: Vec<&str> = framework::testing::Links::ALL.iter().map(|links| links.name()).collect();
     properties["links"] = serde_json::json!({ "description": "The guarantees of the links.", "enum": links });
+    let outside = "Whether a person has left the settings of the search, which its invariants may assume.";
+    properties["outside"] = serde_json::json!({ "description": outside, "type": "boolean" });
     properties["wrong"] = wrong.into();
     properties["code"] = code.into();
     properties["clocks"] = clocks.into();

@@ -159,20 +159,10 @@ pub(super) fn of<'a>(
             .truth
             .iter()
             .map(|truth| match truth.holds {
-                Some(holds) => {
-                    if holds {
-                        't'
-                    } else {
-                        'f'
-                    }
-                }
-                None => {
-                    if truth.reason.is_empty() {
-                        ' '
-                    } else {
-                        '?'
-                    }
-                }
+                Some(true) => 't',
+                Some(false) => 'f',
+                None if truth.reason.is_empty() => ' ',
+                None => '?',
             })
             .collect();
         let must = matches!(row.kind, PredicateKind::Invariant | PredicateKind::StepInvariant);

@@ -17,18 +17,18 @@ pub(super) struct System<'a> {
     /// For each lane the states of its node.
     states: Vec<Vec<State>>,
     messages: Vec<Message>,
-    /// Each copy of a message, with the steps that send, deliver and drop it, and whether it is shown as lost.
+    /// Each copy of a message, with the steps that send, deliver and drop it, and its [`pending::listings`].
     flights: Vec<Sent>,
     /// For each lane the steps from which other events of its node are disabled.
     blocked: Vec<Vec<Blocked>>,
-    /// Whether a delivery takes its message out of the network.
-    consumes: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    caveat: Option<&'static str>,
     /// Whether only the first message of a link can arrive.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     queued: bool,
 }
 
-type Sent = (MessageId, usize, Option<usize>, Option<usize>, bool);
+type Sent = (MessageId, usize, Option<usize>, Option<usize>, [Vec<usize>; 2]);
 
 /// A text, or a kind with the parts.
 #[derive(Serialize)]
@@ -94,14 +94,14 @@ pub(super) fn of(model: &Model) -> System<'_> {
         let off = pending::switched_off(model, &Happening::Deliver { message: id }, model.stage_start());
         Message(m.value, harmless(&m.from), harmless(&m.to), safe(off))
     });
-    let flight = |it: &Flight| (it.id, it.sent, it.arrives, it.dropped, pending::is_shown_lost(model, it));
+    let flight = |(it, listings): (&Flight, _)| (it.id, it.sent, it.arrives, it.dropped, listings);
     System {
         pool: (0..).map_while(value).collect(),
         states: model.lanes().iter().map(states).collect(),
         messages: messages.collect(),
-        flights: model.copies().iter().map(flight).collect(),
+        flights: model.copies().iter().zip(pending::listings(model)).map(flight).collect(),
         blocked: model.lanes().iter().map(blocked).collect(),
-        consumes: file.links().consume(),
+        caveat: pending::caveat(model),
         queued: file.links() == Links::ReliableFifo,
     }
 }

@@ -126,6 +126,8 @@ fn leases_and_waits_are_bars_beside_their_lanes() {
     let at = |step, x: usize| diagram.row(step).text().chars().nth(x).unwrap();
     let (lease, wait) = (layout.x(0).unwrap() - 1, layout.x(1).unwrap() + 1);
     assert_eq!([at(0, lease), at(2, lease), at(0, wait), at(2, wait)], ['L', 'L', ' ', 'W']);
+    let crossed = [at(3, lease - 1), at(3, lease), at(5, lease - 1), at(5, lease)];
+    assert_eq!(crossed, ['>', 'L', '-', '!'], "an arrow does not erase a lease");
     assert_eq!(bar(&model.clocks().unwrap().spans[0], 5, true).0, '!');
     assert!(diagram.row(5).text().contains("1s: ") && !diagram.row(4).text().contains("s: "));
 }

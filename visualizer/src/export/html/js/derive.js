@@ -178,14 +178,8 @@
   /** The rows of the pending panel. @type {(step: number) => Array} */
   function pendingRows(step) {
     const flies = ([, , arrives, dropped]) => step < (arrives ?? dropped ?? Infinity);
-    const sent = data.flights.filter(([, at]) => at <= step);
-    // The copy that stands for each message: the next one to arrive, else the newest in flight, else the newest.
-    const current = new Map();
-    for (const flight of sent) {
-      const old = current.get(flight[0]);
-      if (!(old && flies(old) && (old[2] !== null || !flies(flight)))) current.set(flight[0], flight);
-    }
-    const listed = sent.filter((flight) => (data.consumes ? flies(flight) : current.get(flight[0]) === flight && step < (flight[3] ?? Infinity)));
+    const listedIn = (list) => data.flights.filter((flight) => flight[4][list].filter((turn) => turn <= step).length % 2);
+    const listed = listedIn(0);
     const [rows, idle] = [[], []];
     const count = (n, word) => n && n + ' ' + word + (n === 1 ? '' : 's');
     const note = (indent, role, text) => rows.push([indent, [[role, text]], null]);
@@ -216,11 +210,11 @@
       }
     }
     if (!rows.length) note(0, '', 'no event is possible');
-    const isGone = ([id, , , dropped, isLost]) => isLost && dropped <= step && dropped === current.get(id)[3];
-    const lost = [...new Set(sent.filter(isGone).map(([id]) => id))];
+    const lost = [...new Set(listedIn(1).map(([id]) => id))];
     lost.slice(0, MESSAGES_MAX).map((id) => data.messages[id]).forEach(([value, from, to], i) => (
       note(2, 'removed', 'x' + (i + 1) + ' ' + full(value, 200) + ' ' + from + ' → ' + to + ', lost')));
     if (lost.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (lost.length - MESSAGES_MAX) + ' more');
+    if (data.caveat) note(0, 'bad', data.caveat);
     if (idle.length) note(0, 'dim', 'nothing new for ' + idle.join(', '));
     note(0, '', '');
     note(0, 'dim', 'm message  t timer  * new at this step  s1@7 sent by s1 at 7');
