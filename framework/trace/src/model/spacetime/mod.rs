@@ -419,7 +419,9 @@ pub fn lost_text(model: &Model, step: usize) -> Option<String> {
         let sender = if step == 0 { format!("{}'s ", message.from) } else { String::new() };
         kinds.entry(sender + &message.kind).or_default().insert(&message.to);
     }
-    let texts = kinds.into_iter().map(|(kind, to)| format!("{kind} to {}", Vec::from_iter(to).join(", ")));
+    let texts = kinds
+        .into_iter()
+        .map(|(kind, to)| format!("{kind} to {}", crate::text::ranges(&Vec::from_iter(to)).join(", ")));
     Some(format!("lost: {}", texts.reduce(|all, next| format!("{all}; {next}"))?))
 }
 
