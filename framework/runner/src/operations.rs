@@ -79,8 +79,8 @@ impl Wait {
     }
 }
 
-/// Returns the number of messages sent meanwhile that arrived. Deliveries also count messages from before, such as a late copy of an
-/// answered request.
+/// Returns the number of messages sent meanwhile that arrived, or an upper bound if some were duplicated. Deliveries also count messages
+/// from before, such as a late copy of an answered request.
 fn arrived(count: &Count) -> u64 {
     let not_lost = (count.sent + count.duplicated).saturating_sub(count.lost);
     count.delivered.min(not_lost).min(count.sent)
@@ -96,9 +96,14 @@ impl fmt::Display for Wait {
             return f.write_str("it sent no message since then");
         }
         let sent: u64 = self.exchanged.iter().map(|(_, to, _)| to.sent).sum();
-        let all_arrived: u64 = self.exchanged.iter().map(|(_, to, _)| arrived(to)).sum();
         let plural = if sent == 1 { "" } else { "s" };
-        write!(f, "it sent {sent} message{plural} to {}, of which {all_arrived} arrived", list(&asked))?;
+        write!(f, "it sent {sent} message{plural} to {}", list(&asked))?;
+        let counts = || self.exchanged.iter().map(|(_, to, _)| to);
+        if counts().any(|to| to.duplicated > 0) {
+            write!(f, "; counting duplicates, {} arrived", counts().map(|to| to.delivered).sum::<u64>())?;
+        } else {
+            write!(f, ", of which {} arrived", counts().map(arrived).sum::<u64>())?;
+        }
         let (answered, silent): (Vec<_>, Vec<_>) =
             self.exchanged.iter().filter(|(_, to, _)| arrived(to) > 0).partition(|(.., from)| from.sent > 0);
         for (node, _, from) in answered {

@@ -87,7 +87,7 @@ pub struct Obstacles {
     pub without_effect: Vec<String>,
     /// Kinds of messages that the lab declares but that were never sent.
     pub never_sent: Vec<String>,
-    /// Kinds of timers that the lab declares but that were never set.
+    /// Kinds of timers that the lab declares but that were never set. One that an earlier stage set and lost or cancelled is among them.
     pub never_set: Vec<String>,
     /// Prunes with the number of states that they cut.
     pub prunes: Vec<(String, u64)>,

@@ -14,7 +14,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     for (i, watch) in session.notebook.watches.iter().enumerate() {
         let since = watch.since(model, step);
         let when = if since == 0 {
-            "  since the start".to_owned()
+            format!("  {}", model.since(0))
         } else {
             format!("  since {}", model.number(since))
         };

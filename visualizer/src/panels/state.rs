@@ -43,7 +43,7 @@ fn node_rows(session: &Session, node: usize, pinned: bool, style: RowStyle) -> V
         (Some(base), _) => format!("  compared with step {}", model.number(base)),
         (None, _) if acts => format!("  changed at {}", model.number(step)),
         (None, Some(last)) => format!("  unchanged since {}", model.number(*last)),
-        (None, None) => "  as at the start".to_owned(),
+        (None, None) => format!("  as at step {}", model.number(0)),
     };
     head.push(Role::Dim, when);
     if head.width() > style.width {

@@ -92,7 +92,7 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
         let line = Line::of(Role::Bad, " ! ").with(Role::Label, &blamed.name);
         let line = line.with(Role::Plain, &blamed.text()[blamed.name.len()..]);
         let since = match blamed.since {
-            0 => "  since the start".to_owned(),
+            0 => format!("  {}", model.since(0)),
             step => format!("  set at {}", model.number(step)),
         };
         let target = match &blamed.field {
@@ -206,7 +206,7 @@ fn verdict(model: &Model, row: &PredicateRow, why: &Why, style: RowStyle) -> Lin
     };
     line.push(Role::Plain, format!("  {word} at {}", model.number(why.step)));
     match (why.since, why.last_otherwise()) {
-        (Some(0), _) => line.push(Role::Plain, ", since the start"),
+        (Some(0), _) => line.push(Role::Plain, format!(", {}", model.since(0))),
         (Some(since), Some(last)) if why.holds.is_some() => {
             let other = if why.holds == Some(true) { "false" } else { "true" };
             let other = if row.holds(last).is_some() { other } else { "not known" };
@@ -268,8 +268,11 @@ pub(super) fn strip(session: &mut Session, style: RowStyle) -> Vec<Line> {
         third.push(Role::Plain, format!(" is in both chains at {first} and {second}   "));
     }
     for blamed in why.blamed.iter().take(4) {
-        let since =
-            if blamed.since == 0 { "start".to_owned() } else { model.number(blamed.since).to_string() };
+        let since = match (blamed.since, model.number(blamed.since)) {
+            (_, 0) => "start".to_owned(),
+            (0, number) => format!("{number} or earlier"),
+            (_, number) => number.to_string(),
+        };
         third.push(Role::Label, &blamed.name);
         third.push(Role::Plain, format!(" set at {since}   "));
     }

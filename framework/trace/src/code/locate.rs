@@ -125,7 +125,7 @@ impl<'a> Call<'a> {
             (_, Some(timer), _) if timer.kind == "NextCommand" => (&["send_command"], true),
             // A choice continues whichever handler reached it.
             (_, Some(timer), _) => (&["on_timer"], !timer.is_choice()),
-            (.., Happening::Restart { node }) => (&["recover", "init"], trace.restarts(node) == "restarts"),
+            (.., Happening::Restart { .. }) => (&["recover", "init"], trace.restarts_in(event) == "restarts"),
             _ => (&[], false),
         };
         let node_type = trace.node(trace.node_of(event)).map_or("", |node| type_of(trace, node));

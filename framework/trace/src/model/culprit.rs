@@ -62,7 +62,7 @@ impl Model {
         {
             return Some(Culprit::Stalled(self.stalls()));
         }
-        if self.has_timed_out() || file.is_of_run() && self.command_chain().is_some() {
+        if file.is_of_run() && (file.verdict.kind == "time-up" || self.command_chain().is_some()) {
             let stalls = self.stalls();
             return (!stalls.is_empty() || self.last_retry().is_some()).then_some(Culprit::Stalled(stalls));
         }
@@ -85,12 +85,6 @@ impl Model {
         goes_on(file)
             && (file.verdict.blame.is_empty() || file.verdict.is_absence())
             && self.failing_step().is_none()
-    }
-
-    /// Whether the trace ends where a run has timed out.
-    fn has_timed_out(&self) -> bool {
-        let file = self.file();
-        file.is_of_run() && file.verdict.kind == "time-up" && !self.is_cut()
     }
 
     /// Whether the steps have the failure themselves, and not only the verdict of a run.
@@ -239,6 +233,14 @@ impl Model {
             return None;
         };
         fields.iter().find(|(name, _)| name == "sent").map(|(_, count)| *count)
+    }
+
+    /// Whether one event is known to have sent the message that a later one receives.
+    pub(crate) fn has_sent(&self, sender: usize, receiver: usize) -> bool {
+        let whole = self.with_earlier_steps().unwrap_or(self);
+        let sent = whole.completion(sender).and_then(|end| whole.step(whole.step_called(end)));
+        let received = whole.event(receiver).and_then(Happening::message);
+        sent.zip(received).is_some_and(|(step, id)| step.sent.contains(&id))
     }
 
     /// The event that sent the message of an event, if the trace has its effects.

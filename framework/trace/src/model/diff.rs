@@ -249,10 +249,20 @@ fn descend(pool: &Values, mut whole: Part, depth: usize, max: usize, found: &mut
         found.push(whole);
         return;
     }
-    let parts = parts(pool, whole.before, whole.after);
+    let mut parts = parts(pool, whole.before, whole.after);
     let is_one_sided = |part: &Part| part.before.is_none() || part.after.is_none();
-    // The index of an item says little if others follow, which have another one now; and a set is shown as a list, too.
+    // A set is stored as a list, and a list of addresses is usually one. Its places mean nothing.
     let is_list = matches!(entry(whole.after), Some(Entry::List(_)));
+    let is_address = |id| matches!(pool.entry(id), Some(Entry::Address(_)));
+    if is_list && parts.iter().all(|part| part.before.into_iter().chain(part.after).all(is_address)) {
+        if whole.key.ends_with(']') {
+            found.push(whole);
+            return;
+        }
+        let halves = |part: Part| [Part { after: None, ..part.clone() }, Part { before: None, ..part }];
+        parts = parts.into_iter().filter(|part| part.sign() != Sign::Same).flat_map(halves).collect();
+    }
+    // The index of an item says little if others follow, which have another one now.
     let followed = parts.iter().rposition(|part| is_list && !is_one_sided(part)).unwrap_or(0);
     for (i, mut part) in parts.into_iter().enumerate() {
         let item = entry(part.before.or(part.after));
@@ -413,5 +423,19 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn a_set_of_addresses_has_no_places() {
+        let set = |names: &str| Value::List(names.chars().map(|name| Value::Address(name.into())).collect());
+        let said = |before: Value, after: Value| {
+            let mut pool = Values::default();
+            let (before, after) = (pool.add(&before), pool.add(&after));
+            let parts = smallest(&pool, Some(before), Some(after), 9);
+            parts.iter().map(|part| format!("{}{}", part.key, part.sign().character())).collect::<String>()
+        };
+        assert_eq!(said(set("abc"), set("adc")), "-+");
+        let map = |set| Value::Map(vec![(Value::Int(7), set)]);
+        assert_eq!(said(map(set("a")), map(set("ab"))), "[7]~");
     }
 }

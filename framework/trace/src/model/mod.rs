@@ -205,6 +205,15 @@ impl Model {
         self.file.history.len() + step
     }
 
+    /// The words for something that has held from a step on. Of step 0, a trace with earlier events does not know when it began.
+    pub fn since(&self, step: usize) -> String {
+        match (step, self.number(step)) {
+            (_, 0) => "since the start".to_owned(),
+            (0, number) => format!("since step {number} or earlier"),
+            (_, number) => format!("since step {number}"),
+        }
+    }
+
     /// The step with a number as people see it; the nearest if it does not exist.
     pub fn step_called(&self, number: usize) -> usize {
         number.saturating_sub(self.file.history.len()).min(self.len())

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::remarks::{consequence, crashed, stalled};
+use super::remarks::{consequence, crashed, crashed_earlier, stalled};
 use super::{COLUMNS, Layout, clocks, numbered_sentence, verdict, wrapped};
 use crate::code;
 use crate::file::{Site, SiteKind};
@@ -185,6 +185,7 @@ impl Explanation {
             ));
         }
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
+        own.remarks.extend(own.event.and_then(|event| crashed_earlier(whole, event)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
         Some(own)
     }
@@ -445,5 +446,31 @@ mod tests {
         let text = said(&trace, Path::new(""));
         assert!(text.contains("handler of event 3: a.rs:7"), "{text}");
         assert!(text.contains("event 3 reaches a choice, and its handler returns in event 4"), "{text}");
+    }
+
+    #[test]
+    fn a_sender_is_said_to_have_sent_the_message_only_if_it_has() {
+        let mut trace = sample::demo();
+        let mut wrong = WrongStep::new(9, "rule", "reason");
+        for (sender, expected) in
+            [(5, "event 5, which sent this message, or"), (7, "event 7, at proposer2, or")]
+        {
+            wrong.sender = Some(sender);
+            trace.set_wrong_step(Some(&wrong));
+            assert!(said(&trace, Path::new("")).contains(expected), "{}", said(&trace, Path::new("")));
+        }
+    }
+
+    #[test]
+    fn what_precedes_the_saved_steps_is_not_taken_for_the_start() {
+        let mut trace = sample::violated();
+        let node = || "server1".to_owned();
+        let restart = || Happening::Restart { node: node() };
+        trace.history = vec![restart(), Happening::Crash { node: node(), during: None }, restart()];
+        trace.set_wrong_step(Some(&WrongStep::new(3, "rule", "reason")));
+        let said = said(&trace, Path::new(""));
+        assert!(said.contains("crash: server1 crashes in event 2; the trace lacks its effects"), "{said}");
+        assert_eq!([0, 2].map(|at| trace.restarts_in(&trace.history[at])), ["starts", "restarts"]);
+        assert_eq!(Model::new(trace).since(0), "since step 3 or earlier");
     }
 }

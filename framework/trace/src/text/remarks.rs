@@ -27,7 +27,12 @@ pub(super) fn consequence(model: &Model, wrong: &WrongStep) -> Vec<String> {
             _ => format!("the result: {}", verdict(file)),
         };
     let sender = wrong.sender.map(|sender| {
-        format!("the bug may also be in event {sender}, which sent this message, or before it")
+        let role = match model.event(sender) {
+            _ if model.has_sent(sender, wrong.event) => ", which sent this message,".to_owned(),
+            Some(event) => format!(", at {},", file.node_of(event)),
+            None => String::new(),
+        };
+        format!("the bug may also be in event {sender}{role} or before it")
     });
     sender.into_iter().chain([result]).collect()
 }
@@ -99,4 +104,13 @@ pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     };
     let timers = loss.timers.iter().map(|kind| format!("; its timer {kind} is gone"));
     Some(format!("{crash}; after its restart in event {restart}, {fields}{}", timers.collect::<String>()))
+}
+
+/// The last crash of the node of an event, if the trace does not have its effects.
+pub(super) fn crashed_earlier(model: &Model, event: usize) -> Option<String> {
+    let node = model.file().node_of(model.event(event)?);
+    let is_crash = |it: &Happening| matches!(it, Happening::Crash { .. }) && model.file().node_of(it) == node;
+    let crash = (1..=event).rfind(|number| model.event(*number).is_some_and(is_crash))?;
+    let advice = format!("the trace lacks its effects, and `replay --step {crash}` computes them");
+    (crash <= model.history().len()).then(|| format!("crash: {node} crashes in event {crash}; {advice}"))
 }

@@ -623,13 +623,28 @@ impl TraceFile {
         self.nodes.iter().position(|node| node.address == address)
     }
 
-    /// The verb for the restart of a node: it `starts` if it has not crashed before, as one that was added later.
+    /// The verb for a restart of a node after all events: it `starts` if it has not crashed before, as one that was added later.
     pub fn restarts(&self, node: &str) -> &'static str {
-        let events = self.history.iter().chain(self.steps.iter().map(|step| &step.event));
-        let is_first_start = |event: &Happening| matches!(event, Happening::Crash { during: Some(during), .. } if matches!(*during.event, Happening::Restart { .. }));
-        let mut crashes =
-            events.filter(|event| matches!(event, Happening::Crash { .. }) && !is_first_start(event));
-        if crashes.any(|event| self.node_of(event) == node) { "restarts" } else { "starts" }
+        self.restarts_in(&Happening::Restart { node: node.to_owned() })
+    }
+
+    /// The same for a restart. If that is borrowed from this trace, only the crashes before it count.
+    pub fn restarts_in(&self, restart: &Happening) -> &'static str {
+        let mut crashed = false;
+        for event in self.events() {
+            let inner = match event {
+                Happening::Crash { during: Some(during), .. } => &*during.event,
+                event => event,
+            };
+            if std::ptr::eq(inner, restart) {
+                break;
+            }
+            // A node that crashes during its first start has not run.
+            let has_run =
+                matches!(event, Happening::Crash { .. }) && !matches!(inner, Happening::Restart { .. });
+            crashed |= has_run && self.node_of(event) == self.node_of(restart);
+        }
+        if crashed { "restarts" } else { "starts" }
     }
 
     /// The address of the node at which an event happens.

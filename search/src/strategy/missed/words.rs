@@ -79,7 +79,12 @@ impl Obstacles {
         );
         // Last: in a lab with several parts, most of these belong to other ones.
         lines.extend(
-            [list("never sent", &self.never_sent), list("never set", &self.never_set)].into_iter().flatten(),
+            [
+                list("not sent in this search", &self.never_sent),
+                list("not set in this search", &self.never_set),
+            ]
+            .into_iter()
+            .flatten(),
         );
         lines
     }
@@ -122,7 +127,7 @@ mod tests {
         ran, but had no effect: a, b, c, d, and 2 more
         disabled links: server1 → client1 (3 Reply)
         pruned 1 state in which `all clients are done` holds
-        never sent: Vote
+        not sent in this search: Vote
         ");
         assert!(Obstacles::default().lines().is_empty());
     }

@@ -41,7 +41,7 @@ pub(super) fn write(
             writeln!(out, "<tr class=\"chapter\"><th colspan=\"5\">{}</th></tr>", Escaped(name))?;
         }
     }
-    writeln!(out, "</tbody>\n</table>\n<h2>States at the start</h2>")?;
+    writeln!(out, "</tbody>\n</table>\n<h2>States at step {}</h2>", model.number(0))?;
     for node in model.lanes() {
         start(model, *node, out)?;
     }

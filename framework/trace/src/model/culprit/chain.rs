@@ -50,11 +50,24 @@ impl Model {
         }
         let mut blamed = verdict.blame.iter().filter_map(|blame| self.file().node(&blame.node));
         let client = blamed.find(|node| self.is_waiting(*node, self.len()))?;
+        Some((client, self.last_invocation(client)))
+    }
+
+    fn last_invocation(&self, client: usize) -> usize {
         let invokes = |step: &usize| {
             self.commands_sent(client, step - 1) != self.commands_sent(client, *step)
                 || matches!(self.file().steps[step - 1].event, Happening::Restart { .. })
         };
-        Some((client, self.steps_of(client).iter().copied().rfind(invokes).unwrap_or(0)))
+        self.steps_of(client).iter().copied().rfind(invokes).unwrap_or(0)
+    }
+
+    /// Whether a server's message never arrived, and a client that it is about has waited ever since.
+    pub(super) fn is_lost_for_good(&self, stall: &Stall) -> bool {
+        let sent = stall.sent.map_or(0, |sent| self.step_called(sent));
+        let waits = |client| self.is_waiting(client, self.len()) && self.last_invocation(client) < sent;
+        stall.ignored.is_none()
+            && self.ends(stall.message).0.is_some_and(|node| !self.is_client(node))
+            && self.clients_of(stall.message).into_iter().any(waits)
     }
 
     /// The number of the last timeout of the waiting client, if it came during the wait, and the client has no timer left.
@@ -381,5 +394,17 @@ mod tests {
         );
         file.steps[6].sent = vec![TICK];
         assert_eq!(end(file), Some((TICK, Some(4))));
+    }
+
+    #[test]
+    fn the_beginning_of_a_run_names_a_lost_message_for_which_a_client_still_waits() {
+        let retry: [(_, &[_]); 3] = [(None, &[REQUEST, POLL]), (Some(REQUEST), &[]), (Some(POLL), &[])];
+        let mut file =
+            run(&[&[(None, &[REQUEST][..]), (Some(REQUEST), &[FORWARD])], &retry[..], &retry].concat());
+        (file.search.found_len, file.verdict.blame) = (30_000, Vec::new());
+        assert_eq!(Model::new(file.clone()).culprit(), None);
+        file.messages[FORWARD as usize].value = file.pool.add(&Value::Address("c".to_owned()));
+        let said = Explanation::of(&Model::new(file)).unwrap().remarks;
+        assert!(said[0].starts_with("lost: what a sent b in event 2 never arrives"), "{said:?}");
     }
 }

@@ -73,7 +73,9 @@ impl Model {
                 && !self.is_stale(stall.message)
                 && !self.is_of_won_election(stall)
                 // Of a part of a run, the rest may be routine.
-                && (!self.is_cut() || chain.as_ref().is_some_and(|chain| chain.contains(stall.message)))
+                && (!self.is_cut()
+                    || chain.as_ref().is_some_and(|chain| chain.contains(stall.message))
+                    || self.is_lost_for_good(stall))
         });
         let behind =
             file.verdict.blame.iter().map(|blame| &blame.node).find(|node| !self.is_client_address(node));

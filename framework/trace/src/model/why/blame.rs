@@ -86,7 +86,7 @@ impl Blamed {
 /// The changes of a node in a step, in a few words.
 fn last_changes(model: &Model, node: usize, step: usize) -> String {
     if step == 0 {
-        return "as it was at the start".to_owned();
+        return format!("unchanged {}", model.since(0));
     }
     let changes = diff::changes(model, node, step - 1, step, CHANGES_MAX + 1);
     let mut texts: Vec<String> = changes

@@ -74,7 +74,7 @@
     if (see.base === null) {
       const [step] = stateAt(lane, see.step);
       const fresh = step === see.step && step > 0;
-      const when = step === 0 ? 'as at the start' : fresh ? 'changed at ' + number(step) : 'unchanged since ' + number(step);
+      const when = step === 0 ? 'as at step ' + number(0) : fresh ? 'changed at ' + number(step) : 'unchanged since ' + number(step);
       return { rows: treeRows(lane, fresh ? step - 1 : step, step, see.hide), when, none: 'nothing changed; H shows everything' };
     }
     const steps = [see.base, see.step].sort((a, b) => a - b);
@@ -122,7 +122,7 @@
       button.type = 'button';
       button.dataset.unwatch = place;
       button.setAttribute('aria-label', 'stop watching ' + text);
-      const link = make('a', 'since', since === 0 ? 'since the start' : 'since ' + number(since));
+      const link = make('a', 'since', number(since) === 0 ? 'since the start' : 'since ' + number(since) + (since ? '' : ' or earlier'));
       link.href = '#step=' + number(since);
       link.dataset.step = since;
       list.append(make('li', '', button, make('span', 'label', text), make('span', 'value', value), link));
