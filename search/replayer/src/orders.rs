@@ -147,7 +147,7 @@ fn differences(walk: &Walk, now: &State) -> Vec<String> {
     let only = |a: &[Envelope], b: &[Envelope]| a.iter().filter(|e| b.binary_search(e).is_err()).count();
     let (gone, new) = (only(&then, &now), only(&now, &then));
     if gone + new > 0 {
-        differs.push(format!("{new} other messages are in the network, and {gone} are not"));
+        differs.push(format!("the network differs: {new} more, {gone} fewer messages"));
     }
     let more = differs.len().saturating_sub(DIFFERENCES_MAX);
     if more > 0 {

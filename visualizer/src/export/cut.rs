@@ -3,7 +3,7 @@
 use trace::Model;
 use trace::file::{EXPLORED, Finding, Network, TraceFile};
 
-use crate::live::tree::OUTSIDE_WARNING;
+use crate::live::tree::doubt;
 
 /// The parts of a trace that are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -60,8 +60,7 @@ impl Cut {
         }
         if self.hide_reason {
             trace.forget_diagnosis();
-            let is_doubtful = trace.is_outside() && trace.verdict.kind == "violated";
-            trace.verdict.reason = if is_doubtful { OUTSIDE_WARNING } else { "" }.to_owned();
+            trace.verdict.reason = doubt(&trace).unwrap_or_default().to_owned();
             trace.verdict.blame.clear();
             let truths = trace.steps.iter_mut().map(|step| &mut step.truth);
             for truth in std::iter::once(&mut trace.start.truth).chain(truths).flatten() {

@@ -48,11 +48,8 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
     for (step, clock) in clocks.iter().enumerate().skip(1) {
         let node = model.acting(step).unwrap_or_default();
         let sentence = harmless(&model.headline(step, LABEL_MAX));
-        let broken = if model.fails_at(step) {
-            format!(" ({}: {})", model.file().verdict.kind.replace('-', " "), model.file().verdict.name)
-        } else {
-            String::new()
-        };
+        let broken =
+            if model.fails_at(step) { format!(" ({})", super::svg::verdict(model)) } else { String::new() };
         // Without the word in front, a sentence that begins with a brace would be parsed as a clock.
         let stage = model.chapter_after(step - 1).map(|name| format!(" (stage: {name})")).unwrap_or_default();
         writeln!(out, "step {}: {sentence}{}", model.number(step), harmless(&(stage + &broken)))?;

@@ -14,6 +14,7 @@ use trace::model::spacetime::{Marks, abbreviations, is_duplicate, lost_text};
 
 use super::markup::Escaped;
 use super::{ExportError, Output};
+use crate::live::tree::doubt;
 use crate::session::Session;
 use route::Route;
 
@@ -80,9 +81,14 @@ impl Look {
 
 /// The title of a drawing: the name of the trace and its verdict.
 pub(super) fn title(model: &Model, name: &str) -> String {
-    let verdict = &model.file().verdict;
     let cut = if model.is_cut() { " (the start of a longer run)" } else { "" };
-    format!("{name}{cut}: {}: {}", verdict.kind.replace('-', " "), verdict.name)
+    format!("{name}{cut}: {}", verdict(model))
+}
+
+/// The kind and the name of the verdict, without its reason.
+pub(super) fn verdict(model: &Model) -> String {
+    let (verdict, doubt) = (&model.file().verdict, doubt(model.file()).map(|it| format!("; {it}")));
+    format!("{}: {}{}", verdict.kind.replace('-', " "), verdict.name, doubt.unwrap_or_default())
 }
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {

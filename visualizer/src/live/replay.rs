@@ -32,8 +32,16 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     let mut splice = Splice::new(old, &mut today);
     let start: Vec<_> = old.start.nodes.iter().map(|state| splice.state(state)).collect();
     let mut recorded: Vec<Step> = old.steps.iter().map(|step| splice.step(step)).collect();
+    let mut network: Vec<_> = old.start.network.iter().map(|id| splice.message(*id)).collect();
     let lost = old.start.lost.iter().map(|id| splice.message(*id)).collect();
     today.start.lost = lost;
+    // The replay has dropped them before it recorded its start.
+    let is_there = |id: &MessageId| today.start.network.contains(id) || today.start.lost.contains(id);
+    network.retain(is_there);
+    let new = Vec::from_iter(today.start.network.iter().copied().filter(|id| !network.contains(id)));
+    if today.start.lost.iter().any(|id| network.contains(id) && !today.start.network.contains(id)) {
+        today.start.network = [network, new].concat();
+    }
     today.start.encoded.clone_from(&old.start.encoded);
     for step in &mut recorded {
         step.truth = in_order_of(&today, old, &step.truth);

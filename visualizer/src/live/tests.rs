@@ -370,18 +370,23 @@ fn a_violation_outside_the_settings_of_a_test_decides_nothing() {
     let path = folder.path().join("branch.json");
     let (text, errors) =
         said(&mut session, &format!("go 2; deliver m2; search violation; tree; save {}", path.display()));
-    assert!(errors == 0 && text.contains("perhaps no bug") && text.contains("outside the test"), "{text}");
+    assert!(errors == 0 && text.contains("perhaps no bug:") && text.contains(", perhaps no bug"), "{text}");
     let saved = TraceFile::load(&path).unwrap();
-    assert!(saved.verdict.reason.contains("perhaps no bug"));
+    for (_, format, _) in crate::export::Format::ALL {
+        let export = crate::export::export(&Model::whole(saved.clone()), "t", format).unwrap();
+        assert!(export.contains("perhaps"), "{format:?}");
+    }
+    let by_hand = said(&mut shown(Register, saved.clone()), "step; why").0;
+    assert!(by_hand.contains("\n  perhaps no bug") && by_hand.contains("\nperhaps no bug"), "{by_hand}");
     let outcome = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap().outcome.unwrap();
     assert_eq!(outcome.code, shell::ExitCode::BudgetSpent, "{}", outcome.text);
 }
 
 #[test]
-fn a_branch_is_outside_its_test_unless_the_trace_shows_that_the_test_allows_it() {
-    let is_outside = |file: &TraceFile, script: &str| {
-        let mut file = file.clone();
-        file.set_test(Some(trace::file::TestOrigin::default()));
+fn a_branch_is_outside_unless_the_trace_shows_that_its_events_are_allowed() {
+    let is_outside = |is_test: bool, script: &str| {
+        let mut file = sample::staged();
+        file.set_test(is_test.then(trace::file::TestOrigin::default));
         let mut session = shown(Register, file);
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("branch.json");
@@ -389,14 +394,33 @@ fn a_branch_is_outside_its_test_unless_the_trace_shows_that_the_test_allows_it()
         assert_eq!(errors, 0, "{text}");
         TraceFile::load(&path).unwrap().is_outside()
     };
+    for (script, expected) in [
+        ("go 3; show-delivered; deliver m2", [false, true]),
+        ("go 3; crash server1", [true, true]),
+        ("go 3; crash server1; switch main", [false, false]),
+        ("last; crash server1", [false, false]),
+    ] {
+        assert_eq!([false, true].map(|is_test| is_outside(is_test, script)), expected, "{script}");
+    }
+}
+
+#[test]
+fn a_message_that_is_dropped_at_the_start_can_be_put_back_after_a_replay() {
+    let mut session = live(PingPong, "--clients 2");
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("branch.json");
+    assert_eq!(said(&mut session, &format!("drop m1; deliver m1; save {}", path.display())).1, 0);
+    let (text, errors) =
+        said(&mut shown(PingPong, TraceFile::load(&path).unwrap()), "go 0; drop x1; deliver m1");
+    assert!(errors == 0 && text.contains("from client1"), "{text}");
+}
+
+#[test]
+fn earlier_stages_that_a_replay_computes_are_not_judged_by_the_last() {
     let mut file = sample::staged();
-    assert!(!is_outside(&file, "go 3; show-delivered; deliver m2"));
-    assert!(is_outside(&file, "go 3; crash server1"));
-    assert!(!is_outside(&file, "go 3; crash server1; switch main"));
-    file.start.lost.extend(std::mem::take(&mut file.steps)[0].event.message());
-    file.verdict.kind = trace::file::EXPLORED.to_owned();
-    assert!(!is_outside(&file, "go 3; branch"));
-    assert!(is_outside(&file, "go 3; drop x1"));
+    file.set_earlier(None);
+    let opened = crate::session::replay_around(Box::new(Inside(Arc::new(Register))), &file, 1).unwrap();
+    assert_eq!(opened.session.model().stage_start(), file.history.len());
 }
 
 #[test]

@@ -8,8 +8,13 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its test.
-pub(crate) const OUTSIDE_WARNING: &str = "perhaps no bug: the invariant may assume the test's stages, partition or faults, which this branch changes";
+/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its search.
+pub(crate) const OUTSIDE_WARNING: &str = "perhaps no bug: the test or search may not allow these events";
+
+/// That warning, if the trace has such a violation.
+pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
+    (file.is_outside() && file.verdict.kind == "violated").then_some(OUTSIDE_WARNING)
+}
 
 /// A step after another one.
 #[derive(Clone, Debug)]
@@ -38,7 +43,7 @@ pub(crate) struct Branch {
     /// Its steps.
     path: Vec<usize>,
     /// The messages that are dropped at the start and after each step.
-    pub(crate) lost: Vec<Vec<MessageId>>,
+    lost: Vec<Vec<MessageId>>,
     /// The failure of the saved trace, while the branch has exactly its steps and losses. The steps alone may not show it.
     pub(crate) verdict: Option<Finding>,
     /// The step at which the person left it.

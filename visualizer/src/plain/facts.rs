@@ -10,6 +10,7 @@ use trace::model::tree::{self, Fold};
 use trace::model::{Model, label, pending, spacetime};
 use trace::text;
 
+use crate::live::tree::doubt;
 use crate::panels::{self, RowStyle, order_text};
 use crate::session::{Choice, Highlight, Session};
 
@@ -136,7 +137,7 @@ fn invariants(model: &Model, step: usize) -> Vec<String> {
         let reason = row.truth.get(step).map(|truth| truth.reason.as_str()).unwrap_or_default();
         format!("  invariant false: {}{}{reason}", row.name, if reason.is_empty() { "" } else { ": " })
     });
-    lines.collect()
+    lines.chain(doubt(model.file()).map(|warning| format!("  {warning}"))).collect()
 }
 
 /// The fields of one node or of all.
@@ -226,6 +227,7 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
     if lines.len() == 1 {
         lines.push("  nothing".to_owned());
     }
+    lines.extend(pending::caveat(model).map(|warning| format!("  {warning}")));
     for (i, id) in lost.iter().enumerate() {
         if one && model.ends(*id).1 != Some(session.node()) {
             continue;
@@ -290,25 +292,26 @@ pub(super) fn why(session: &mut Session) -> Vec<String> {
     let text = |holds: bool| if holds { "true" } else { "false" };
     let mut lines = Vec::new();
     match (why.holds, why.since) {
-        (Some(holds), Some(0)) => lines.push(format!("{} is {} since the start", row.name, text(holds))),
         (Some(holds), Some(since)) => {
-            lines.push(format!("{} is {} since step {}", row.name, text(holds), model.number(since)));
-            let before = why.last_otherwise().and_then(|last| row.holds(last).map(|holds| (last, holds)));
-            if let Some((last, holds)) = before {
-                lines.push(format!("it was last {} at step {}", text(holds), model.number(last)));
+            let before = why.last_otherwise().map(|last| (model.number(last), row.holds(last)));
+            let unknown = if matches!(before, Some((_, None))) { "; it is not known before" } else { "" };
+            lines.push(format!("{} is {} {}{unknown}", row.name, text(holds), model.since(since)));
+            if let Some((last, Some(holds))) = before {
+                lines.push(format!("it was last {} at step {last}", text(holds)));
             }
         }
         (Some(holds), None) => {
             lines.push(format!("{} is {} at step {}", row.name, text(holds), model.number(why.step)));
         }
-        (None, _) => lines.push(format!("whether {} holds is not recorded", row.name)),
+        (None, _) => lines.push(format!("the truth of `{}` is not recorded", row.name)),
     }
     if !why.reason.is_empty() {
         lines.push(format!("reason: {}", why.reason));
     }
+    lines.extend(doubt(model.file()).filter(|_| why.holds == Some(false)).map(str::to_owned));
     for blamed in &why.blamed {
         let since = match blamed.since {
-            0 => "as at the start".to_owned(),
+            0 => format!("unchanged {}", model.since(0)),
             step => format!("set at step {}: {}", model.number(step), model.headline(step, TEXT_MAX)),
         };
         lines.push(format!("to blame: {}, {since}", in_words(&blamed.text())));

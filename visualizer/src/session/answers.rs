@@ -8,7 +8,7 @@ use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
 use crate::live::shows_failure;
-use crate::live::tree::OUTSIDE_WARNING;
+use crate::live::tree::doubt;
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -65,9 +65,7 @@ impl Session {
                     return Ok(Done::message(format!("{what}: here already")));
                 }
                 let branch = self.branch_from(at, &trace, None)?.message.unwrap_or_default();
-                let is_doubtful =
-                    self.model.file().verdict.kind == "violated" && self.model.file().is_outside();
-                let warning = if is_doubtful { format!("{OUTSIDE_WARNING}; ") } else { String::new() };
+                let warning = doubt(self.model.file()).map(|it| format!("{it}; ")).unwrap_or_default();
                 Ok(Done::message(format!("{warning}{what}; {branch}")))
             }
             (Then::Minimize, Reply::Found { trace, what }) => {
@@ -111,8 +109,10 @@ impl Session {
         let crossed = happened.and_then(|step| pending::switched_off(&self.model, &step.event, at));
         let crossed = crossed.map(|why| format!("this leaves the test's settings: {why}"));
         let forked = forks.then(|| format!("branch {}; the other branch is kept", self.model.branch()));
-        let said =
-            forked.into_iter().chain(crossed).chain(unchecked).reduce(|all, more| format!("{all}; {more}"));
+        let said = forked.into_iter().chain(crossed).chain(unchecked);
+        let said = said
+            .chain(doubt(self.model.file()).map(str::to_owned))
+            .reduce(|all, more| format!("{all}; {more}"));
         Ok(Done { message: happened.and_then(|step| step.fault.clone()).or(said), quit: false })
     }
 

@@ -108,7 +108,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     // An event of the history may have become impossible. Any other problem is reported by the second replay too.
     if judges && performed.is_err() && !old.history.is_empty() {
         let outcome = Some(Outcome::of(old, None, &*engine));
-        return Ok(Opened { outcome, ..replay_around(engine, old, old.events().count())? });
+        return Ok(Opened { outcome, ..replay_around(engine, saved, old.events().count())? });
     }
     let Reply::Ran { mut trace, stuck } = performed? else {
         return Err("the process that runs the handlers answered another question".to_owned());
@@ -184,9 +184,13 @@ pub(crate) fn replay_around(
         old.events().count()
     )];
     said.extend(stuck.map(|stuck| format!("event {} cannot happen any more: {}", stuck.step, stuck.why)));
+    // The history of a search is its earlier stages.
+    let stage = if old.is_of_run() { 0 } else { old.history.len().saturating_sub(trace.history.len()) };
+    forget_earlier_truth(&mut trace, stage);
+    trace.network.clone_from(&old.network);
     let mut tree = Tree::new("main", trace.steps.clone());
     tree.locate(&trace);
-    let mut session = Session::live(*trace, tree, engine, setup, 0);
+    let mut session = Session::live(*trace, tree, engine, setup, stage);
     session.move_to(session.model().step_called(number));
     Ok(Opened { session, said, outcome: None, same: None })
 }

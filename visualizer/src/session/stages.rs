@@ -1,8 +1,6 @@
 //! The stages and the partition of a test along a branch. A branch keeps the last stage only if it has all events before it.
 
-use std::mem::discriminant;
-
-use trace::file::{Happening, MessageId, Network, PredicateKind, Stage, Step, TraceFile};
+use trace::file::{Happening, Network, PredicateKind, Stage, Step, TraceFile};
 use trace::model::pending;
 use trace::question::Setup;
 
@@ -19,8 +17,6 @@ pub(super) struct Stages {
     last: usize,
     /// The links and timers that are off from there on.
     network: Network,
-    /// The messages that are dropped at the start, and after each step until there.
-    lost: Vec<Vec<MessageId>>,
     /// Whether the trace itself is [outside](TraceFile::is_outside) its test.
     is_outside: bool,
 }
@@ -34,7 +30,6 @@ impl Stages {
             named: file.stages(),
             last,
             network: file.network.clone(),
-            lost: tree.branches()[branch].lost.iter().take(last + 1).cloned().collect(),
             is_outside: file.is_outside(),
         }
     }
@@ -44,16 +39,11 @@ impl Stages {
         steps.iter().zip(&self.events).take_while(|(step, event)| step.event == **event).count()
     }
 
-    /// Whether these steps of the last stage have a crash or a restart more than the trace has. A file does not say which ones the test
-    /// allows.
-    fn adds_fault(&self, file: &TraceFile, steps: &[Step]) -> bool {
-        let fault = |event: &Happening| {
-            let is_fault = matches!(event, Happening::Crash { .. } | Happening::Restart { .. });
-            is_fault.then(|| (discriminant(event), file.node_of(event).to_owned()))
-        };
-        let mut known = Vec::from_iter(self.events.iter().skip(self.last).filter_map(fault));
-        let mut own = steps.iter().filter_map(|step| fault(&step.event));
-        own.any(|own| known.iter().position(|it| *it == own).map(|place| known.swap_remove(place)).is_none())
+    /// Whether these events of the last stage include one, or one more often, than the trace has there.
+    fn lacks<'a>(&self, mut events: impl Iterator<Item = &'a Happening>) -> bool {
+        let mut known = Vec::from_iter(self.events.iter().skip(self.last));
+        events
+            .any(|own| known.iter().position(|it| *it == own).map(|place| known.swap_remove(place)).is_none())
     }
 
     /// Gives the file of a branch its chapters and its partition, and returns the step after which its last stage begins.
@@ -71,24 +61,34 @@ impl Stages {
 }
 
 impl Live {
-    /// Whether a branch is not known to be one that the last stage of its test could take.
+    /// Whether the way to a branch's first violation, or to its end, is not known to be one that the last stage could take.
+    ///
+    /// A file has only some settings. It does not say which faults were allowed, and a test may also limit the depth or rely on what it
+    /// has dropped. So only the trace's own faults count as allowed, and for a test only its own events.
     pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
-        let (stages, steps) = (&self.stages, self.tree.steps(branch));
+        let has = |step: &Step, kinds: &[PredicateKind], holds| {
+            let mut truths = file.predicates.iter().zip(&step.truth);
+            truths.any(|(it, truth)| kinds.contains(&it.kind) && truth.holds == Some(holds))
+        };
+        let (stages, mut steps) = (&self.stages, self.tree.steps(branch));
+        let invariants = [PredicateKind::Invariant, PredicateKind::StepInvariant];
+        steps.truncate(
+            steps.iter().position(|step| has(step, &invariants, false)).map_or(usize::MAX, |at| at + 1),
+        );
         if stages.is_outside || stages.shared(&steps) < stages.last {
             return true;
         }
         let own = &steps[stages.last..];
-        let crosses = |step: &Step| pending::switched_off_in(file, &stages.network, &step.event).is_some();
-        let mut losses = stages.lost.iter().zip(&self.tree.branches()[branch].lost);
-        // What a run loses is chance, and what a stage drops is a setting.
-        let puts_back = !file.is_of_run() && losses.any(|(all, own)| all.iter().any(|id| !own.contains(id)));
-        let is_pruned = |step: &Step| {
-            let mut truths = file.predicates.iter().zip(&step.truth);
-            truths.any(|(it, truth)| it.kind == PredicateKind::Prune && truth.holds == Some(true))
-        };
-        let passes_prune = own.iter().rev().skip(1).any(is_pruned);
-        own.iter().any(crosses)
-            || file.test().is_some() && (puts_back || passes_prune || stages.adds_fault(file, own))
+        let mut events = own.iter().map(|step| &step.event);
+        if file.test().is_some() {
+            let passes_prune = own.iter().rev().skip(1).any(|step| has(step, &[PredicateKind::Prune], true));
+            return passes_prune || stages.lacks(events);
+        }
+        let is_fault =
+            |event: &&Happening| matches!(event, Happening::Crash { .. } | Happening::Restart { .. });
+        let is_chosen = matches!(self.setup, Setup::Trace { .. });
+        is_chosen && stages.lacks(events.clone().filter(is_fault))
+            || events.any(|event| pending::switched_off_in(file, &stages.network, event).is_some())
     }
 }
 
