@@ -100,7 +100,11 @@ impl fmt::Display for Wait {
         write!(f, "it sent {sent} message{plural} to {}", list(&asked))?;
         let counts = || self.exchanged.iter().map(|(_, to, _)| to);
         if counts().any(|to| to.duplicated > 0) {
-            write!(f, "; counting duplicates, {} arrived", counts().map(|to| to.delivered).sum::<u64>())?;
+            write!(
+                f,
+                "; with duplicates and earlier ones, {} arrived",
+                counts().map(|to| to.delivered).sum::<u64>()
+            )?;
         } else {
             write!(f, ", of which {} arrived", counts().map(arrived).sum::<u64>())?;
         }
