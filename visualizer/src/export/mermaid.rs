@@ -102,7 +102,7 @@ fn write_step(model: &Model, step: usize, names: &[String], out: &mut Output) ->
         Some(from) if !crash => {
             let arrow = if is_duplicate(model, step) { "-->>" } else { "->>" };
             let sent = match model.cause(step) {
-                Cause::Sent(sent) if sent + 1 < step => format!(" (sent at {})", model.number(sent)),
+                Cause::Sent(sent) if sent + 1 < step => format!(" (sent at {})", model.origin(sent)),
                 _ => String::new(),
             };
             writeln!(out, "    {}{arrow}{name}: {number} {label}{sent}", names[from])?;

@@ -6,7 +6,7 @@ use trace::question::{Job, RERUN, Reply, Setup};
 use trace::text::{fit, one_line, verdict};
 
 use super::engine::Engine;
-use super::tree::{OUTSIDE_WARNING, Tree};
+use super::tree::{Tree, doubt};
 
 /// The answer in a sentence and as an exit code.
 #[derive(Debug)]
@@ -27,8 +27,8 @@ impl Outcome {
     pub(crate) fn of(old: &TraceFile, today: Option<&TraceFile>, engine: &dyn Engine) -> Self {
         let new = |code, text: &str| Self { code, text: fit(&one_line(text), 1_000) };
         if let Some(today) = today.filter(|today| shows_failure(today)) {
-            if old.is_outside() && today.verdict.kind == "violated" {
-                let text = format!("undecided: `{}` is violated; {OUTSIDE_WARNING}", today.verdict.name);
+            if let Some(warning) = doubt(today) {
+                let text = format!("undecided: `{}` is violated; {warning}", today.verdict.name);
                 return new(ExitCode::BudgetSpent, &text);
             }
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));

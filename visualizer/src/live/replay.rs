@@ -106,7 +106,6 @@ pub(crate) fn compare(old: &TraceFile, mut today: TraceFile, stuck: Option<&Stuc
     );
     today.view = old.view.clone();
     today.search = old.search.clone();
-    today.set_outside(old.is_outside());
     today.origin = old.origin.clone();
     today.set_test(old.test());
     today.set_stages(&old.stages());

@@ -416,6 +416,30 @@ fn a_message_that_is_dropped_at_the_start_can_be_put_back_after_a_replay() {
 }
 
 #[test]
+fn events_after_the_saved_violation_are_not_those_of_the_test() {
+    let mut file = sample::violated();
+    let last = file.steps.len() - 1;
+    let is_outside = |file: &TraceFile| {
+        replay(Box::new(Inside(Arc::new(Register))), file).unwrap().session.model().file().is_outside()
+    };
+    assert!(!is_outside(&file));
+    file.steps[last - 1].truth = file.steps[last].truth.clone();
+    assert!(is_outside(&file), "today's code gets past the recorded violation");
+}
+
+#[test]
+fn a_replayed_part_of_a_run_keeps_its_losses_and_says_which_it_lacks() {
+    let mut file = sample::staged();
+    file.set_earlier(None);
+    file.search.strategy = "run".to_owned();
+    file.steps.last_mut().unwrap().lost = vec![0];
+    let opened = crate::session::replay_around(Box::new(Inside(Arc::new(Register))), &file, 1).unwrap();
+    let today = opened.session.model().file();
+    assert!(today.is_of_run() && today.steps.last().unwrap().lost.len() == 1);
+    assert!(opened.said[1].starts_with("losses before step 3 are not recorded"), "{:?}", opened.said);
+}
+
+#[test]
 fn earlier_stages_that_a_replay_computes_are_not_judged_by_the_last() {
     let mut file = sample::staged();
     file.set_earlier(None);

@@ -8,12 +8,10 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its search.
-pub(crate) const OUTSIDE_WARNING: &str = "perhaps no bug: the test or search may not allow these events";
-
-/// That warning, if the trace has such a violation.
+/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its search; `None` for any other finding.
 pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
-    (file.is_outside() && file.verdict.kind == "violated").then_some(OUTSIDE_WARNING)
+    let warning = "perhaps no bug: the test or search may not allow these events";
+    (file.is_outside() && file.verdict.kind == "violated").then_some(warning)
 }
 
 /// A step after another one.

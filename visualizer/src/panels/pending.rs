@@ -55,7 +55,8 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
             let label = choice.map_or("m", |choice| &choice.label);
             let mut line = Line::of(Role::Added, format!(" {new}{label} "));
             line.push(Role::Label, message_text(model, message.id, style));
-            let mut right = Line::of(Role::Dim, format!("  {}@{}", content.from, model.number(message.sent)));
+            let mut right =
+                Line::of(Role::Dim, format!("  {}@{}", content.from, model.short_origin(message.sent)));
             if let Some(next) = message.arrives {
                 right.push(Role::Cause, format!(" {}{}", style.arrow(), model.number(next)));
             }
@@ -80,7 +81,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
             let mut line = Line::of(Role::Added, format!(" {new}{label} "));
             line.push(Role::Label, text(model, (pending.timer.value, &pending.timer.kind), style));
             line.push(Role::Plain, format!(" {}", label::timer_length(pending.timer)));
-            let right = Line::of(Role::Dim, format!("  set@{}", model.number(pending.set)));
+            let right = Line::of(Role::Dim, format!("  set@{}", model.short_origin(pending.set)));
             let target =
                 choice.map_or(Target::Step(pending.set), |choice| Target::Choice(choice.label.clone()));
             rows.extend(beside(&line, right, target, style));

@@ -58,7 +58,8 @@ fn node_rows(session: &Session, node: usize, pinned: bool, style: RowStyle) -> V
     let blank = trees.is_empty();
     for row in trees {
         let since = wide.then(|| model.last_write(&row.field, step)).map(|written| {
-            written.map_or("start".to_owned(), |step| format!("since {}", model.number(step)))
+            let first = if model.history().is_empty() { "start" } else { "earlier" };
+            written.map_or(first.to_owned(), |step| format!("since {}", model.number(step)))
         });
         // Changed and selected values are written out; of the others the beginning is enough.
         let whole = (row.sign != Sign::Same || session.cursor.field.as_ref() == Some(&row.field))

@@ -63,14 +63,17 @@ fn source(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     match model.cause(step) {
         Cause::Sent(sent) => {
-            let text = format!("sent at step {}, {} earlier", model.number(sent), step - sent);
+            let text = match sent {
+                0 => format!("sent at step {}", model.origin(sent)),
+                _ => format!("sent at step {}, {} earlier", model.number(sent), step - sent),
+            };
             rows.push(Row::to(Line::of(Role::Cause, text), Target::Step(sent)));
         }
         Cause::Timer => {
             let set = model.setting_step(step).unwrap_or_default();
             let is_set = happened.event.timer().is_none_or(|timer| !timer.is_action() && !timer.is_choice());
             let text =
-                format!("{} step {}", if is_set { "set at" } else { "possible since" }, model.number(set));
+                format!("{} step {}", if is_set { "set at" } else { "possible since" }, model.origin(set));
             rows.push(Row::to(Line::of(Role::Cause, text), Target::Step(set)));
         }
         Cause::Fault | Cause::Start => {}

@@ -226,7 +226,7 @@ fn race_line(model: &Model, race: &Race) -> Line {
     line.push(Role::Plain, format!(" at {}, then ", model.number(race.first)));
     line.push(Role::Label, model.label(race.second, 30));
     line.push(Role::Plain, format!(" at {}, ", model.number(race.second)));
-    line.push(Role::Cause, format!("sent at {}", model.number(race.sent)));
+    line.push(Role::Cause, format!("sent at {}", model.origin(race.sent)));
     line
 }
 
@@ -268,11 +268,8 @@ pub(super) fn strip(session: &mut Session, style: RowStyle) -> Vec<Line> {
         third.push(Role::Plain, format!(" is in both chains at {first} and {second}   "));
     }
     for blamed in why.blamed.iter().take(4) {
-        let since = match (blamed.since, model.number(blamed.since)) {
-            (_, 0) => "start".to_owned(),
-            (0, number) => format!("{number} or earlier"),
-            (_, number) => number.to_string(),
-        };
+        let since =
+            if model.number(blamed.since) == 0 { "start".to_owned() } else { model.origin(blamed.since) };
         third.push(Role::Label, &blamed.name);
         third.push(Role::Plain, format!(" set at {since}   "));
     }

@@ -80,7 +80,7 @@ pub(super) fn chapter(model: &Model, step: usize) -> Option<String> {
 
 fn cause(model: &Model, step: usize) -> String {
     match model.cause(step) {
-        Cause::Sent(sent) => format!(", sent at step {}", model.number(sent)),
+        Cause::Sent(sent) => format!(", sent at step {}", model.origin(sent)),
         _ => String::new(),
     }
 }
@@ -191,7 +191,7 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
                 choices.iter().find(|it| it.message() == Some(message.id) && it.since == message.sent);
             let (label, verb) = (named(label), verb(label, "cannot arrive"));
             let mut line = format!("  {label}message to {address}: {}", model.full(content.value, TEXT_MAX));
-            line.push_str(&format!(" from {}, sent at step {}", content.from, model.number(message.sent)));
+            line.push_str(&format!(" from {}, sent at step {}", content.from, model.origin(message.sent)));
             if message.arrived == [0] {
                 line.push_str(", arrived earlier");
             } else if !message.arrived.is_empty() {
@@ -215,7 +215,7 @@ pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
                 timer if timer.is_choice() => format!("  {label}option of {address}: {value}"),
                 _ => format!(
                     "  {label}timer of {address}: {value}, {length}, set at step {}",
-                    model.number(pending.set)
+                    model.origin(pending.set)
                 ),
             };
             if let Some(blocked) = pending.blocked {
@@ -348,7 +348,7 @@ pub(super) fn why(session: &mut Session) -> Vec<String> {
             plain(&model.label(race.first, 60)),
             model.number(race.second),
             plain(&model.label(race.second, 60)),
-            model.number(race.sent),
+            model.origin(race.sent),
         ));
     }
     let numbers: Vec<String> = why.outside.iter().map(|step| model.number(*step).to_string()).collect();
@@ -378,7 +378,7 @@ fn plain(text: &str) -> String {
 pub(super) fn notes(session: &Session) -> Vec<String> {
     let (model, step) = (session.model(), session.step());
     let watches = session.notebook.watches.iter().enumerate().map(|(i, watch)| {
-        let since = model.number(watch.since(model, step));
+        let since = model.origin(watch.since(model, step));
         format!("watch {}: {} = {}, since step {since}", i + 1, watch.text(), watch.at(model, step))
     });
     let notes = model.file().notes.iter().map(|note| {

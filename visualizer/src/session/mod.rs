@@ -218,7 +218,7 @@ impl Session {
             Action::NextOfNode | Action::PreviousOfNode => {
                 needs(step > 0, "no node acts at the start; `j` and `k` move by rows")
             }
-            Action::Walk => needs(model.walk_back(step).is_some(), "nothing before this step caused it"),
+            Action::Walk => needs(model.walk_back(step).is_some(), "no earlier step of this trace caused it"),
             Action::OtherEnd => needs(step > 0, "nothing is sent or delivered at the start"),
             Action::SearchNext | Action::SearchPrevious => {
                 needs(self.query().is_some(), "nothing was looked for; `/` looks for something")

@@ -164,7 +164,7 @@ impl Session {
     /// To the step that caused this one.
     pub(super) fn walk(&mut self) -> Result<Done, String> {
         let here = self.step();
-        let link = self.model.walk_back(here).ok_or("nothing before this step caused it")?;
+        let link = self.model.walk_back(here).ok_or("no earlier step of this trace caused it")?;
         self.display.walked.extend([here, link.step]);
         self.jump_to(link.step);
         Ok(Done::message(match link.via {

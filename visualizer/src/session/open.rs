@@ -7,9 +7,10 @@ use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::{Model, TraceFile};
 
+use super::stages::until_violation;
 use super::{Done, Session};
 use crate::live::tree::Tree;
-use crate::live::{Engine, Outcome, RECORDED, compare, shows_failure, way};
+use crate::live::{Engine, Outcome, RECORDED, Splice, compare, shows_failure, way};
 
 /// The number of events before and after an earlier event that become steps.
 const AROUND: usize = 250;
@@ -114,7 +115,10 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     forget_earlier_truth(&mut trace, stage);
-    let compared = compare(old, *trace, stuck.as_ref());
+    // A person may have continued the trace past its violation, with any events.
+    let passes_violation = until_violation(&trace, &trace.steps) > until_violation(old, &old.steps);
+    let mut compared = compare(old, *trace, stuck.as_ref());
+    compared.file.set_outside(old.is_outside() || passes_violation);
     let mut tree = Tree::new("main", compared.file.steps.clone());
     tree.preferred.clone_from(&old.verdict.name);
     tree.locate(&compared.file);
@@ -188,9 +192,30 @@ pub(crate) fn replay_around(
     let stage = if old.is_of_run() { 0 } else { old.history.len().saturating_sub(trace.history.len()) };
     forget_earlier_truth(&mut trace, stage);
     trace.network.clone_from(&old.network);
+    trace.search.strategy.clone_from(&old.search.strategy);
+    copy_losses(old, &mut trace);
+    if trace.history.len() < old.history.len() {
+        let first = old.history.len();
+        said.push(format!("losses before step {first} are not recorded, so those messages count as pending"));
+    }
     let mut tree = Tree::new("main", trace.steps.clone());
     tree.locate(&trace);
     let mut session = Session::live(*trace, tree, engine, setup, stage);
     session.move_to(session.model().step_called(number));
     Ok(Opened { session, said, outcome: None, same: None })
+}
+
+/// Gives a replayed part of a trace the losses that the trace has in the same steps.
+fn copy_losses(old: &TraceFile, part: &mut TraceFile) {
+    let all = std::iter::once(&old.start.lost).chain(old.steps.iter().map(|step| &step.lost));
+    let mut splice = Splice::new(old, part);
+    let all = Vec::from_iter(all.map(|lost| Vec::from_iter(lost.iter().map(|id| splice.message(*id)))));
+    let first = part.history.len();
+    for (number, lost) in (old.history.len()..).zip(all) {
+        let mut own =
+            std::iter::once(&mut part.start.lost).chain(part.steps.iter_mut().map(|step| &mut step.lost));
+        if let Some(own) = number.checked_sub(first).and_then(|step| own.nth(step)) {
+            *own = lost;
+        }
+    }
 }

@@ -60,28 +60,33 @@ impl Stages {
     }
 }
 
+fn has_truth(file: &TraceFile, step: &Step, kinds: &[PredicateKind], holds: bool) -> bool {
+    let mut truths = file.predicates.iter().zip(&step.truth);
+    truths.any(|(predicate, truth)| kinds.contains(&predicate.kind) && truth.holds == Some(holds))
+}
+
+/// The number of steps up to the first that violates an invariant; all if none does.
+pub(super) fn until_violation(file: &TraceFile, steps: &[Step]) -> usize {
+    let invariants = [PredicateKind::Invariant, PredicateKind::StepInvariant];
+    steps.iter().position(|step| has_truth(file, step, &invariants, false)).map_or(steps.len(), |at| at + 1)
+}
+
 impl Live {
     /// Whether the way to a branch's first violation, or to its end, is not known to be one that the last stage could take.
     ///
     /// A file has only some settings. It does not say which faults were allowed, and a test may also limit the depth or rely on what it
     /// has dropped. So only the trace's own faults count as allowed, and for a test only its own events.
     pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
-        let has = |step: &Step, kinds: &[PredicateKind], holds| {
-            let mut truths = file.predicates.iter().zip(&step.truth);
-            truths.any(|(it, truth)| kinds.contains(&it.kind) && truth.holds == Some(holds))
-        };
         let (stages, mut steps) = (&self.stages, self.tree.steps(branch));
-        let invariants = [PredicateKind::Invariant, PredicateKind::StepInvariant];
-        steps.truncate(
-            steps.iter().position(|step| has(step, &invariants, false)).map_or(usize::MAX, |at| at + 1),
-        );
+        steps.truncate(until_violation(file, &steps));
         if stages.is_outside || stages.shared(&steps) < stages.last {
             return true;
         }
         let own = &steps[stages.last..];
         let mut events = own.iter().map(|step| &step.event);
         if file.test().is_some() {
-            let passes_prune = own.iter().rev().skip(1).any(|step| has(step, &[PredicateKind::Prune], true));
+            let passes_prune =
+                own.iter().rev().skip(1).any(|step| has_truth(file, step, &[PredicateKind::Prune], true));
             return passes_prune || stages.lacks(events);
         }
         let is_fault =

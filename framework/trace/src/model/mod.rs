@@ -205,12 +205,25 @@ impl Model {
         self.file.history.len() + step
     }
 
-    /// The words for something that has held from a step on. Of step 0, a trace with earlier events does not know when it began.
+    /// The number of the step from which something dates. Of step 0, a trace with earlier events knows only that it was no later.
+    pub fn origin(&self, step: usize) -> String {
+        format!("{}{}", self.number(step), if self.stands_for_history(step) { " or earlier" } else { "" })
+    }
+
+    /// The same in short: `7`, or `..7`.
+    pub fn short_origin(&self, step: usize) -> String {
+        format!("{}{}", if self.stands_for_history(step) { ".." } else { "" }, self.number(step))
+    }
+
+    fn stands_for_history(&self, step: usize) -> bool {
+        step == 0 && !self.history().is_empty()
+    }
+
+    /// The words for something that has held from a step on.
     pub fn since(&self, step: usize) -> String {
-        match (step, self.number(step)) {
-            (_, 0) => "since the start".to_owned(),
-            (0, number) => format!("since step {number} or earlier"),
-            (_, number) => format!("since step {number}"),
+        match self.number(step) {
+            0 => "since the start".to_owned(),
+            _ => format!("since step {}", self.origin(step)),
         }
     }
 

@@ -243,7 +243,7 @@ impl<'a> Diagram<'a> {
     /// The message or timer of a step; with the node if it has no lane.
     fn label(&self, step: usize, max: usize) -> String {
         let text = match self.model.step(step) {
-            None => "start".to_owned(),
+            None => self.model.label(step, max),
             Some(_) if self.layout.ascii => self.model.label(step, max).replace('…', ">"),
             Some(_) => self.model.label(step, max),
         };

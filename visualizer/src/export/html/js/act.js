@@ -15,7 +15,7 @@
     'last': () => go(last),
     'first': () => go(0),
     'violation': () => go(data.violation),
-    'walk': () => jump(data.steps[see.step].walk, 'nothing before this step caused it'),
+    'walk': () => jump(data.steps[see.step].walk, 'no earlier step of this trace caused it'),
     'chain': chain,
     'past': () => light('past', false),
     'future': () => light('future', true),

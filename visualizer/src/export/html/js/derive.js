@@ -181,6 +181,7 @@
     const listedIn = (list) => data.flights.filter((flight) => flight[4][list].filter((turn) => turn <= step).length % 2);
     const listed = listedIn(0);
     const [rows, idle] = [[], []];
+    const origin = (at) => (at === 0 && data.first ? '..' : '') + number(at);
     const count = (n, word) => n && n + ' ' + word + (n === 1 ? '' : 's');
     const note = (indent, role, text) => rows.push([indent, [[role, text]], null]);
     for (const lane of lanes()) {
@@ -195,7 +196,7 @@
       const senders = new Set();
       for (const [id, at, next] of open.slice(0, MESSAGES_MAX)) {
         const [value, from, , off] = data.messages[id];
-        rows.push([2, [['added', at === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + number(at)],
+        rows.push([2, [['added', at === step ? '*m ' : 'm '], ['label', full(value, 200)], ['dim', ' ' + from + '@' + origin(at)],
           ['cause', next ? ' →' + number(next) : '']], at]);
         const queued = data.queued && senders.has(from) ? 'an earlier message from ' + from + ' must arrive first' : null;
         const why = refusal ?? queued ?? (step >= data.stage ? off : null);
@@ -205,7 +206,7 @@
       if (open.length > MESSAGES_MAX) note(4, 'dim', 'and ' + (open.length - MESSAGES_MAX) + ' more');
       for (const [place, [value, length, set]] of timers.entries()) {
         rows.push([2, [['added', set === step && step > 0 ? '*t ' : 't '], ['label', full(value, 200)], ['', ' ' + length],
-          ['dim', ' set@' + number(set)]], set]);
+          ['dim', ' set@' + origin(set)]], set]);
         if (waits[place]) note(4, 'bad', 'cannot: ' + waits[place]);
       }
     }
