@@ -221,12 +221,14 @@ fn events_that_matter(run: &runner::Failure, width: usize) -> Vec<String> {
     }
     let mut last: Vec<_> = kinds.into_values().collect();
     last.sort_by_key(|(place, ..)| std::cmp::Reverse(*place));
+    let all = last.len();
     let (theirs, others): (Vec<_>, Vec<_>) = last.into_iter().partition(|(.., timed)| concerns(&timed.event));
     let for_others = others.len().min(EVENTS_SHOWN - theirs.len().min(EVENTS_SHOWN / 2));
     let mut shown: Vec<_> = others.into_iter().take(for_others).collect();
     shown.extend(theirs.into_iter().take(EVENTS_SHOWN - shown.len()));
     shown.sort_by_key(|(place, ..)| *place);
-    let mut lines = vec!["The last event of each kind:".to_owned()];
+    let part = if shown.len() < all { format!(" ({} of {all} kinds)", shown.len()) } else { String::new() };
+    let mut lines = vec![format!("The last event of each kind{part}:")];
     lines.extend(shown.into_iter().map(|(place, count, timed)| {
         let times = if count > 1 { format!(" (the last of {})", grouped(count)) } else { String::new() };
         let start = format!("{:>10}  ", time(timed.at));

@@ -28,7 +28,7 @@ impl Outcome {
         let new = |code, text: &str| Self { code, text: fit(&one_line(text), 1_000) };
         if let Some(today) = today.filter(|today| shows_failure(today)) {
             if let Some(warning) = doubt(today) {
-                let text = format!("undecided: `{}` is violated; {warning}", today.verdict.name);
+                let text = format!("undecided: {warning}: {}", verdict(today));
                 return new(ExitCode::BudgetSpent, &text);
             }
             return new(ExitCode::Violated, &format!("still fails: {}", verdict(today)));

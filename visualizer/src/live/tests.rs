@@ -405,6 +405,13 @@ fn a_branch_is_outside_unless_the_trace_shows_that_its_events_are_allowed() {
 }
 
 #[test]
+fn a_handler_may_assume_the_settings_of_a_test_too() {
+    let mut file = sample::panicked();
+    file.set_outside(true);
+    assert!(said(&mut Session::new(Model::whole(file), None), "step").0.contains("perhaps no bug"));
+}
+
+#[test]
 fn a_message_that_is_dropped_at_the_start_can_be_put_back_after_a_replay() {
     let mut session = live(PingPong, "--clients 2");
     let folder = tempfile::tempdir().unwrap();

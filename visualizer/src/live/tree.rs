@@ -8,10 +8,15 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The warning for a violation that is [outside](TraceFile::is_outside) the settings of its search; `None` for any other finding.
+/// The warning for a failure that is [outside](TraceFile::is_outside) the settings of its search; `None` for any other finding.
 pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
     let warning = "perhaps no bug: the test or search may not allow these events";
-    (file.is_outside() && file.verdict.kind == "violated").then_some(warning)
+    (file.is_outside() && may_assume_settings(&file.verdict)).then_some(warning)
+}
+
+/// Whether a finding may come from an assumption: that of an invariant, or that of a handler which asserts or waits for something.
+pub(crate) fn may_assume_settings(finding: &Finding) -> bool {
+    finding.kind == "violated" || finding.kind.starts_with("handler-")
 }
 
 /// A step after another one.

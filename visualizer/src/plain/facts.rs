@@ -93,6 +93,8 @@ pub(super) fn step(session: &Session, step: usize) -> Vec<String> {
         vec![format!("step {number} of {last}: {}{}", model.headline(step, TEXT_MAX), cause(model, step))];
     lines.extend(model.time(step).map(|time| format!("  happens at {time}")));
     lines.extend(effects(model, step, session.is_live()));
+    let has_fault = model.step(step).is_some_and(|step| step.fault.is_some());
+    lines.extend(doubt(model.file()).filter(|_| has_fault).map(|warning| format!("  {warning}")));
     let is_new =
         |span: &&Span| span.set == number || span.ended == Some(number) || span.overdue == Some(number);
     lines.extend(model.spans(step).filter(is_new).map(|span| format!("  {}", model.span_text(span, step))));

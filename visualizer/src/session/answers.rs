@@ -109,11 +109,12 @@ impl Session {
         let crossed = happened.and_then(|step| pending::switched_off(&self.model, &step.event, at));
         let crossed = crossed.map(|why| format!("this leaves the test's settings: {why}"));
         let forked = forks.then(|| format!("branch {}; the other branch is kept", self.model.branch()));
-        let said = forked.into_iter().chain(crossed).chain(unchecked);
-        let said = said
-            .chain(doubt(self.model.file()).map(str::to_owned))
-            .reduce(|all, more| format!("{all}; {more}"));
-        Ok(Done { message: happened.and_then(|step| step.fault.clone()).or(said), quit: false })
+        let said = match happened.and_then(|step| step.fault.clone()) {
+            Some(fault) => vec![fault],
+            None => forked.into_iter().chain(crossed).chain(unchecked).collect(),
+        };
+        let said = said.into_iter().chain(doubt(self.model.file()).map(str::to_owned));
+        Ok(Done { message: said.reduce(|all, more| format!("{all}; {more}")), quit: false })
     }
 
     /// Makes a branch of the first `at` steps and those of a trace, and goes to its end.

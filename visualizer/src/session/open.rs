@@ -115,10 +115,9 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     forget_earlier_truth(&mut trace, stage);
-    // A person may have continued the trace past its violation, with any events.
-    let passes_violation = until_violation(&trace, &trace.steps) > until_violation(old, &old.steps);
+    let is_outside = is_outside(old, &trace);
     let mut compared = compare(old, *trace, stuck.as_ref());
-    compared.file.set_outside(old.is_outside() || passes_violation);
+    compared.file.set_outside(is_outside);
     let mut tree = Tree::new("main", compared.file.steps.clone());
     tree.preferred.clone_from(&old.verdict.name);
     tree.locate(&compared.file);
@@ -156,6 +155,13 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     Ok(Opened { session, said, outcome, same: compared.same.map(|same| old.history.len() + same) })
 }
 
+/// Whether a replay is [outside](TraceFile::is_outside) its test. A person may have continued the saved trace past its violation, with
+/// any events.
+fn is_outside(old: &TraceFile, today: &TraceFile) -> bool {
+    let end = |file: &TraceFile| file.history.len() + until_violation(file, &file.steps);
+    old.is_outside() || end(today) > end(old)
+}
+
 /// Keeps of the truth before the last stage what [applies there](trace::file::PredicateInfo::in_earlier_stage). The stage begins with the
 /// state after that many steps, and its invariants of steps only with the next.
 fn forget_earlier_truth(trace: &mut TraceFile, stage: usize) {
@@ -180,7 +186,6 @@ pub(crate) fn replay_around(
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     trace.set_test(old.test());
-    trace.set_outside(old.is_outside());
     trace.set_stages(&old.stages());
     let mut said = vec![format!(
         "replayed {} of {} events with today's code",
@@ -191,12 +196,13 @@ pub(crate) fn replay_around(
     // The history of a search is its earlier stages.
     let stage = if old.is_of_run() { 0 } else { old.history.len().saturating_sub(trace.history.len()) };
     forget_earlier_truth(&mut trace, stage);
+    trace.set_outside(is_outside(old, &trace));
     trace.network.clone_from(&old.network);
     trace.search.strategy.clone_from(&old.search.strategy);
     copy_losses(old, &mut trace);
     if trace.history.len() < old.history.len() {
         let first = old.history.len();
-        said.push(format!("losses before step {first} are not recorded, so those messages count as pending"));
+        said.push(format!("losses before step {first} are not recorded, so pending messages, arrows and duplicates may be inexact"));
     }
     let mut tree = Tree::new("main", trace.steps.clone());
     tree.locate(&trace);

@@ -118,10 +118,15 @@ pub fn listings(model: &Model) -> Vec<[Vec<usize>; 2]> {
     all
 }
 
-/// A warning for the list of pending events, if it may call disabled events possible.
+/// A warning for the list of pending events, if the trace lacks something that would rule some out.
 pub fn caveat(model: &Model) -> Option<&'static str> {
-    let text = "a budget or a lease may rule out some of these; the trace had no room to record that";
-    model.file().lacks_disabled().then_some(text)
+    let (file, start) = (model.file(), &model.file().start);
+    if file.lacks_disabled() {
+        return Some("a budget or a lease may rule out some of these; the trace had no room to record that");
+    }
+    // A run that records its losses also lists the messages that have left the network before its first step.
+    let is_unknown = !file.history.is_empty() && !start.network.is_empty() && start.lost.is_empty();
+    is_unknown.then_some("a message from before the first step may have arrived or been lost already")
 }
 
 /// Whether lists and diagrams show a copy as lost.
@@ -274,5 +279,13 @@ mod tests {
                 .collect();
             prop_assert_eq!(found, expected);
         }
+    }
+
+    #[test]
+    fn says_that_the_fate_of_earlier_messages_is_unknown() {
+        assert!(
+            caveat(&Model::new(sample::staged())).is_some_and(|text| text.contains("before the first step"))
+        );
+        assert_eq!(caveat(&Model::whole(sample::staged())), None);
     }
 }

@@ -16,8 +16,8 @@ pub(super) struct Chain {
     client: usize,
     invoked: usize,
     messages: BTreeMap<MessageId, Caused>,
-    /// The messages about the client that a server repeats in vain. Another command may have caused them, and their depth is 0.
-    in_vain: BTreeMap<MessageId, Caused>,
+    /// The messages about the client that a server repeats without an answer. Another command may have caused them, and their depth is 0.
+    unanswered: BTreeMap<MessageId, Caused>,
 }
 
 /// A message of a chain.
@@ -96,7 +96,7 @@ impl Model {
         // A client may also poll for a view or a configuration.
         let command = requests.iter().find_map(|(id, _)| self.command_in(**id));
         requests.retain(|(id, _)| command.is_none() || self.command_in(**id).is_some());
-        let mut chain = Chain { client, invoked, messages: BTreeMap::new(), in_vain: BTreeMap::new() };
+        let mut chain = Chain { client, invoked, messages: BTreeMap::new(), unanswered: BTreeMap::new() };
         requests.into_iter().for_each(|(id, step)| chain.add(*id, 1, *step));
         // For each node, the greatest depth that has reached it.
         let mut reached = vec![0; self.nodes()];
@@ -125,29 +125,29 @@ impl Model {
             new.into_iter().for_each(|id| chain.add(id, depth + 1, end));
         }
         for (id, sent) in
-            first_sent.into_iter().filter(|(id, sent)| self.is_repeated_in_vain(*id, *sent, client))
+            first_sent.into_iter().filter(|(id, sent)| self.is_unanswered_request(*id, *sent, client))
         {
             let arrivals = self.arrivals(id).iter().copied();
             let ends = arrivals.filter(|step| *step > sent && self.sends_nothing(*step)).collect();
-            chain.in_vain.insert(id, Caused { depth: 0, sent, has_arrived: true, ends });
+            chain.unanswered.insert(id, Caused { depth: 0, sent, has_arrived: true, ends });
         }
         Some(chain)
     }
 
-    /// The answer to the client, else a request that a server repeats in vain, else the deepest end of a chain, among the messages that
+    /// The answer to the client, else a request that a server repeats without an answer, else the deepest end of a chain, among the messages that
     /// count. A chain branches, and its deepest branch may be one that has succeeded.
     ///
     /// Ties go to one that changed its receiver, then to one that reached a leader, then to the last arrival: the first
     /// may have come before the receiver was ready.
     pub(super) fn dead_end(&self, chain: &Chain, counts: impl Fn(MessageId) -> bool) -> Option<Stall> {
-        let current = chain.messages.iter().chain(&chain.in_vain).filter(|(id, _)| counts(**id));
+        let current = chain.messages.iter().chain(&chain.unanswered).filter(|(id, _)| counts(**id));
         let ends = current.filter_map(|(id, caused)| {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
             let end = caused.ends.iter().copied().rev().min_by_key(rank);
             // An immediate answer may be a refusal by a server that is not the one to ask.
             let is_answer = self.ends(*id).1 == Some(chain.client) && caused.depth > 2;
-            let class = (!is_answer, !chain.in_vain.contains_key(id));
+            let class = (!is_answer, !chain.unanswered.contains_key(id));
             let order = (class, Reverse(caused.depth), end.is_none(), end.as_ref().map(rank), Reverse(end));
             (end.is_some() || !caused.has_arrived).then_some((order, *id, end, caused.sent))
         });
@@ -159,7 +159,7 @@ impl Model {
     }
 
     /// Whether a server's timeouts keep sending a message about a client, which arrives, and which none of its receivers answers.
-    fn is_repeated_in_vain(&self, id: MessageId, first_sent: usize, client: usize) -> bool {
+    fn is_unanswered_request(&self, id: MessageId, first_sent: usize, client: usize) -> bool {
         let Some(sender) = self.ends(id).0.filter(|node| !self.is_client(*node)) else { return false };
         let sent = |step: usize| &self.file().steps[step - 1].sent;
         let is_answered = |step: usize| {
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_that_a_server_repeats_in_vain_precedes_a_deeper_end() {
+    fn a_request_that_a_server_repeats_without_an_answer_precedes_a_deeper_end() {
         let served: [(_, &[_]); 5] = [
             (None, &[REQUEST]),
             (Some(REQUEST), &[FORWARD, LOCK]),
