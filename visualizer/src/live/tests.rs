@@ -435,6 +435,28 @@ fn events_after_the_saved_violation_are_not_those_of_the_test() {
 }
 
 #[test]
+fn a_fault_that_was_saved_after_the_violation_does_not_allow_an_earlier_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("branch.json");
+    let saved = |file: TraceFile, script: &str| {
+        let (text, errors) = said(&mut shown(Register, file), &format!("{script}; save {}", path.display()));
+        assert_eq!(errors, 0, "{text}");
+        TraceFile::load(&path).unwrap()
+    };
+    let longer = saved(sample::violated(), "last; crash server1");
+    assert!(!longer.is_outside());
+    assert!(saved(longer, "go 1; crash server1").is_outside());
+}
+
+#[test]
+fn a_step_says_that_it_has_more_effects_than_it_lists() {
+    let mut file = sample::violated();
+    file.steps[0].sent = vec![file.steps[0].sent[0]; 101];
+    let text = said(&mut Session::new(Model::whole(file), None), "go 1").0;
+    assert!(text.contains("and more than these 100"), "{text}");
+}
+
+#[test]
 fn a_replayed_part_of_a_run_keeps_its_losses_and_says_which_it_lacks() {
     let mut file = sample::staged();
     file.set_earlier(None);

@@ -90,14 +90,22 @@ fn source(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
 pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -> Vec<Row> {
     let (Some(node), Some(happened)) = (model.acting(step), model.step(step)) else { return Vec::new() };
     let words = style.signs == Signs::Words;
-    let mut changed = changes(model, node, step - 1, step, ITEMS_MAX);
-    changed.extend(timer_changes(model, node, step - 1, step, ITEMS_MAX));
+    // One more than is shown tells that there are more.
+    let mut changed = changes(model, node, step - 1, step, ITEMS_MAX + 1);
+    changed.extend(timer_changes(model, node, step - 1, step, ITEMS_MAX + 1));
     let mut rows = match &happened.fault {
         Some(fault) => wrapped(&Line::of(Role::Bad, fault), None, style),
         None if changed.is_empty() && model.spans(step).all(|span| span.set != model.number(step)) => {
             vec![Row::text(Line::of(Role::Dim, "changed nothing"))]
         }
         None => Vec::new(),
+    };
+    let capped = |mut items: Vec<(Line, Option<Target>)>| {
+        if items.len() > ITEMS_MAX {
+            let more = format!("{}and more than these {ITEMS_MAX}", if words { "" } else { "   " });
+            items.splice(ITEMS_MAX.., [(Line::of(Role::Dim, more), None)]);
+        }
+        items
     };
     let mut section = |title: &str, items: Vec<(Line, Option<Target>)>| {
         if !items.is_empty() && !words {
@@ -116,8 +124,8 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
             if words { model.field_name(&change.field) } else { field::shown(&change.field.path).to_owned() };
         (style.change(1, &name, &change), Some(Target::Field(change.field)))
     });
-    section("changed", changed.collect());
-    let sent = model.copies_sent(step).iter().take(ITEMS_MAX).map(|flight| {
+    section("changed", capped(changed.collect()));
+    let sent = model.copies_sent(step).iter().take(ITEMS_MAX + 1).map(|flight| {
         let message = model.message(flight.id);
         let mut line = Line::of(Role::Label, item("sent", model.full(message.value, TEXT_MAX)));
         line.push(Role::Plain, format!(" {} {}", style.arrow(), message.to));
@@ -134,14 +142,15 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
         }
         (line, flight.arrives.map(Target::Step))
     });
-    section("sent", sent.collect());
+    section("sent", capped(sent.collect()));
     let from = if words { " from " } else { ", " };
-    let lost = model.copies_lost(step).filter(|flight| flight.sent < step).take(ITEMS_MAX).map(|flight| {
-        let message = model.message(flight.id);
-        let line = Line::of(Role::Removed, item("then lost", model.full(message.value, TEXT_MAX)));
-        (line.with(Role::Dim, format!("{from}{} {} {}", message.from, style.arrow(), message.to)), None)
-    });
-    section("lost then", lost.collect());
+    let lost =
+        model.copies_lost(step).filter(|flight| flight.sent < step).take(ITEMS_MAX + 1).map(|flight| {
+            let message = model.message(flight.id);
+            let line = Line::of(Role::Removed, item("then lost", model.full(message.value, TEXT_MAX)));
+            (line.with(Role::Dim, format!("{from}{} {} {}", message.from, style.arrow(), message.to)), None)
+        });
+    section("lost then", capped(lost.collect()));
     rows
 }
 

@@ -7,7 +7,7 @@ use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::{Model, TraceFile};
 
-use super::stages::until_violation;
+use super::stages::until_failure;
 use super::{Done, Session};
 use crate::live::tree::Tree;
 use crate::live::{Engine, Outcome, RECORDED, Splice, compare, shows_failure, way};
@@ -158,7 +158,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
 /// Whether a replay is [outside](TraceFile::is_outside) its test. A person may have continued the saved trace past its violation, with
 /// any events.
 fn is_outside(old: &TraceFile, today: &TraceFile) -> bool {
-    let end = |file: &TraceFile| file.history.len() + until_violation(file, &file.steps);
+    let end = |file: &TraceFile| file.history.len() + until_failure(file, &file.steps);
     old.is_outside() || end(today) > end(old)
 }
 

@@ -15,6 +15,8 @@ pub(super) struct Stages {
     named: Vec<Stage>,
     /// The step after which the last stage begins.
     last: usize,
+    /// The step of the trace's failure. A person may have chosen any events after it.
+    end: usize,
     /// The links and timers that are off from there on.
     network: Network,
     /// Whether the trace itself is [outside](TraceFile::is_outside) its test.
@@ -24,9 +26,10 @@ pub(super) struct Stages {
 impl Stages {
     pub(super) fn of(file: &TraceFile, tree: &Tree, last: usize) -> Self {
         // The recorded branch comes last, if there is one.
-        let branch = tree.branches().len() - 1;
+        let steps = tree.steps(tree.branches().len() - 1);
         Self {
-            events: tree.steps(branch).into_iter().map(|step| step.event).collect(),
+            end: until_failure(file, &steps),
+            events: steps.into_iter().map(|step| step.event).collect(),
             named: file.stages(),
             last,
             network: file.network.clone(),
@@ -41,7 +44,7 @@ impl Stages {
 
     /// Whether these events of the last stage include one, or one more often, than the trace has there.
     fn lacks<'a>(&self, mut events: impl Iterator<Item = &'a Happening>) -> bool {
-        let mut known = Vec::from_iter(self.events.iter().skip(self.last));
+        let mut known = Vec::from_iter(self.events[..self.end].iter().skip(self.last));
         events
             .any(|own| known.iter().position(|it| *it == own).map(|place| known.swap_remove(place)).is_none())
     }
@@ -65,20 +68,22 @@ fn has_truth(file: &TraceFile, step: &Step, kinds: &[PredicateKind], holds: bool
     truths.any(|(predicate, truth)| kinds.contains(&predicate.kind) && truth.holds == Some(holds))
 }
 
-/// The number of steps up to the first that violates an invariant; all if none does.
-pub(super) fn until_violation(file: &TraceFile, steps: &[Step]) -> usize {
+/// The number of steps up to the one that [decides the finding](Tree::finding): a handler's failure, else the first violation, else the last.
+pub(super) fn until_failure(file: &TraceFile, steps: &[Step]) -> usize {
     let invariants = [PredicateKind::Invariant, PredicateKind::StepInvariant];
-    steps.iter().position(|step| has_truth(file, step, &invariants, false)).map_or(steps.len(), |at| at + 1)
+    let fault = steps.iter().position(|step| step.fault.is_some());
+    let first = fault.or_else(|| steps.iter().position(|step| has_truth(file, step, &invariants, false)));
+    first.map_or(steps.len(), |at| at + 1)
 }
 
 impl Live {
-    /// Whether the way to a branch's first violation, or to its end, is not known to be one that the last stage could take.
+    /// Whether the way to a branch's failure, or to its end, is not known to be one that the last stage could take.
     ///
     /// A file has only some settings. It does not say which faults were allowed, and a test may also limit the depth or rely on what it
     /// has dropped. So only the trace's own faults count as allowed, and for a test only its own events.
     pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
         let (stages, mut steps) = (&self.stages, self.tree.steps(branch));
-        steps.truncate(until_violation(file, &steps));
+        steps.truncate(until_failure(file, &steps));
         if stages.is_outside || stages.shared(&steps) < stages.last {
             return true;
         }
@@ -116,5 +121,20 @@ impl Session {
         let applies = first >= self.model.stage_start() && !self.crosses(until);
         let network = if applies { self.model.file().network.clone() } else { Network::default() };
         Setup::Trace { options: options.clone(), network }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_handler_that_fails_after_a_violation_is_judged_with_all_events_before_it() {
+        let mut file = trace::sample::violated();
+        let last = file.steps.len();
+        file.steps.push(Step::of(Happening::Restart { node: "server1".to_owned() }));
+        assert_eq!(until_failure(&file, &file.steps), last);
+        file.steps[last].fault = Some("the handler panics: no".to_owned());
+        assert_eq!(until_failure(&file, &file.steps), last + 1);
     }
 }
