@@ -3,10 +3,11 @@
 use framework::testing::{Outcome, Predicate, Step, guard};
 use search::record::{fault, snapshot};
 use search::{CancelToken, Follower, Target, Trace, Verdict};
+use trace::file::Network;
 use trace::model::Model;
 use trace::model::expression::{Datum, Expression};
 use trace::numbers::counted;
-use trace::question::{Aim, Job, Reply};
+use trace::question::{Aim, Job, Reply, Setup};
 
 use super::ground::{Ground, Walk, failing};
 use super::perform::recorder;
@@ -78,11 +79,12 @@ pub(super) fn search(
     let results = search::bfs(&start, &settings);
     let states = counted(results.stats.states, "state");
     let Some(trace) = &results.trace else {
+        let scope = scope(&settings, &job.setup);
         return Ok(Reply::Nothing(match results.verdict {
-            Verdict::Exhausted => format!("none of the {states} that can follow {wanted}"),
+            Verdict::Exhausted => format!("{scope}, none of the {states} that can follow {wanted}"),
             Verdict::Canceled => format!("given up after {states}; none of them {wanted}"),
             Verdict::BudgetSpent(_) => {
-                format!("none of the first {states}, to depth {}, {wanted}", results.stats.depth)
+                format!("{scope}, none of the first {states}, to depth {}, {wanted}", results.stats.depth)
             }
             other => other.to_string(),
         }));
@@ -91,6 +93,16 @@ pub(super) fn search(
     recorder.steps(trace, &results.verdict, &settings.delivery);
     let what = format!("{}, after {states}", results.verdict);
     Ok(Reply::Found { trace: Box::new(recorder.finish()), what })
+}
+
+/// The limits of a search from a step. A trace may have faults that this search does not try, since a file does not record their budget.
+fn scope(settings: &search::Settings, setup: &Setup) -> String {
+    let faults = match settings.faults.max_crashes() {
+        _ if settings.faults.is_off() => "without crashes or restarts".to_owned(),
+        crashes => format!("with a crash budget of {crashes}"),
+    };
+    let is_cut = matches!(setup, Setup::Trace { network, .. } if *network != Network::default());
+    if is_cut { format!("{faults} and within the partition") } else { faults }
 }
 
 /// Removes the events that the finding at the end of the path does not need.
