@@ -102,7 +102,7 @@ fn scope(settings: &search::Settings, setup: &Setup) -> String {
         crashes => format!("with a crash budget of {crashes}"),
     };
     let is_cut = matches!(setup, Setup::Trace { network, .. } if *network != Network::default());
-    if is_cut { format!("{faults} and within the partition") } else { faults }
+    if is_cut { format!("{faults}, and with some links or timers off") } else { faults }
 }
 
 /// Removes the events that the finding at the end of the path does not need.

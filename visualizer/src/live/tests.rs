@@ -405,6 +405,15 @@ fn a_branch_is_outside_unless_the_trace_shows_that_its_events_are_allowed() {
 }
 
 #[test]
+fn a_drop_is_outside_the_settings_only_on_reliable_links() {
+    for (links, expected) in [("at-most-once", false), ("reliable-fifo", true)] {
+        let mut session = live(PingPong, &format!("--links {links}"));
+        assert_eq!(said(&mut session, "drop m1").1, 0);
+        assert_eq!(session.model().file().is_outside(), expected, "{links}");
+    }
+}
+
+#[test]
 fn a_handler_may_assume_the_settings_of_a_test_too() {
     let mut file = sample::panicked();
     file.set_outside(true);

@@ -293,6 +293,11 @@ impl Tree {
         &self.branch().lost[0]
     }
 
+    /// The number of messages that a branch drops up to a step.
+    pub(crate) fn losses(&self, branch: usize, until: usize) -> usize {
+        self.branches[branch].lost.iter().take(until + 1).map(Vec::len).sum()
+    }
+
     /// Drops messages at the start of all branches.
     pub(crate) fn lose_at_start(&mut self, messages: &[MessageId]) {
         self.branches.iter_mut().for_each(|branch| branch.lost[0] = messages.to_vec());

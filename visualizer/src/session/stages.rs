@@ -17,6 +17,8 @@ pub(super) struct Stages {
     last: usize,
     /// The step of the trace's failure. A person may have chosen any events after it.
     end: usize,
+    /// The number of messages that are dropped until there.
+    losses: usize,
     /// The links and timers that are off from there on.
     network: Network,
     /// Whether the trace itself is [outside](TraceFile::is_outside) its test.
@@ -26,9 +28,12 @@ pub(super) struct Stages {
 impl Stages {
     pub(super) fn of(file: &TraceFile, tree: &Tree, last: usize) -> Self {
         // The recorded branch comes last, if there is one.
-        let steps = tree.steps(tree.branches().len() - 1);
+        let branch = tree.branches().len() - 1;
+        let steps = tree.steps(branch);
+        let end = until_failure(file, &steps);
         Self {
-            end: until_failure(file, &steps),
+            end,
+            losses: tree.losses(branch, end),
             events: steps.into_iter().map(|step| step.event).collect(),
             named: file.stages(),
             last,
@@ -84,7 +89,8 @@ impl Live {
     pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
         let (stages, mut steps) = (&self.stages, self.tree.steps(branch));
         steps.truncate(until_failure(file, &steps));
-        if stages.is_outside || stages.shared(&steps) < stages.last {
+        let breaks_link = !file.links().may_lose() && self.tree.losses(branch, steps.len()) > stages.losses;
+        if stages.is_outside || breaks_link || stages.shared(&steps) < stages.last {
             return true;
         }
         let own = &steps[stages.last..];
