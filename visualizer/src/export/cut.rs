@@ -3,7 +3,7 @@
 use trace::Model;
 use trace::file::{EXPLORED, Finding, Network, TraceFile};
 
-use crate::live::tree::doubt;
+use crate::live::tree::{Tree, doubt};
 
 /// The parts of a trace that are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -51,11 +51,17 @@ impl Cut {
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;
-                trace.verdict = Finding {
-                    kind: EXPLORED.to_owned(),
-                    name: "what happens next?".to_owned(),
-                    ..Finding::default()
-                };
+                // A branch may go on after its violation.
+                let mut tree = Tree::new("", trace.steps.clone());
+                tree.preferred.clone_from(&trace.verdict.name);
+                trace.verdict = tree.finding(0, &trace);
+                if trace.verdict.kind != "violated" {
+                    let (kind, name) = (EXPLORED.to_owned(), "what happens next?".to_owned());
+                    trace.verdict = Finding { kind, name, ..Finding::default() };
+                }
+                if let Some(warning) = doubt(&trace) {
+                    trace.verdict.reason = format!("({warning}) {}", trace.verdict.reason);
+                }
             }
         }
         if self.hide_reason {
@@ -129,5 +135,15 @@ mod tests {
         for left_out in ["Ada", "cargo lab demo", "decided A, but"] {
             assert!(!hidden.contains(left_out), "{left_out}");
         }
+    }
+
+    #[test]
+    fn a_cut_after_the_violation_keeps_it_and_its_warning() {
+        let mut trace = sample::violated();
+        let until = Some(trace.steps.len());
+        trace.steps.push(trace.steps[trace.steps.len() - 1].clone());
+        trace.set_outside(true);
+        let verdict = Cut { until, ..Cut::default() }.apply(trace).unwrap().verdict;
+        assert!(verdict.kind == "violated" && verdict.reason.contains("perhaps no bug"), "{verdict:?}");
     }
 }

@@ -376,6 +376,12 @@ fn a_violation_outside_the_settings_of_a_test_decides_nothing() {
         let export = crate::export::export(&Model::whole(saved.clone()), "t", format).unwrap();
         assert!(export.contains("perhaps"), "{format:?}");
     }
+    let mut before = shown(Register, saved.clone());
+    before.move_to(saved.steps.len() - 1);
+    let last = &saved.steps[saved.steps.len() - 1].event;
+    let choice = before.choices().into_iter().find(|it| it.message() == last.message()).unwrap();
+    let preview = said(&mut before, &format!("preview {}", choice.label)).0;
+    assert!(preview.contains("would become false") && preview.contains("perhaps no bug"), "{preview}");
     let by_hand = said(&mut shown(Register, saved.clone()), "step; why").0;
     assert!(by_hand.contains("\n  perhaps no bug") && by_hand.contains("\nperhaps no bug"), "{by_hand}");
     let outcome = replay(Box::new(Inside(Arc::new(Register))), &saved).unwrap().outcome.unwrap();

@@ -8,10 +8,12 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The warning for a failure that is [outside](TraceFile::is_outside) the settings of its search; `None` for any other finding.
+/// The warning for a failure that is [outside](TraceFile::is_outside) the settings of its search.
+pub(crate) const DOUBT: &str = "perhaps no bug: the test or search may not allow these events";
+
+/// That warning, if it applies to the finding of a trace.
 pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
-    let warning = "perhaps no bug: the test or search may not allow these events";
-    (file.is_outside() && may_assume_settings(&file.verdict)).then_some(warning)
+    (file.is_outside() && may_assume_settings(&file.verdict)).then_some(DOUBT)
 }
 
 /// Whether a finding may come from an assumption: that of an invariant, or that of a handler which asserts or waits for something.

@@ -8,7 +8,7 @@ use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
 use crate::live::shows_failure;
-use crate::live::tree::doubt;
+use crate::live::tree::{DOUBT, doubt};
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -55,9 +55,12 @@ impl Session {
             (Then::Preview { at, event, label }, Reply::Ran { trace, .. }) => {
                 self.check_same(at, &trace)?;
                 let model = Model::new(TraceFile::clone(&trace));
+                let (is_outside, may_cross) = (self.model.file().is_outside(), self.may_cross());
                 let live = Live::of(&mut self.live)?;
+                let is_new = may_cross && live.tree.taken(at, &event) != Some(live.tree.current());
+                let is_doubtful = shows_failure(&trace) && (is_outside || is_new);
                 live.preview = Some(Preview { step: at, label, event, trace, model });
-                Ok(Done::default())
+                Ok(if is_doubtful { Done::message(DOUBT) } else { Done::default() })
             }
             (Then::Search { at }, Reply::Found { trace, what }) => {
                 self.check_same(at, &trace)?;
