@@ -551,6 +551,17 @@ fn a_drop_of_an_older_copy_in_a_run_is_listed_and_holds_for_searches() {
 }
 
 #[test]
+fn sessions_without_a_file_do_not_overwrite_each_other() {
+    let folder = tempfile::tempdir().unwrap();
+    for _ in 0..2 {
+        let mut session = live(PingPong, "");
+        session.notebook.folder = Some(folder.path().to_owned());
+        assert_eq!(said(&mut session, "deliver m1; save; save").1, 0);
+    }
+    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2);
+}
+
+#[test]
 fn a_save_neither_overwrites_another_session_nor_hides_an_unsaved_branch() {
     let folder = tempfile::tempdir().unwrap();
     for name in ["t-main.2.json", "t-main.2-2.json"] {

@@ -143,10 +143,9 @@ impl Session {
         let harmless = |c: char| if c.is_alphanumeric() || matches!(c, '.' | '-' | '_') { c } else { '_' };
         let branch: String = self.model.branch().chars().map(harmless).collect();
         let folder = self.notebook.folder.as_ref()?;
-        let Some(stem) = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str()) else {
-            return Some(folder.join(format!("{}-{branch}.json", self.model.file().origin.lab)));
-        };
-        // Every session on a trace has a branch `main.1`.
+        let stem = self.notebook.path.as_ref().and_then(|path| path.file_stem()?.to_str());
+        let stem = stem.unwrap_or(&self.model.file().origin.lab);
+        // Every session has a branch `main`, and soon one called `main.1`.
         let suffixes = [String::new()].into_iter().chain((2..).map(|number: u32| format!("-{number}")));
         let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}-{branch}{suffix}.json")));
         paths.find(|path| self.notebook.written.contains(path) || !path.exists())
