@@ -551,14 +551,17 @@ fn a_drop_of_an_older_copy_in_a_run_is_listed_and_holds_for_searches() {
 }
 
 #[test]
-fn sessions_without_a_file_do_not_overwrite_each_other() {
+fn a_default_save_overwrites_only_the_file_of_its_own_branch() {
     let folder = tempfile::tempdir().unwrap();
     for _ in 0..2 {
         let mut session = live(PingPong, "");
         session.notebook.folder = Some(folder.path().to_owned());
-        assert_eq!(said(&mut session, "deliver m1; save; save").1, 0);
+        assert_eq!(
+            said(&mut session, "deliver m1; save; save; rename old; go 0; fire t1; rename main; save").1,
+            0
+        );
     }
-    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 2);
+    assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 4);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The explored branches, which share their common steps.
 
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use trace::file::{
@@ -57,6 +58,8 @@ pub(crate) struct Branch {
     pub(crate) recorded: bool,
     /// Whether it has changed since it was made or saved.
     pub(crate) is_unsaved: bool,
+    /// The file to which it was saved last.
+    pub(crate) saved_as: Option<PathBuf>,
     pub(crate) notes: Vec<Note>,
     pub(crate) marks: Vec<Mark>,
 }
@@ -108,6 +111,15 @@ impl Tree {
 
     pub(crate) fn branch_mut(&mut self) -> &mut Branch {
         &mut self.branches[self.current]
+    }
+
+    /// Notes that a file now has the current branch, and so no other.
+    pub(crate) fn save_as(&mut self, path: &Path) {
+        for branch in self.branches.iter_mut().filter(|branch| branch.saved_as.as_deref() == Some(path)) {
+            (branch.saved_as, branch.is_unsaved) = (None, true);
+        }
+        let branch = self.branch_mut();
+        (branch.saved_as, branch.is_unsaved) = (Some(path.to_owned()), false);
     }
 
     /// The branch with a name.

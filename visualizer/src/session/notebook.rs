@@ -1,6 +1,5 @@
 //! The notes, bookmarks and watches of a person, and saving them.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use trace::file::{Mark, Note};
@@ -30,8 +29,6 @@ pub struct Notebook {
     unsaved: bool,
     /// Whether something has happened since it was saved.
     pub(super) unsaved_steps: bool,
-    /// The files that this session has written.
-    written: BTreeSet<PathBuf>,
 }
 
 impl Notebook {
@@ -117,9 +114,8 @@ impl Session {
         let saved =
             if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
         saved.map_err(|error| error.to_string())?;
-        self.notebook.written.insert(path.clone());
         self.notebook.unsaved_steps = self.live.as_mut().is_some_and(|live| {
-            live.tree.branch_mut().is_unsaved = false;
+            live.tree.save_as(&path);
             live.tree.branches().iter().any(|branch| branch.is_unsaved)
         });
         let (notes, marks) = (&self.model.file().notes, &self.model.file().marks);
@@ -148,6 +144,7 @@ impl Session {
         // Every session has a branch `main`, and soon one called `main.1`.
         let suffixes = [String::new()].into_iter().chain((2..).map(|number: u32| format!("-{number}")));
         let mut paths = suffixes.map(|suffix| folder.join(format!("{stem}-{branch}{suffix}.json")));
-        paths.find(|path| self.notebook.written.contains(path) || !path.exists())
+        let own = self.live.as_ref()?.tree.branch().saved_as.as_ref();
+        paths.find(|path| own == Some(path) || !path.exists())
     }
 }
