@@ -51,7 +51,7 @@ impl Cut {
                 trace.notes.retain(|note| note.step <= steps);
                 trace.marks.retain(|mark| mark.step <= steps);
                 trace.search.found_len = 0;
-                // A branch may go on after its violation.
+                // A branch may continue after its violation.
                 let mut tree = Tree::new("", trace.steps.clone());
                 tree.preferred.clone_from(&trace.verdict.name);
                 trace.verdict = tree.finding(0, &trace);
