@@ -13,7 +13,8 @@
 //! The questions are NP-complete. Every check has a bound on its steps, and reports when it runs out of them; that is
 //! never a pass. Checks are fast if the object has independent parts ([`Specification::partition`]) and if the commands
 //! that only read are known ([`Specification::only_reads`]). They are slow if many operations on one part run at once
-//! and no response shows their order.
+//! and no response shows their order. If responses do show it, [`Specification::rules_out`] lets `explain` find the first
+//! wrong one among many concurrent operations.
 //!
 //! # The smallest example
 //!

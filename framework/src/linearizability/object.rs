@@ -74,6 +74,10 @@ impl<'s, S: Specification> Object<'s, S> {
         self.commands[command].1
     }
 
+    pub(crate) fn rules_out(&self, state: usize, command: usize, response: usize) -> bool {
+        self.specification.rules_out(self.state(state), self.command(command), self.response(response))
+    }
+
     pub(crate) fn number_response(&mut self, response: &S::Response) -> Result<usize, EncodeError> {
         let (number, new) = self.response_numbers.number(encode(response)?);
         if new {

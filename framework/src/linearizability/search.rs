@@ -90,7 +90,12 @@ impl Task {
         state: usize,
     ) -> Result<Frame, EncodeError> {
         let mut candidates = configuration.candidates(self);
-        if let Some(read) = self.read(object, state, &candidates)? {
+        // The operation that is due has to take effect in this state or a later one.
+        let is_ruled_out =
+            |op: &Op| op.response.is_some_and(|response| object.rules_out(state, op.command, response));
+        if candidates.last().is_some_and(|due| is_ruled_out(&self.ops[*due])) {
+            candidates.clear();
+        } else if let Some(read) = self.read(object, state, &candidates)? {
             candidates = vec![read];
         }
         Ok(Frame { state, candidates })

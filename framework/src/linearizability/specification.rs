@@ -64,6 +64,16 @@ pub trait Specification: Send + Sync + 'static {
         let _ = command;
         false
     }
+
+    /// Whether the command cannot get this response in this state, or in any state that more commands lead to.
+    ///
+    /// Implement it if the state only grows and responses show it, as those of appends do. The check of a history then gives up a
+    /// wrong order at once, instead of trying every order of the operations that have not returned. Return `false` when in doubt: a
+    /// wrong `true` makes the check reject a correct history.
+    fn rules_out(&self, state: &Self::State, command: &Self::Command, response: &Self::Response) -> bool {
+        let _ = (state, command, response);
+        false
+    }
 }
 
 type Partition<C> = Arc<dyn Fn(&C) -> String + Send + Sync>;

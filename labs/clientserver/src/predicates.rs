@@ -43,6 +43,10 @@ impl Specification for Appends {
     fn partition(&self, command: &KvCommand) -> String {
         command.key().to_owned()
     }
+
+    fn rules_out(&self, text: &String, _: &KvCommand, response: &KvResponse) -> bool {
+        !matches!(response, KvResponse::AppendResult { value } if value.starts_with(text.as_str()))
+    }
 }
 
 /// As [`store_linearizable`], for clients that only append: every append is executed once, in some order, whatever the

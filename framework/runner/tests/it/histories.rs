@@ -4,6 +4,7 @@ use clientserver::{
     AmoCommand, AmoResponse, Appends, KvCommand, KvResponse, KvStore, Message, SimpleClient,
     append_same_key_workload,
 };
+use framework::linearizability::{ApplicationSpecification, Consistency, STEPS_MAX, Verdict, check, explain};
 use framework::testing::System;
 use framework::{Address, Application, Context, Node};
 use runner::{Action, End, Failure, Run, Schedule, Settings};
@@ -41,15 +42,41 @@ fn judge(system: &System, seed: u64) -> Result<(), Failure> {
     run.check_linearizable(&Appends)
 }
 
+fn forgetful(clients: u16, rounds: u64) -> System {
+    let mut system = System::new();
+    system.add(SERVER, Forgetful { store: KvStore::default() }).unwrap();
+    for number in 1..=clients {
+        let client = SimpleClient::new(SERVER);
+        system.add_client(Address::client(number), client, append_same_key_workload(rounds)).unwrap();
+    }
+    system
+}
+
+#[test]
+fn the_first_wrong_append_is_found_among_many_clients() {
+    let unpruned = ApplicationSpecification::new(KvStore::default());
+    for (clients, seed) in [4, 12, 25].into_iter().flat_map(|clients| (0..6).map(move |seed| (clients, seed)))
+    {
+        let settings = Settings::simulated(seed).network(|network| network.unreliable());
+        let mut run = Run::new(&forgetful(clients, 10), settings).unwrap();
+        run.wait_for_clients(secs(600)).unwrap();
+        let history = run.history::<KvCommand, KvResponse>().unwrap();
+        let found = explain(&Appends, &history, Consistency::Linearizable, STEPS_MAX).unwrap().unwrap();
+        assert!(found.is_minimal() && found.core().len() == 1, "{clients} clients, seed {seed}: {found}");
+        let before = history.until(found.consistent_until().unwrap());
+        let verdict = check(&Appends, &before, Consistency::Linearizable, STEPS_MAX).unwrap();
+        assert!(matches!(verdict, Verdict::Consistent { .. }));
+        if clients == 4 {
+            let slow = explain(&unpruned, &history, Consistency::Linearizable, STEPS_MAX).unwrap().unwrap();
+            assert_eq!(slow.consistent_until(), found.consistent_until());
+        }
+    }
+}
+
 #[test]
 fn appends_are_linearizable_unless_one_is_executed_twice() {
     let workload = append_same_key_workload(10);
-    let mut forgetful = System::new();
-    forgetful.add(SERVER, Forgetful { store: KvStore::default() }).unwrap();
-    for number in 1..=4 {
-        let client = SimpleClient::new(SERVER);
-        forgetful.add_client(Address::client(number), client, workload.clone()).unwrap();
-    }
+    let forgetful = forgetful(4, 10);
     for seed in 0..5 {
         assert!(judge(&key_value(4, &workload), seed).is_ok());
         let failure = judge(&forgetful, seed).unwrap_err();
