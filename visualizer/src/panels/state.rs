@@ -1,6 +1,6 @@
 //! The state panel: the tree of the selected node, then of those that stay in sight, then of the others.
 
-use trace::model::diff::Sign;
+use trace::model::diff::{self, Sign};
 use trace::model::line::{Line, Role};
 use trace::model::tree;
 
@@ -38,9 +38,11 @@ fn node_rows(session: &Session, node: usize, pinned: bool, style: RowStyle) -> V
         head.push(Role::Bad, "  down");
     }
     let acts = model.acting(step) == Some(node);
+    let is_same = acts && diff::changes(model, node, step - 1, step, 1).is_empty();
     let last = model.steps_of(node).iter().rev().find(|s| **s <= step);
     let when = match (session.display.base, last) {
         (Some(base), _) => format!("  compared with step {}", model.number(base)),
+        (None, _) if is_same => format!("  no field changed at {}", model.number(step)),
         (None, _) if acts => format!("  changed at {}", model.number(step)),
         (None, Some(last)) => format!("  unchanged since {}", model.number(*last)),
         (None, None) => format!("  as at step {}", model.number(0)),
