@@ -38,7 +38,7 @@ pub(super) fn search(
             settings.goals = ground.asked.goals.iter().filter(|goal| !holds(goal)).cloned().collect();
             if settings.goals.is_empty() {
                 let why = if ground.asked.goals.is_empty() {
-                    "the lab has no goals"
+                    "no goal is set here; search for an expression instead"
                 } else {
                     "all goals hold here"
                 };
@@ -84,7 +84,8 @@ pub(super) fn search(
             Verdict::Exhausted => format!("{scope}, none of the {states} that can follow {wanted}"),
             Verdict::Canceled => format!("given up after {states}; none of them {wanted}"),
             Verdict::BudgetSpent(_) => {
-                format!("{scope}, none of the first {states}, to depth {}, {wanted}", results.stats.depth)
+                let depth = counted(u64::from(results.stats.depth.saturating_sub(start.depth())), "step");
+                format!("{scope}, none of the first {states}, up to {depth} from here, {wanted}")
             }
             other => other.to_string(),
         }));

@@ -3,7 +3,8 @@
 use trace::Model;
 use trace::file::{EXPLORED, Finding, Network, TraceFile};
 
-use crate::live::tree::{Tree, doubt};
+use crate::live::doubt::{doubt, set_finding};
+use crate::live::tree::Tree;
 
 /// The parts of a trace that are left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,14 +55,9 @@ impl Cut {
                 // A branch may continue after its violation.
                 let mut tree = Tree::new("", trace.steps.clone());
                 tree.preferred.clone_from(&trace.verdict.name);
-                trace.verdict = tree.finding(0, &trace);
-                if trace.verdict.kind != "violated" {
-                    let (kind, name) = (EXPLORED.to_owned(), "what happens next?".to_owned());
-                    trace.verdict = Finding { kind, name, ..Finding::default() };
-                }
-                if let Some(warning) = doubt(&trace) {
-                    trace.verdict.reason = format!("({warning}) {}", trace.verdict.reason);
-                }
+                let found = Some(tree.finding(0, &trace)).filter(|it| it.kind == "violated");
+                let (kind, name) = (EXPLORED.to_owned(), "what happens next?".to_owned());
+                set_finding(&mut trace, found.unwrap_or(Finding { kind, name, ..Finding::default() }));
             }
         }
         if self.hide_reason {

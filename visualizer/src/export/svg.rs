@@ -14,7 +14,7 @@ use trace::model::spacetime::{Marks, abbreviations, is_duplicate, lost_text};
 
 use super::markup::Escaped;
 use super::{ExportError, Output};
-use crate::live::tree::doubt;
+use crate::live::doubt::doubt;
 use crate::session::Session;
 use route::Route;
 

@@ -7,7 +7,9 @@
 //! | `tree.rs` | the branches that were explored |
 //! | `replay.rs` | the differences when a saved trace runs again |
 //! | `outcome.rs` | whether today's code still fails |
+//! | `doubt.rs` | the warning `perhaps no bug` |
 
+pub(crate) mod doubt;
 mod engine;
 mod outcome;
 mod replay;

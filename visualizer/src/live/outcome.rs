@@ -5,8 +5,9 @@ use trace::file::{EXPLORED, TraceFile};
 use trace::question::{Job, RERUN, Reply, Setup};
 use trace::text::{fit, one_line, verdict};
 
+use super::doubt::doubt;
 use super::engine::Engine;
-use super::tree::{Tree, doubt};
+use super::tree::Tree;
 
 /// The answer in a sentence and as an exit code.
 #[derive(Debug)]

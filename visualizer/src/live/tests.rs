@@ -411,6 +411,48 @@ fn a_branch_is_outside_unless_the_trace_shows_that_its_events_are_allowed() {
 }
 
 #[test]
+fn a_step_past_a_prune_is_outside_a_test() {
+    for (prunes, expected) in [(false, false), (true, true)] {
+        let mut file = sample::violated();
+        file.set_test(Some(trace::file::TestOrigin::default()));
+        let kind = trace::file::PredicateKind::Prune;
+        file.predicates.push(trace::file::PredicateInfo { kind, ..file.predicates[0].clone() });
+        let truth = trace::file::Truth { holds: Some(prunes), ..Default::default() };
+        file.steps.iter_mut().for_each(|step| step.truth.push(truth.clone()));
+        let (tree, engine) = (super::tree::Tree::new("main", file.steps.clone()), Inside(Arc::new(Register)));
+        let session = Session::live(file, tree, Box::new(engine), Setup::Arguments(Vec::new()), 0);
+        assert_eq!(session.model().file().is_outside(), expected);
+    }
+}
+
+#[test]
+fn a_search_says_when_it_lifts_the_partition() {
+    let mut file = sample::staged();
+    file.network.links_off.push(("client1".to_owned(), "server1".to_owned()));
+    let search = |script: &str| {
+        said(&mut shown(Register, file.clone()), &format!("{script}; search pending(Write) > 9 within 50")).0
+    };
+    let (kept, lifted) = (search("go 3"), search("go 3; show-delivered; deliver m2"));
+    assert!(kept.contains("some links or timers off") && !kept.contains("all links"), "{kept}");
+    assert!(lifted.contains("(with all links and timers on)"), "{lifted}");
+}
+
+#[test]
+fn a_search_names_its_crash_budget() {
+    let text = said(&mut live(PingPong, "--crashes 2"), "search violation within 5").0;
+    assert!(text.contains("with a crash budget of 2, none of the first"), "{text}");
+}
+
+#[test]
+fn a_save_says_when_it_replaces_another_file() {
+    let (mut session, folder) = (shown(Register, sample::violated()), tempfile::tempdir().unwrap());
+    let save = format!("save {}", folder.path().join("t.json").display());
+    let own = said(&mut session, &format!("go 2; crash server1; {save}; {save}")).0;
+    let other = said(&mut session, &format!("switch main; {save}")).0;
+    assert!(!own.contains("replacing") && other.contains("replacing that file"), "{own}{other}");
+}
+
+#[test]
 fn a_drop_is_outside_the_settings_only_on_reliable_links() {
     for (links, expected) in [("at-most-once", false), ("reliable-fifo", true)] {
         let mut session = live(PingPong, &format!("--links {links}"));
@@ -607,8 +649,8 @@ fn no_event_is_taken_in_a_state_that_todays_code_does_not_reach() {
     file.origin.options.own.clear();
     file.origin.options.clients = Some(2);
     let mut session = shown(Changed { says: "from", touchy: false, forgets: true }, file);
-    let (text, _) = said(&mut session, "go 4; crash server1");
-    assert!(text.contains("today's code does not lead to the state of step 4"), "{text}");
+    let (text, errors) = said(&mut session, "go 4; crash server1");
+    assert!(errors == 1 && text.contains("does not lead to the state of step 4; this is its step"), "{text}");
     assert!(!text.contains("server1 crashes"), "{text}");
 }
 

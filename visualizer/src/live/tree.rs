@@ -9,19 +9,6 @@ use trace::file::{
     PredicateKind, Row, Sites, Step, TraceFile, Truth, WrongStep,
 };
 
-/// The warning for a failure that is [outside](TraceFile::is_outside) the settings of its search.
-pub(crate) const DOUBT: &str = "perhaps no bug: the test or search may not allow these events";
-
-/// That warning, if it applies to the finding of a trace.
-pub(crate) fn doubt(file: &TraceFile) -> Option<&'static str> {
-    (file.is_outside() && may_assume_settings(&file.verdict)).then_some(DOUBT)
-}
-
-/// Whether a finding may come from an assumption: that of an invariant, or that of a handler which asserts or waits for something.
-pub(crate) fn may_assume_settings(finding: &Finding) -> bool {
-    finding.kind == "violated" || finding.kind.starts_with("handler-")
-}
-
 /// A step after another one.
 #[derive(Clone, Debug)]
 struct Node {

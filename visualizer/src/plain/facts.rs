@@ -10,7 +10,7 @@ use trace::model::tree::{self, Fold};
 use trace::model::{Model, label, pending, spacetime};
 use trace::text;
 
-use crate::live::tree::doubt;
+use crate::live::doubt::doubt;
 use crate::panels::{self, RowStyle, order_text};
 use crate::session::{Choice, Highlight, Session};
 

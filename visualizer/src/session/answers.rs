@@ -7,8 +7,8 @@ use trace::question::{Ask, Job, Reply};
 use super::action::Panel;
 use super::live::{Live, Preview, Then};
 use super::{Done, Session};
+use crate::live::doubt::{DOUBT, doubt};
 use crate::live::shows_failure;
-use crate::live::tree::{DOUBT, doubt};
 use crate::live::{Performed, Splice, way};
 
 impl Session {
@@ -55,10 +55,11 @@ impl Session {
             (Then::Preview { at, event, label }, Reply::Ran { trace, .. }) => {
                 self.check_same(at, &trace)?;
                 let model = Model::new(TraceFile::clone(&trace));
-                let (is_outside, may_cross) = (self.model.file().is_outside(), self.may_cross());
+                let mut steps = self.model.file().steps[..at].to_vec();
+                steps.extend(self.spliced(&trace));
                 let live = Live::of(&mut self.live)?;
-                let is_new = may_cross && live.tree.taken(at, &event) != Some(live.tree.current());
-                let is_doubtful = shows_failure(&trace) && (is_outside || is_new);
+                let is_doubtful =
+                    shows_failure(&trace) && live.is_outside(live.tree.current(), &steps, self.model.file());
                 live.preview = Some(Preview { step: at, label, event, trace, model });
                 Ok(if is_doubtful { Done::message(DOUBT) } else { Done::default() })
             }
@@ -67,10 +68,12 @@ impl Session {
                 if trace.steps.is_empty() {
                     return Ok(Done::message(format!("{what}: here already")));
                 }
+                let what = self.with_scope(at, &what);
                 let branch = self.branch_from(at, &trace, None)?.message.unwrap_or_default();
                 let warning = doubt(self.model.file()).map(|it| format!("{it}; ")).unwrap_or_default();
                 Ok(Done::message(format!("{warning}{what}; {branch}")))
             }
+            (Then::Search { at }, Reply::Nothing(why)) => Ok(Done::message(self.with_scope(at, &why))),
             (Then::Minimize, Reply::Found { trace, what }) => {
                 let name = format!("{}.min", self.model.branch());
                 let done = self.branch_from(self.model.stage_start(), &trace, Some(name))?;
@@ -90,6 +93,12 @@ impl Session {
             (_, Reply::Nothing(why)) => Ok(Done::message(why)),
             _ => Err("the process that runs the handlers answered another question".to_owned()),
         }
+    }
+
+    /// The result of a search from a step, which says so if it did not keep the trace's partition.
+    fn with_scope(&self, at: usize, result: &str) -> String {
+        let lifted = if self.keeps_partition(at, at) { "" } else { " (with all links and timers on)" };
+        format!("{result}{lifted}")
     }
 
     /// Adds an event that happened after the first `at` steps.
@@ -136,13 +145,19 @@ impl Session {
         Ok(Done::message(format!("branch {}", self.model.branch())))
     }
 
-    /// Puts the steps of an answer at the end of the branch.
-    fn append(&mut self, trace: &TraceFile) {
+    /// The steps of an answer, with the values and messages of the session's file.
+    fn spliced(&mut self, trace: &TraceFile) -> Vec<Step> {
         let mut steps: Vec<Step> = Vec::new();
         self.model.change(|file| {
             let mut splice = Splice::new(trace, file);
             steps = trace.steps.iter().map(|step| splice.step(step)).collect();
         });
+        steps
+    }
+
+    /// Puts the steps of an answer at the end of the branch.
+    fn append(&mut self, trace: &TraceFile) {
+        let steps = self.spliced(trace);
         if let Some(live) = &mut self.live {
             live.tree.append(steps);
             live.tree.locate(trace);

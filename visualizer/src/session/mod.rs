@@ -248,9 +248,7 @@ impl Session {
     pub fn act(&mut self, entry: &Entry, argument: &str) -> Result<Done, String> {
         self.can(entry)?;
         if entry.live && self.can_go_live() {
-            if let Some(done) = self.go_live()? {
-                return Ok(done);
-            }
+            self.go_live()?;
             self.can(entry)?;
         }
         (entry.run)(self, argument.trim())

@@ -111,6 +111,9 @@ impl Session {
         let path = path.ok_or("say where to save it: `save FILE`")?;
         let watches = self.notebook.watches.iter().map(|watch| watch.text().to_owned());
         self.model.people().view.watch = watches.collect();
+        let own = self.live.as_ref().map_or(&self.notebook.path, |live| &live.tree.branch().saved_as);
+        let replaced =
+            if path.exists() && own.as_ref() != Some(&path) { ", replacing that file" } else { "" };
         let saved =
             if self.is_live() { self.branch_file().save(&path) } else { self.model.saved().save(&path) };
         saved.map_err(|error| error.to_string())?;
@@ -128,7 +131,7 @@ impl Session {
         });
         let left = other.map(|other| format!(", without the notes and bookmarks of branch {}", other.name));
         self.notebook.unsaved = left.is_some();
-        Ok(Done::message(format!("saved as {}{}", path.display(), left.unwrap_or_default())))
+        Ok(Done::message(format!("saved as {}{replaced}{}", path.display(), left.unwrap_or_default())))
     }
 
     /// The file of the trace; of a branch, one in the folder of traces with its name.

@@ -7,8 +7,8 @@ use trace::file::{PredicateKind, Truth};
 use trace::question::{Ask, Job, Reply, Setup};
 use trace::{Model, TraceFile};
 
-use super::stages::until_failure;
-use super::{Done, Session};
+use super::Session;
+use super::stages::is_replay_outside;
 use crate::live::tree::Tree;
 use crate::live::{Engine, Outcome, RECORDED, Splice, compare, shows_failure, way};
 
@@ -40,10 +40,10 @@ impl Session {
         self.builder.is_some()
     }
 
-    /// Replays the saved trace with today's code, and stays at the same step. Returns what the person has to know before they choose an
-    /// event: that today's code does not repeat the trace.
-    pub(crate) fn go_live(&mut self) -> Result<Option<Done>, String> {
-        let Some(Builder(build)) = &self.builder else { return Ok(None) };
+    /// Replays the saved trace with today's code, and stays at the same step. If today's code does not repeat the trace, the
+    /// session is live all the same, but the error stops the action that asked for it.
+    pub(crate) fn go_live(&mut self) -> Result<(), String> {
+        let Some(Builder(build)) = &self.builder else { return Ok(()) };
         let (number, node) = (self.model.number(self.step()), self.node());
         let last = self.model.number(self.model.len());
         let opened = rerun(build()?, &self.model.saved(), false).map_err(|problem| {
@@ -61,15 +61,18 @@ impl Session {
         self.rebuild();
         self.move_to(self.model.step_called(number));
         self.look_at(node);
-        let difference = match same {
-            Some(same) if same == last => None,
-            Some(same) if same >= number => Some(format!("today's code differs after step {same}")),
-            _ => Some(format!("today's code does not lead to the state of step {number}")),
-        };
-        let message = difference
-            .map(|difference| format!("{difference}; repeat the command to continue: {}", said.join("; ")));
         self.opening = said;
-        Ok(message.map(Done::message))
+        let (said, here) = (self.opening.join("; "), self.model.number(self.step()));
+        match same {
+            Some(same) if same == last => Ok(()),
+            Some(same) if same >= number => {
+                Err(format!("today's code differs after step {same}; repeat the command to continue: {said}"))
+            }
+            _ => Err(format!(
+                "today's code does not lead to the state of step {number}; this is its step {here}, where other events may be \
+                 pending, so choose again: {said}"
+            )),
+        }
     }
 }
 
@@ -115,7 +118,7 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
         return Err("the process that runs the handlers answered another question".to_owned());
     };
     forget_earlier_truth(&mut trace, stage);
-    let is_outside = is_outside(old, &trace);
+    let is_outside = is_replay_outside(old, &trace);
     let mut compared = compare(old, *trace, stuck.as_ref());
     compared.file.set_outside(is_outside);
     let mut tree = Tree::new("main", compared.file.steps.clone());
@@ -155,13 +158,6 @@ fn rerun(engine: Box<dyn Engine>, saved: &TraceFile, judges: bool) -> Result<Ope
     Ok(Opened { session, said, outcome, same: compared.same.map(|same| old.history.len() + same) })
 }
 
-/// Whether a replay is [outside](TraceFile::is_outside) its test. A person may have continued the saved trace past its violation, with
-/// any events.
-fn is_outside(old: &TraceFile, today: &TraceFile) -> bool {
-    let end = |file: &TraceFile| file.history.len() + until_failure(file, &file.steps);
-    old.is_outside() || end(today) > end(old)
-}
-
 /// Keeps of the truth before the last stage what [applies there](trace::file::PredicateInfo::in_earlier_stage). The stage begins with the
 /// state after that many steps, and its invariants of steps only with the next.
 fn forget_earlier_truth(trace: &mut TraceFile, stage: usize) {
@@ -196,7 +192,7 @@ pub(crate) fn replay_around(
     // The history of a search is its earlier stages.
     let stage = if old.is_of_run() { 0 } else { old.history.len().saturating_sub(trace.history.len()) };
     forget_earlier_truth(&mut trace, stage);
-    trace.set_outside(is_outside(old, &trace));
+    trace.set_outside(is_replay_outside(old, &trace));
     trace.network.clone_from(&old.network);
     trace.search.strategy.clone_from(&old.search.strategy);
     copy_losses(old, &mut trace);

@@ -74,23 +74,31 @@ fn has_truth(file: &TraceFile, step: &Step, kinds: &[PredicateKind], holds: bool
 }
 
 /// The number of steps up to the one that [decides the finding](Tree::finding): a handler's failure, else the first violation, else the last.
-pub(super) fn until_failure(file: &TraceFile, steps: &[Step]) -> usize {
+fn until_failure(file: &TraceFile, steps: &[Step]) -> usize {
     let invariants = [PredicateKind::Invariant, PredicateKind::StepInvariant];
     let fault = steps.iter().position(|step| step.fault.is_some());
     let first = fault.or_else(|| steps.iter().position(|step| has_truth(file, step, &invariants, false)));
     first.map_or(steps.len(), |at| at + 1)
 }
 
+/// Whether a replay is [outside](TraceFile::is_outside) its test. A person may have continued the saved trace past its violation, with
+/// any events.
+pub(super) fn is_replay_outside(old: &TraceFile, today: &TraceFile) -> bool {
+    let end = |file: &TraceFile| file.history.len() + until_failure(file, &file.steps);
+    old.is_outside() || end(today) > end(old)
+}
+
 impl Live {
-    /// Whether the way to a branch's failure, or to its end, is not known to be one that the last stage could take.
+    /// Whether the way to the failure of some steps, or to their end, is not known to be one that the last stage could take. They begin
+    /// like a branch.
     ///
     /// A file has only some settings. It does not say which faults were allowed, and a test may also limit the depth or rely on what it
     /// has dropped. So only the trace's own faults count as allowed, and for a test only its own events.
-    pub(super) fn is_outside(&self, branch: usize, file: &TraceFile) -> bool {
-        let (stages, mut steps) = (&self.stages, self.tree.steps(branch));
-        steps.truncate(until_failure(file, &steps));
-        let breaks_link = !file.links().may_lose() && self.tree.losses(branch, steps.len()) > stages.losses;
-        if stages.is_outside || breaks_link || stages.shared(&steps) < stages.last {
+    pub(super) fn is_outside(&self, branch: usize, steps: &[Step], file: &TraceFile) -> bool {
+        let (stages, steps) = (&self.stages, &steps[..until_failure(file, steps)]);
+        let losses = self.tree.losses(branch, 0) + steps.iter().map(|step| step.lost.len()).sum::<usize>();
+        let breaks_link = !file.links().may_lose() && losses > stages.losses;
+        if stages.is_outside || breaks_link || stages.shared(steps) < stages.last {
             return true;
         }
         let own = &steps[stages.last..];
@@ -120,13 +128,21 @@ impl Session {
         steps.any(|(before, step)| pending::switched_off(&self.model, &step.event, before).is_some())
     }
 
-    /// The system for a question about the events from step `first` on, after `until` steps. The partition applies only to events of the last
-    /// stage, and only if none has crossed it.
+    /// The system for a question about the events from step `first` on, after `until` steps.
     pub(super) fn setup(&self, known: &Setup, first: usize, until: usize) -> Setup {
         let Setup::Trace { options, .. } = known else { return known.clone() };
-        let applies = first >= self.model.stage_start() && !self.crosses(until);
-        let network = if applies { self.model.file().network.clone() } else { Network::default() };
+        let network = if self.keeps_partition(first, until) {
+            self.model.file().network.clone()
+        } else {
+            Network::default()
+        };
         Setup::Trace { options: options.clone(), network }
+    }
+
+    /// Whether the trace's partition, if it has one, applies to such a question: only in the last stage, and only if no event has crossed it.
+    pub(super) fn keeps_partition(&self, first: usize, until: usize) -> bool {
+        self.model.file().network == Network::default()
+            || first >= self.model.stage_start() && !self.crosses(until)
     }
 }
 

@@ -302,9 +302,12 @@ impl App {
     /// Replays the saved trace with today's code, and performs the action that asked for it.
     pub(super) fn go_live(&mut self) {
         let Some((entry, argument)) = self.deferred.take() else { return };
-        match self.session.go_live().transpose() {
-            Some(done) => self.done(done),
-            None => self.perform(entry, &argument),
+        match self.session.go_live() {
+            Ok(()) => self.perform(entry, &argument),
+            Err(problem) => {
+                self.forget_places();
+                self.done(Err(problem));
+            }
         }
     }
 
@@ -313,9 +316,19 @@ impl App {
         let step = self.session.step();
         if let Some(done) = self.session.poll() {
             self.done(done);
+            self.select_previewed();
         }
         if self.session.step() != step {
             self.forget_places();
+        }
+    }
+
+    /// Selects the row of the event that has a preview, so that it is in sight.
+    fn select_previewed(&mut self) {
+        let Some(label) = self.session.preview().map(|preview| preview.label.clone()) else { return };
+        let (rows, target) = (self.rows(Panel::Pending), Some(Target::Choice(label)));
+        if let Some(place) = rows.iter().position(|row| row.target == target) {
+            self.select(Panel::Pending, place, &rows);
         }
     }
 

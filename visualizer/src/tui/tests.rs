@@ -473,6 +473,25 @@ fn live_screens_at_every_size() {
     }
 }
 
+#[test]
+fn a_preview_by_label_scrolls_its_row_into_sight() {
+    let mut app = live("--clients 8 --workload APPEND:k:%a");
+    screen(&mut app, 60, 15);
+    press(&mut app, ":");
+    type_in(&mut app, "preview m8");
+    let shown = screen(&mut app, 60, 15);
+    assert!(shown.contains("m8 ") && shown.contains(r#"values["k"]  "client8""#), "{shown}");
+}
+
+#[test]
+fn the_pending_panel_warns_if_a_trace_lacks_its_disabled_events() {
+    let mut file = sample::violated();
+    file.unknown.insert("disabled".to_owned(), serde_json::json!([]));
+    let mut app = App::new(Session::new(Model::whole(file), None), PLAIN);
+    press(&mut app, "3");
+    assert!(screen(&mut app, 200, 60).contains("a budget or a lease may rule out"));
+}
+
 /// A crash happens to the node of the selected row. Leaving without saving asks first.
 #[test]
 fn a_crash_happens_to_the_node_of_the_selected_row() {
