@@ -85,7 +85,7 @@ pub(super) fn search(
             Verdict::Canceled => format!("given up after {states}; none of them {wanted}"),
             Verdict::BudgetSpent(_) => {
                 let depth = counted(u64::from(results.stats.depth.saturating_sub(start.depth())), "step");
-                format!("{scope}, none of the first {states}, up to {depth} from here, {wanted}")
+                format!("{scope}, none of the first {states} {wanted}; the farthest is {depth} from here")
             }
             other => other.to_string(),
         }));

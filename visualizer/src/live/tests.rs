@@ -555,6 +555,8 @@ fn a_failure_that_no_invariant_shows_stays_on_the_saved_events() {
     assert!(errors == 0 && text.contains("not for the saved failure"), "{text}");
     let shows = Vec::from_iter(session.branches().into_iter().map(|branch| branch.shows));
     assert_eq!(shows, ["time up, as saved", "", ""]);
+    let text = said(&mut session, "go 1; search violation within 1; last; minimize").0;
+    assert_eq!(text.matches("not for the saved failure").count(), 2, "{text}");
     let folder = tempfile::tempdir().unwrap();
     let mut saved = |branch: &str| {
         let path = folder.path().join(branch);
@@ -650,7 +652,7 @@ fn no_event_is_taken_in_a_state_that_todays_code_does_not_reach() {
     file.origin.options.clients = Some(2);
     let mut session = shown(Changed { says: "from", touchy: false, forgets: true }, file);
     let (text, errors) = said(&mut session, "go 4; crash server1");
-    assert!(errors == 1 && text.contains("does not lead to the state of step 4; this is its step"), "{text}");
+    assert!(errors == 1 && text.contains("does not lead to the state of step 4 as it was saved"), "{text}");
     assert!(!text.contains("server1 crashes"), "{text}");
 }
 

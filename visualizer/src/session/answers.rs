@@ -73,7 +73,6 @@ impl Session {
                 let warning = doubt(self.model.file()).map(|it| format!("{it}; ")).unwrap_or_default();
                 Ok(Done::message(format!("{warning}{what}; {branch}")))
             }
-            (Then::Search { at }, Reply::Nothing(why)) => Ok(Done::message(self.with_scope(at, &why))),
             (Then::Minimize, Reply::Found { trace, what }) => {
                 let name = format!("{}.min", self.model.branch());
                 let done = self.branch_from(self.model.stage_start(), &trace, Some(name))?;
@@ -87,10 +86,15 @@ impl Session {
                 let name = &self.model.predicates()[self.cursor.predicate].name;
                 Ok(Done::message(orders_summary(name, holds, &results)))
             }
-            (Then::Minimize, Reply::Nothing(why)) if self.model.stage_start() > 0 => {
-                Ok(Done::message(format!("the last stage: {why}")))
+            (then, Reply::Nothing(why)) => {
+                let why = match then {
+                    Then::Search { at } => self.with_scope(at, &why),
+                    Then::Minimize if self.model.stage_start() > 0 => format!("the last stage: {why}"),
+                    _ => why,
+                };
+                let unchecked = self.unchecked().map(|caveat| format!("; {caveat}"));
+                Ok(Done::message(why + &unchecked.unwrap_or_default()))
             }
-            (_, Reply::Nothing(why)) => Ok(Done::message(why)),
             _ => Err("the process that runs the handlers answered another question".to_owned()),
         }
     }
@@ -101,16 +105,20 @@ impl Session {
         format!("{result}{lifted}")
     }
 
+    /// A caveat if the branch has a saved failure that no invariant shows, such as a livelock.
+    fn unchecked(&self) -> Option<String> {
+        let is_saved = self.live.as_ref().is_some_and(|live| live.tree.has_saved_verdict());
+        (is_saved && self.model.is_failure() && !shows_failure(self.model.file()))
+            .then(|| "a branch is checked for invariants only, not for the saved failure".to_owned())
+    }
+
     /// Adds an event that happened after the first `at` steps.
     pub(super) fn adopt(&mut self, at: usize, trace: &TraceFile) -> Result<Done, String> {
         self.check_same(at, trace)?;
         let live = Live::of(&mut self.live)?;
         let branch = live.tree.branch();
         let forks = at < branch.len() || branch.recorded || live.tree.has_saved_verdict();
-        let is_unchecked =
-            live.tree.has_saved_verdict() && self.model.is_failure() && !shows_failure(self.model.file());
-        let unchecked = is_unchecked
-            .then(|| "a branch is checked for invariants only, not for the saved failure".to_owned());
+        let unchecked = self.unchecked();
         self.remember_branch();
         if forks {
             Live::of(&mut self.live)?.tree.fork(at, None);

@@ -69,8 +69,7 @@ impl Session {
                 Err(format!("today's code differs after step {same}; repeat the command to continue: {said}"))
             }
             _ => Err(format!(
-                "today's code does not lead to the state of step {number}; this is its step {here}, where other events may be \
-                 pending, so choose again: {said}"
+                "today's code does not lead to the state of step {number} as it was saved, so look at step {here} and choose again: {said}"
             )),
         }
     }
