@@ -69,6 +69,12 @@ impl Explanation {
         self.core.iter().map(|(place, _)| *place).collect()
     }
 
+    /// The places of those that had returned when the conflict arose.
+    pub(super) fn results(&self) -> Vec<usize> {
+        let returned = self.core.iter().filter(|(_, operation)| operation.response().is_some());
+        returned.map(|(place, _)| *place).collect()
+    }
+
     /// Whether every operation of the core is known to be necessary.
     pub fn is_minimal(&self) -> bool {
         self.minimal
@@ -281,12 +287,9 @@ impl Conflict {
         consistent_until: Option<u64>,
     ) -> Result<Explanation, EncodeError> {
         let real_time = consistency == Consistency::Linearizable;
-        let places: Vec<usize> = self
-            .places
-            .iter()
-            .copied()
-            .filter(|place| history.operations()[*place].invoked_at <= self.at)
-            .collect();
+        // A response that came later is no part of the conflict. Operations are in the order of their invocations, so they keep their places.
+        let history = &history.until(self.at);
+        let places: Vec<usize> = self.places.iter().copied().filter(|place| *place < history.len()).collect();
         let possible = if real_time { self.possible(object, history) } else { None };
         let mut core = Core::new(object, self.ops, real_time, steps);
         core.reduce()?;
@@ -294,7 +297,8 @@ impl Conflict {
         let ops = core.operations();
         let returned = |op: &&usize| history.operations()[places[**op]].response().is_some();
         let last = *ops.iter().rfind(returned).expect("what never returned conflicts with nothing");
-        let facts = Facts { history, places: &places, core: &ops, last, real_time };
+        let facts =
+            Facts { history, places: &places, core: &ops, last, real_time, is_minimal: core.is_minimal() };
         let sentence = facts.sentence(order, possible);
         let mut core_places: Vec<usize> = ops.iter().map(|op| places[*op]).collect();
         core_places.sort_unstable();
@@ -387,6 +391,8 @@ struct Facts<'a, C, R> {
     /// The last operation that returned.
     last: usize,
     real_time: bool,
+    /// Whether every operation of the core is known to be necessary.
+    is_minimal: bool,
 }
 
 impl<C: fmt::Debug, R: fmt::Debug> Facts<'_, C, R> {
@@ -423,6 +429,9 @@ impl<C: fmt::Debug, R: fmt::Debug> Facts<'_, C, R> {
                 format!(", although {} {before} {}{was_invoked}", whose(first), whose(second))
             }
             (None, None) => ", which no order of the operations gives".to_owned(),
+            (None, Some(_)) if !self.is_minimal => {
+                ", which no order gives together with the other results until then".to_owned()
+            }
             (None, Some(other)) if self.core.len() == 2 => {
                 format!(", but {}: no order gives both", got(*other))
             }

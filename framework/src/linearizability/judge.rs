@@ -42,12 +42,12 @@ pub fn judge<S: Specification>(
 }
 
 fn outcome<C: Debug, R: Debug>(history: &History<C, R>, explanation: &Explanation) -> Outcome {
-    let core = explanation.core();
+    let results = explanation.results();
     let mut outcome = Outcome::fails(explanation.sentence());
     let mut places: BTreeMap<Address, usize> = BTreeMap::new();
     for (i, operation) in history.operations().iter().enumerate() {
         let place = places.entry(operation.client).or_insert(0);
-        if core.contains(&i) && operation.response().is_some() {
+        if results.contains(&i) {
             outcome = outcome.blaming(operation.client, format!("results[{place}]"));
         }
         *place += 1;

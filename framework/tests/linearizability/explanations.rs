@@ -2,7 +2,7 @@
 
 use framework::Address;
 use framework::linearizability::{
-    Consistency, End, Explanation, History, Operation, STEPS_MAX, Specification, Style, check, explain,
+    Consistency, End, Explanation, History, Operation, STEPS_MAX, Specification, Style, check, explain, judge,
 };
 use proptest::prelude::*;
 
@@ -186,6 +186,16 @@ fn guarantee_holds<S: Specification>(specification: &S, commands: impl Strategy<
                 let times = history.operations().iter().filter_map(Operation::returned_at);
                 let next = times.filter(|time| *time > until).min().unwrap();
                 prop_assert!(!is_consistent(&history.until(next)), "{}\n{}", history, explanation);
+                // Later responses change nothing in what is said about the conflict.
+                let judged = |history| judge(specification, history, consistency, STEPS_MAX);
+                let until_then = history.until(next);
+                let (whole, early) = (judged(&history), judged(&until_then));
+                prop_assert_eq!(
+                    (whole.reason(), whole.blame()),
+                    (early.reason(), early.blame()),
+                    "{}",
+                    history
+                );
             }
             let ascii = explanation.text(Style::Ascii, 100);
             prop_assert!(ascii.is_ascii() && !explanation.sentence().is_empty());

@@ -19,7 +19,8 @@ pub fn store_linearizable() -> Monitor {
 }
 
 /// The specification of keys to which clients only append. It does not depend on [`KvStore`], so it also reveals
-/// mistakes of the store.
+/// mistakes of the store. Its state is the value of one key, so it can check several keys for linearizability, which is decided key by
+/// key, but not for sequential consistency.
 #[derive(Clone, Copy, Debug)]
 pub struct Appends;
 

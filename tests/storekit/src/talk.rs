@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clientserver::{KvCommand, KvResponse, store_specification};
+use clientserver::{Appends, KvCommand, KvResponse, store_specification};
 use framework::testing::Predicate;
 use framework::{Address, Client};
 use runner::{Interactive, Network, Run};
@@ -22,6 +22,11 @@ pub fn without(servers: &[Address], some: &[Address]) -> Vec<Address> {
 ///
 /// When they cannot, or the check does not decide it.
 pub fn linearizable(run: &Run) -> Result<(), Failed> {
+    let history = run.history::<KvCommand, KvResponse>()?;
+    // With this specification, the check can narrow a conflict down to a few results.
+    if history.operations().iter().all(|operation| matches!(operation.command, KvCommand::Append { .. })) {
+        return Ok(run.check_linearizable(&Appends)?);
+    }
     Ok(run.check_linearizable(&store_specification())?)
 }
 
