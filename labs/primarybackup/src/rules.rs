@@ -99,10 +99,19 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
     let had_at = |at: usize| path.after(at).node::<S>(server).is_some_and(|own| has(own.store()));
     let stored = |at: usize| framework::testing::encode(path.after(at).node::<S>(backup)?.store()).ok();
     let answers = path.events_at(server, sent).filter_map(|at| path.received(at));
+    // If the primary executed other appends after it sent this one, the backup could not know the result.
+    let is_next = |at: usize| {
+        let own = path.after(at).node::<S>(server).map(|own| own.store().clone());
+        own.is_some_and(|mut own| {
+            own.execute(&KvCommand::Append { key: key.clone(), value: suffix.clone() });
+            has(&own)
+        })
+    };
     // A backup that takes this append, or a later change, and answers, must have the result. One that stays unchanged may be refusing.
     let taken = answers.filter(|(answer, _)| answer.from == backup).find_map(|(_, answered)| {
         let (forward, asked) = path.received(answered).filter(|(forward, _)| forward.from == server)?;
         let takes_it = has_text(&forward.message.value(), &suffix) && path.changed(answered);
+        let takes_it = takes_it && (had_at(asked) || is_next(asked));
         (takes_it || had_at(asked) && stored(answered - 1) != stored(answered)).then_some((answered, asked))
     });
     if let Some((answered, asked)) = taken {
@@ -112,7 +121,9 @@ fn backup_has_answer<S: Node + InspectServer>(path: &Execution<'_>, number: usiz
         return Some(Breach::at(answered, reason).or_sender(asked));
     }
     let answer = path.received(sent).filter(|(answer, _)| answer.from == backup);
-    let reason = format!("{server} answered an append of {client} before its backup {backup} had it");
+    let reason = format!(
+        "{server} answered an append of {client} with a result that its backup {backup} had never had"
+    );
     Some(Breach::at(sent, reason).or_sender(answer.map_or(0, |(_, answered)| answered)))
 }
 

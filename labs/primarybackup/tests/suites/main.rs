@@ -73,6 +73,12 @@ fn main() -> ExitCode {
             "t20",
             "server2 took an update",
         ),
+        Case::explained(
+            "reorders::primarybackup",
+            store::part::<Reorders>,
+            "t20",
+            "server1 answered an append",
+        ),
     ])
 }
 
@@ -144,6 +150,10 @@ design!(
 design!(
     /// A backup executes commands out of order.
     JumpsGaps: Fair, JumpsGaps, Primary
+);
+design!(
+    /// The primary executes commands in another order than it has sent them.
+    Reorders: Fair, Reorders, Primary
 );
 design!(
     /// No node does anything.

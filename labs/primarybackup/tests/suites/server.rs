@@ -30,6 +30,8 @@ pub(crate) enum Style {
     SkipsCommands,
     /// As `Numbers`, but a backup executes a command although it lacks an earlier one.
     JumpsGaps,
+    /// As `Refuses`, but it sends several commands at once, and executes those that one answer confirms in the reverse order.
+    Reorders,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -106,8 +108,8 @@ impl Server {
             );
             return;
         }
-        if self.style == Style::Refuses {
-            if self.open.is_empty() {
+        if matches!(self.style, Style::Refuses | Style::Reorders) {
+            if self.open.is_empty() || self.style == Style::Reorders {
                 self.open.push((command, None));
                 self.unknown(out);
             } else {
@@ -124,8 +126,12 @@ impl Server {
     fn have(&mut self, position: u64, out: &mut Outbox) {
         let known = self.backup.unwrap_or_default();
         let news = usize::try_from(position.saturating_sub(known)).unwrap_or_default();
-        for (command, response) in self.open.drain(..news.min(self.open.len())) {
-            let response = if self.style == Style::Refuses {
+        let mut confirmed = Vec::from_iter(self.open.drain(..news.min(self.open.len())));
+        if self.style == Style::Reorders {
+            confirmed.reverse();
+        }
+        for (command, response) in confirmed {
+            let response = if matches!(self.style, Style::Refuses | Style::Reorders) {
                 self.position = self.position.map(|position| position + 1);
                 self.application.execute(&command)
             } else {
