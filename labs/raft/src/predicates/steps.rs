@@ -62,7 +62,7 @@ pub fn leaders_were_candidates<N: Node + Inspect>(group: &Group<N>) -> StepPredi
                 "{server} began term {term} and became its leader at once, but its own vote is not a majority of {voters}"
             )
         } else {
-            format!("{server} became leader in term {term}, in which it was not a candidate")
+            format!("{server} leads in term {term}, in which it was not a candidate")
         };
         Outcome::fails(reason).blaming(server, "role")
     })

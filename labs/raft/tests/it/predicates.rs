@@ -474,7 +474,7 @@ fn leaders_were_candidates() {
     step_holds(&predicate, fake(1, "").stands(), fake(1, "").leads());
     step_holds(&predicate, fake(1, "").leads(), fake(1, "").leads());
     step_holds(&p::leaders_were_candidates(&group(1)), fake(0, ""), fake(1, "").leads());
-    insta::assert_snapshot!(step_fails(&predicate, fake(1, ""), fake(1, "").leads()), @"server1 became leader in term 1, in which it was not a candidate [server1.role]");
+    insta::assert_snapshot!(step_fails(&predicate, fake(1, ""), fake(1, "").leads()), @"server1 leads in term 1, in which it was not a candidate [server1.role]");
     step_fails(&predicate, fake(1, "").stands(), fake(2, "").leads());
     step_fails(&predicate, fake(1, "").leads(), fake(2, "").leads());
     step_holds(&predicate, fake(1, ""), fake(2, "").among(&[1]).leads());

@@ -76,7 +76,7 @@ pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) ->
     };
     let Some(ordered) = reign.iter().find(is_order) else {
         let reason = format!(
-            "{server} leads, but ignores a new command of {client}, and will whatever timers fire (§5.3)"
+            "{server} leads, but does not append a new command of {client} to its log, whatever timers fire (§5.3)"
         );
         return Some(Breach::at(arrived, reason));
     };
