@@ -45,14 +45,16 @@ impl NearMiss {
         let missing: Vec<&GoalPart> = self.missing().collect();
         for part in missing.iter().take(PARTS_MAX) {
             let reason = part.nearest.as_ref().map_or("", Outcome::reason);
-            let reason = if reason.is_empty() { &part.name } else { reason };
+            let reason =
+                if reason.is_empty() { format!("`{}` is false", part.name) } else { reason.to_owned() };
             let holds = if part.holds == 0 { "none".to_owned() } else { grouped(part.holds) };
             let elsewhere = match part.asked {
                 0 | 1 => String::new(),
-                states => format!(" (this condition is met in {holds} of {})", counted(states, "state")),
+                states => format!(" ({holds} of {} had what the goal needs here)", counted(states, "state")),
             };
             lines.push(format!("  {reason}{elsewhere}"));
         }
+        lines.dedup();
         let more = missing.len().saturating_sub(PARTS_MAX);
         lines.extend((more > 0).then(|| format!("  … and {more} more")));
         lines
