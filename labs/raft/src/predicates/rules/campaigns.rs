@@ -70,7 +70,9 @@ pub(super) fn election_has_cause(servers: &Servers<'_, '_>, number: usize) -> Op
         Some(leader) if leader.current_term() < term => {
             format!("which {from} sent as the leader of term {} (dissertation §3.10)", leader.current_term())
         }
-        None if state.role() == Role::Follower => format!("although its sender {from} did not lead (§5.2)"),
+        None if state.role() == Role::Follower => {
+            format!("although {from} did not lead when it sent it (§5.2)")
+        }
         _ => return None,
     };
     Some(Breach::at(number, format!("{server}, in term {term}, started an election on a message, {reason}")))
