@@ -18,6 +18,8 @@ pub(super) struct Chain {
     messages: BTreeMap<MessageId, Caused>,
     /// The messages about the client that a server repeats without an answer. Another command may have caused them, and their depth is 0.
     unanswered: BTreeMap<MessageId, Caused>,
+    /// The steps that follow from the command. Other steps, such as a heartbeat, may send equal messages.
+    steps: BTreeSet<usize>,
 }
 
 /// A message of a chain.
@@ -96,7 +98,8 @@ impl Model {
         // A client may also poll for a view or a configuration.
         let command = requests.iter().find_map(|(id, _)| self.command_in(**id));
         requests.retain(|(id, _)| command.is_none() || self.command_in(**id).is_some());
-        let mut chain = Chain { client, invoked, messages: BTreeMap::new(), unanswered: BTreeMap::new() };
+        let (messages, unanswered) = Default::default();
+        let mut chain = Chain { client, invoked, messages, unanswered, steps: BTreeSet::from([invoked]) };
         requests.into_iter().for_each(|(id, step)| chain.add(*id, 1, *step));
         // For each node, the greatest depth that has reached it.
         let mut reached = vec![0; self.nodes()];
@@ -122,6 +125,11 @@ impl Model {
                 new.retain(|id| reached[node] > 0 && node != client && (answers(*id) || carries(*id)));
                 reached[node]
             };
+            let follows = received.is_some_and(|id| chain.contains(id))
+                && self.sending_step(step).is_some_and(|sender| chain.steps.contains(&sender));
+            if node == client || follows || !new.is_empty() {
+                chain.steps.extend([step, end]);
+            }
             new.into_iter().for_each(|id| chain.add(id, depth + 1, end));
         }
         for (id, sent) in
@@ -144,7 +152,12 @@ impl Model {
         let ends = current.filter_map(|(id, caused)| {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
-            let end = caused.ends.iter().copied().rev().min_by_key(rank);
+            let end = caused
+                .ends
+                .iter()
+                .copied()
+                .rev()
+                .min_by_key(|step| (!chain.steps.contains(step), rank(step)));
             // An immediate answer may be a refusal by a server that is not the one to ask.
             let is_answer = self.ends(*id).1 == Some(chain.client) && caused.depth > 2;
             let class = (!is_answer, !chain.unanswered.contains_key(id));
@@ -292,6 +305,13 @@ mod tests {
         assert_eq!(end(file.clone()), Some((FORWARD, Some(6))));
         file.verdict.blame.clear();
         assert_eq!(end(file), None);
+    }
+
+    #[test]
+    fn a_chain_does_not_end_with_an_equal_message_of_another_cause() {
+        let own: [(_, &[_]); 3] = [(None, &[REQUEST]), (Some(REQUEST), &[FORWARD]), (Some(FORWARD), &[])];
+        let routine: [(_, &[_]); 2] = [(Some(TICK), &[FORWARD]), (Some(FORWARD), &[])];
+        assert_eq!(end(run(&[&own[..], &routine].concat())), Some((FORWARD, Some(3))));
     }
 
     #[test]
