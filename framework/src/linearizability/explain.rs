@@ -287,7 +287,7 @@ impl Conflict {
         consistent_until: Option<u64>,
     ) -> Result<Explanation, EncodeError> {
         let real_time = consistency == Consistency::Linearizable;
-        // A response that came later is no part of the conflict. Operations are in the order of their invocations, so they keep their places.
+        // A response that came later is not in the conflict. Operations are in the order of their invocations, so they keep their places.
         let history = &history.until(self.at);
         let places: Vec<usize> = self.places.iter().copied().filter(|place| *place < history.len()).collect();
         let possible = if real_time { self.possible(object, history) } else { None };
