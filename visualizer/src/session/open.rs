@@ -41,7 +41,7 @@ impl Session {
     }
 
     /// Replays the saved trace with today's code, and stays at the same step. If today's code does not repeat the trace, the
-    /// session is live all the same, but the error stops the action that asked for it.
+    /// session is live anyway, but the error stops the action that asked for it.
     pub(crate) fn go_live(&mut self) -> Result<(), String> {
         let Some(Builder(build)) = &self.builder else { return Ok(()) };
         let (number, node) = (self.model.number(self.step()), self.node());
