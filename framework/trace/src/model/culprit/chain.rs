@@ -152,12 +152,9 @@ impl Model {
         let ends = current.filter_map(|(id, caused)| {
             let rank =
                 |step: &usize| (self.is_unchanged(*step), !self.leads(&self.message(*id).to, step - 1));
-            let end = caused
-                .ends
-                .iter()
-                .copied()
-                .rev()
-                .min_by_key(|step| (!chain.steps.contains(step), rank(step)));
+            // A repeated request is a retry, whichever timer sends it.
+            let is_own = |step: &usize| chain.steps.contains(step) || chain.unanswered.contains_key(id);
+            let end = caused.ends.iter().copied().rev().min_by_key(|step| (!is_own(step), rank(step)));
             // An immediate answer may be a refusal by a server that is not the one to ask.
             let is_answer = self.ends(*id).1 == Some(chain.client) && caused.depth > 2;
             let class = (!is_answer, !chain.unanswered.contains_key(id));
