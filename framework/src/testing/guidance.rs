@@ -145,6 +145,12 @@ impl Guidance {
         self
     }
 
+    /// Returns whether it replaces any derived shape.
+    #[doc(hidden)]
+    pub fn abstracts(&self) -> bool {
+        !self.abstractions.is_empty()
+    }
+
     /// Returns whether it has an observer.
     #[doc(hidden)]
     pub fn observes(&self) -> bool {

@@ -185,7 +185,7 @@ pub(crate) fn has_history(monitors: &[Monitor]) -> bool {
     monitors.iter().any(|monitor| monitor.history().is_some())
 }
 
-/// The reason why a history variable rules out reductions.
+/// The reason why a history variable rules out commutation and symmetry.
 pub(crate) const SEES_ALL: &str = "a history variable sees every event";
 
 /// Returns whether a lease or a wait ties the command that a step of a client invokes to the time of that step.

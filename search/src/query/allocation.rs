@@ -48,6 +48,7 @@ impl Turn {
     pub fn apply(&self, query: &mut Query) {
         (query.strategy, query.seed) = (self.strategy, query.seed.wrapping_add(self.round));
         (query.settings.max_states, query.is_turn) = (Some(self.states), true);
+        query.settings.symmetry &= self.strategy == Strategy::Bfs;
     }
 }
 
@@ -99,7 +100,7 @@ impl Allocation {
     }
 
     fn next_by_share(&mut self) -> Option<Turn> {
-        let may_draw = self.skips < SKIPS_MAX;
+        let may_draw = self.may_draw();
         let ready = (0..self.levels.len())
             .filter(|level| !self.levels[*level].1.is_empty() || *level == 0 && may_draw);
         let level = ready.min_by_key(|level| (self.levels[*level].0 + length(*level)) / SHARES[*level])?;
@@ -133,17 +134,24 @@ impl Allocation {
         self.skips += 1;
     }
 
-    /// Takes the steps of a first search that the schedule did not ask for. Its system continues when no other is left.
-    pub(super) fn defer(&mut self, turn: Turn, steps: u64) {
-        self.left = self.left.saturating_sub(steps);
-        self.reserve.push_back(Turn { strategy: Strategy::Bfs, round: 1, ..turn });
+    /// Returns the steps that are left.
+    pub(super) fn left(&self) -> u64 {
+        self.left
     }
 
-    /// Returns whether a greater budget would be used.
-    pub(super) fn wants_more(&self) -> bool {
+    /// Changes the steps that are left, for a search that the schedule did not ask for.
+    pub(super) fn set_left(&mut self, left: u64) {
+        self.left = left;
+    }
+
+    /// Queues a turn until no system has a search of its share left.
+    pub(super) fn defer(&mut self, turn: Turn) {
+        self.reserve.push_back(turn);
+    }
+
+    /// Returns whether further systems may be drawn.
+    pub(super) fn may_draw(&self) -> bool {
         self.skips < SKIPS_MAX
-            || !self.reserve.is_empty()
-            || self.levels.iter().any(|level| !level.1.is_empty())
     }
 
     fn too_few(&self, system: usize) -> u64 {

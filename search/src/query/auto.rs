@@ -1,18 +1,21 @@
-//! [`Strategy::Auto`]: searches one system after the other, as an [`Allocation`] decides.
+//! [`Strategy::Auto`]: concludes on many [searches](super::turns), and follows a default search that is undecided.
 
-use std::time::Instant;
+use tracefile::numbers::counted;
 
-use super::allocation::{Allocation, Turn};
-use super::ledger::{Entry, Key, Ledger, OWN};
-use super::obligation::{ObligationKind as Kind, Status};
-use super::omission::Omission;
+use super::allocation::Turn;
+use super::ledger::{Key, Ledger, OWN};
+use super::obligation::{Conclusion, ObligationKind as Kind, Status};
 use super::refusal::QueryError;
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
-use super::totals::Totals;
+use super::turns::{Sequel, Turns};
 use super::{DEFAULT_STATES, Query, Strategy};
-use crate::results::{Budget, Results, Verdict};
+use crate::results::{Budget, Verdict};
+use crate::strategy::work::Work;
+
+/// The least work after an undecided search, about four seconds: with small nodes, that search ends after one.
+const SEQUEL_MIN: Work = 40_000_000;
 
 /// Runs the search of a turn, or returns `None` if its system cannot be built. Its second argument adapts the query for that system.
 pub type SearchTurn<'a> = &'a mut dyn FnMut(Turn, &dyn Fn(&mut Query)) -> Option<Result<Report, QueryError>>;
@@ -46,8 +49,9 @@ impl Query {
 
     /// Divides the budget among the systems of `search`, until it is spent or all of them are exhausted.
     ///
-    /// The query's `own` system gets one short search first, and whatever the others leave. Its goals are searched afterwards, as
-    /// with any strategy. The report is that of the search with a finding, if there is one, and otherwise covers all searches.
+    /// The query's `own` system gets short searches first, and whatever the others leave. Its goals are searched afterwards, as
+    /// with any strategy. With such a system, walks are followed by breadth-first searches, which are reduced once that pays. The report is
+    /// that of the search with a finding, if there is one, and otherwise covers all searches.
     ///
     /// # Errors
     ///
@@ -57,13 +61,60 @@ impl Query {
         own: Option<&dyn Start>,
         search: SearchDrawn<'_, E>,
     ) -> Result<Report, E> {
+        self.run_turns(own, search, None)
+    }
+
+    /// Returns the report of a query, after further searches if it [falls back](Self::falls_back) and its invariants are undecided.
+    pub(super) fn fall_back(&self, start: &dyn Start, mut first: Report) -> Result<Report, QueryError> {
+        let is_cut = |status: &Status| matches!(status, Status::UpToStates { .. });
+        if !(self.falls_back && self.strategy == Strategy::Bfs && !self.reduce && self.is_unlimited())
+            || self.peers.is_some()
+            || first.conclusion != Conclusion::Undecided
+            || first.results.verdict != Verdict::BudgetSpent(Budget::States)
+            || !first.obligations.iter().any(|it| it.kind == Kind::Handlers && is_cut(&it.status))
+        {
+            return Ok(first);
+        }
+        let remarks = &first.details.remarks;
+        let sequel = Sequel { work: remarks.work.max(SEQUEL_MIN), reduces: remarks.would_reduce };
+        let safety = Self { liveness: Vec::new(), losses: None, required: Vec::new(), ..self.clone() };
+        let absent = &mut |_, _: &dyn Fn(&mut Self)| Err(Unsearched::<QueryError>::Absent);
+        let mut second = safety.run_turns(Some(start), absent, Some(sequel))?;
+        let states = counted(first.results.stats.states, "state");
+        let note =
+            format!("breadth-first search was undecided after {states}, so the strategy `auto` followed");
+        let has_liveness = !self.liveness.is_empty() || self.losses.is_some();
+        match second.conclusion {
+            Conclusion::Failed => {
+                second.ledger.open_properties(self, false);
+                second.obligations = second.ledger.obligations();
+            }
+            conclusion if conclusion != Conclusion::Undecided && !has_liveness => {}
+            _ => {
+                if second.results.verdict == Verdict::Canceled {
+                    first.results.verdict = Verdict::Canceled;
+                }
+                first.notes.extend([note].into_iter().chain(second.details.parts));
+                return Ok(first);
+            }
+        }
+        second.notes.insert(0, note);
+        Ok(second)
+    }
+
+    fn run_turns<E: From<QueryError>>(
+        &self,
+        own: Option<&dyn Start>,
+        search: SearchDrawn<'_, E>,
+        sequel: Option<Sequel>,
+    ) -> Result<Report, E> {
         let query = Self { strategy: Strategy::Auto, ..self.clone() };
         query.validate().map_err(QueryError::from)?;
         let mut ledger = Ledger::default();
         ledger.open(Key::new(Kind::Systems, 0, false), "every drawn system");
         ledger.open_goals(&query);
         own.iter().for_each(|_| ledger.open_properties(&query, false));
-        let (mut report, totals) = query.take_turns(own, search, &mut ledger)?;
+        let (mut report, totals) = Turns::new(&query, own, search, sequel, &mut ledger).run()?;
         let Some(totals) = totals else {
             // The turn has concluded on its finding.
             return Ok(report);
@@ -80,7 +131,7 @@ impl Query {
             // Each strategy gets the whole budget for the goals that those before it have missed.
             let walks = (!totals.is_complete(OWN)).then_some(Strategy::Guided);
             for strategy in walks.into_iter().chain([Strategy::Bfs]) {
-                let query = &Self { strategy, ..self.clone() };
+                let query = &Self { strategy, reduce: totals.is_reduced(OWN), ..self.clone() };
                 let settings = self.settings.clone().max_states(self.budget());
                 Run { query, start, settings, report: &mut report }.reach_goals()?;
             }
@@ -92,93 +143,8 @@ impl Query {
         Ok(report)
     }
 
-    /// Runs the searches for failures, and adds their entries to the ledger. Returns the report of the one with a finding, or else one
-    /// without a conclusion and the totals of all.
-    fn take_turns<E: From<QueryError>>(
-        &self,
-        own: Option<&dyn Start>,
-        search: SearchDrawn<'_, E>,
-        ledger: &mut Ledger,
-    ) -> Result<(Report, Option<Totals>), E> {
-        let begun = Instant::now();
-        let mut allocation = Allocation::new(self.budget());
-        let mut first = own.map(|_| Turn::first(OWN, self.budget()));
-        let mut totals = Totals::default();
-        let mut failures: Vec<Results> = Vec::new();
-        let mut found_in = Vec::new();
-        let mut interruption = None;
-        while let Some(turn) = first.take().or_else(|| allocation.next_turn()) {
-            let adapt = |query: &mut Self| {
-                turn.apply(query);
-                query.settings.max_time =
-                    self.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
-                query.accept_bound = self.accept_bound;
-                // A search that ends at a goal looks for no others, and only lists them.
-                query.reachable.retain(|_| !self.settings.goals.is_empty());
-                failures.iter().for_each(|failure| query.ignore(&failure.verdict));
-            };
-            let searched = match own.filter(|_| turn.system == OWN) {
-                Some(start) => {
-                    let mut query = self.clone();
-                    adapt(&mut query);
-                    Ok(query.run(start)?)
-                }
-                None => search(turn, &adapt),
-            };
-            let mut report = match searched {
-                Ok(report) => report,
-                Err(Unsearched::Error(error)) => return Err(error),
-                Err(Unsearched::Absent) => {
-                    allocation.skip();
-                    continue;
-                }
-                Err(Unsearched::Refused(reason)) => {
-                    totals.skip(reason);
-                    allocation.skip();
-                    continue;
-                }
-            };
-            let origin = (turn.system != OWN).then_some(turn);
-            failures.append(&mut report.earlier);
-            found_in.resize(failures.len(), origin);
-            let verdict = &report.results.verdict;
-            if verdict.is_failure() || matches!(verdict, Verdict::GoalFound { .. }) {
-                found_in.push(origin);
-                (report.earlier, report.details.found_in) = (failures, found_in);
-                return Ok((report, None));
-            }
-            ledger.adopt(turn.system, &report.ledger);
-            totals.add(turn.system, &report);
-            match verdict {
-                Verdict::Exhausted
-                | Verdict::BudgetSpent(Budget::States | Budget::Depth | Budget::Probes) => {}
-                _ => {
-                    interruption = Some(verdict.clone());
-                    break;
-                }
-            }
-            if turn.system == OWN && turn.round == 0 {
-                allocation.defer(turn, report.results.stats.states);
-            } else {
-                allocation.record(turn, &report);
-            }
-        }
-        let spent = allocation.wants_more().then_some(Verdict::BudgetSpent(Budget::States));
-        let mut report = totals.report(interruption.or(spent), begun.elapsed());
-        let status = match report.results.verdict {
-            Verdict::Refused { .. } => Status::Failed,
-            Verdict::Exhausted | Verdict::BudgetSpent(Budget::Depth) => Status::Exhausted,
-            _ => Status::of(&report.results, true),
-        };
-        let omissions =
-            Vec::from_iter(Some(totals.skipped()).filter(|count| *count > 0).map(Omission::Systems));
-        ledger.settle(Key::new(Kind::Systems, 0, false), Entry { omissions, ..status.into() });
-        (report.earlier, report.details.found_in) = (failures, found_in);
-        Ok((report, Some(totals)))
-    }
-
     /// Returns the steps of all searches together.
-    fn budget(&self) -> u64 {
+    pub(super) fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { DEFAULT_STATES };
         self.settings.max_states.unwrap_or(default)
     }

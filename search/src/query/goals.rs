@@ -165,7 +165,7 @@ impl Run<'_> {
         let (mut usage, mut skipping) = (Usage::Unknown, None);
         let settings = settings.goal(goal.clone());
         let results = self.search((&settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
-            let (results, _) = self.query.search(starts, &config, Some(folder))?;
+            let (results, _) = self.query.search(starts, &config, Some(folder), &|_| true)?;
             if matches!(results.verdict, Verdict::GoalFound { .. }) {
                 usage = vacuity::of_predicate(goal, &starts[0]);
                 skipping = stricter(goal, &self.settings, starts, &results);

@@ -20,6 +20,7 @@ mod safety;
 pub(crate) mod start;
 mod text;
 mod totals;
+mod turns;
 mod vacuity;
 pub(crate) mod variation;
 
@@ -51,8 +52,8 @@ pub enum Strategy {
     Random,
     /// [Guided walks](crate::guided), which also check progress after healing.
     Guided,
-    /// Guided walks that get longer while they reach new abstract states, and a breadth-first search once they do not.
-    /// [`Query::run_drawn`] spreads them over many systems.
+    /// Guided walks in turns with a breadth-first search, which is reduced once that pays. [`Query::run_drawn`] spreads them over many
+    /// systems.
     Auto,
 }
 
@@ -125,6 +126,13 @@ pub struct Query {
     ignored: Option<Ignored>,
     /// Whether it is such a turn. Others may have the crashes that its options are about.
     is_turn: bool,
+    /// The first campaign of a guided search that continues an earlier one.
+    first_campaign: u64,
+    /// Whether the reduction begins only once it pays.
+    reduces_late: bool,
+    /// Whether a plain breadth-first search that is undecided at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
+    /// about as long. Set it if the user has not chosen the strategy.
+    pub falls_back: bool,
 
     /// Goals that some state must satisfy, since a system that does nothing violates nothing.
     pub reachable: Vec<Predicate>,

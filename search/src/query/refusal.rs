@@ -145,7 +145,10 @@ impl Query {
             self.liveness.iter().map(Liveness::feature).chain([Feature::Losses]).collect();
         if self.strategy.samples() {
             refuse(&liveness, "all states", &[strategy])?;
-            refuse(&[Symmetry, Reduce, Checkpoint, Processes], "a breadth-first search", &[strategy])?;
+            // `auto` applies it to its breadth-first searches.
+            let symmetry = (self.strategy != Strategy::Auto).then_some(Symmetry);
+            let exhaustive = Vec::from_iter(symmetry.into_iter().chain([Reduce, Checkpoint, Processes]));
+            refuse(&exhaustive, "a breadth-first search", &[strategy])?;
         }
         if self.uses(Feature::Probes) && self.strategy != Strategy::Random {
             let needs = "the strategy `random`";

@@ -19,6 +19,7 @@ use crate::strategy::engine::memory::Scope;
 use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
 use crate::strategy::walk::{self, RandomDfs};
+use crate::strategy::work::Pause;
 
 impl Query {
     /// Answers the query.
@@ -31,6 +32,11 @@ impl Query {
     ///
     /// Without a start state, or with several for anything but a breadth-first search and [`CanFinish`](crate::Liveness::CanFinish).
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
+        self.run_pausing(start, &|_| true)
+    }
+
+    /// Answers the query, and pauses between the rounds of its breadth-first searches for violations.
+    pub(super) fn run_pausing(&self, start: &dyn Start, pause: Pause<'_>) -> Result<Report, QueryError> {
         self.validate()?;
         let _memory = Scope::enter();
         if self.strategy == Strategy::Auto {
@@ -43,8 +49,8 @@ impl Query {
         let mut report = Report::of(Verdict::Canceled.into());
         report.ledger.open_properties(self, false);
         report.ledger.open_goals(self);
-        Run { query: self, start, settings, report: &mut report }.answer()?;
-        Ok(report.concluded(self))
+        Run { query: self, start, settings, report: &mut report }.answer(pause)?;
+        self.fall_back(start, report.concluded(self))
     }
 
     /// Runs the strategy once. Its files, if any, are in this subfolder of the query's.
@@ -53,11 +59,18 @@ impl Query {
         starts: &[State],
         config: &Config,
         subfolder: Option<&str>,
+        pause: Pause<'_>,
     ) -> Result<(Results, Details), QueryError> {
-        let (results, reach, recovered, actions) = match self.strategy {
+        let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
-                let search =
-                    Exhaustive { settings: config, reduce: self.reduce, max_handler_calls: self.calls() };
+                let Self { reduce, reduces_late, .. } = *self;
+                let search = Exhaustive {
+                    settings: config,
+                    reduce,
+                    reduces_late,
+                    max_handler_calls: self.calls(),
+                    pause,
+                };
                 let Searched { results, reduction, shares, out_of_work, remarks } =
                     match (&self.peers, &self.disk, subfolder) {
                         (Some(peers), ..) => search.run_with(starts, peers)?,
@@ -75,15 +88,14 @@ impl Query {
             Strategy::Random => {
                 let random = RandomDfs { seed: self.seed, probes: self.probes };
                 let (results, actions) = walk::search(only(starts), config, random);
-                (results, None, None, actions)
+                (results, None, None, Remarks { actions, ..Remarks::default() })
             }
             Strategy::Guided | Strategy::Auto => {
-                let Guided { results, reach, recovered, actions } =
-                    guided::search(only(starts), config, &self.guidance, self.seed);
-                (results, Some(reach), recovered, actions)
+                let Guided { results, reach, recovered, actions, work } =
+                    guided::search(only(starts), config, &self.guidance, (self.seed, self.first_campaign));
+                (results, Some(reach), recovered, Remarks { actions, work, ..Remarks::default() })
             }
         };
-        let mut remarks = Remarks { actions, ..Remarks::default() };
         // Printing a node may end the process; a report that has done it shows that it does not.
         if !results.coverage.ignored_fields.is_empty() {
             remarks.undecodable =
@@ -118,14 +130,17 @@ pub(super) struct Run<'a> {
 }
 
 impl Run<'_> {
-    fn answer(&mut self) -> Result<(), QueryError> {
-        let Some(first) = self.check_safety(false)? else { return Ok(()) };
+    fn answer(&mut self, pause: Pause<'_>) -> Result<(), QueryError> {
+        let Some(first) = self.check_safety(false, pause)? else { return Ok(()) };
         let is_enough = self.query.is_enough(&first.verdict);
         // Walks always end at a limit.
         let has_walked = self.query.strategy.samples()
             && matches!(first.verdict, Verdict::BudgetSpent(Budget::States | Budget::Probes));
-        let lazy =
-            if first.repeats_lazily && (is_enough || has_walked) { self.check_safety(true)? } else { None };
+        let lazy = if first.repeats_lazily && (is_enough || has_walked) {
+            self.check_safety(true, pause)?
+        } else {
+            None
+        };
         if is_enough {
             self.reach_goals()?;
         }

@@ -18,6 +18,7 @@ use crate::model::state::State;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
 use crate::strategy::engine::VACUITY_STATES;
+use crate::strategy::work::Pause;
 
 /// A search that found nothing, as later ones need it.
 pub(super) struct Safety {
@@ -51,7 +52,11 @@ struct Seen {
 
 impl Run<'_> {
     /// Searches at the clients' own pace, or with lazy ones. Returns `None` if the query ends here.
-    pub(super) fn check_safety(&mut self, is_lazy: bool) -> Result<Option<Safety>, QueryError> {
+    pub(super) fn check_safety(
+        &mut self,
+        is_lazy: bool,
+        pause: Pause<'_>,
+    ) -> Result<Option<Safety>, QueryError> {
         let mut notes = Vec::new();
         let (mut seen, mut idle_option) = (None, None);
         let mut once = |settings: &Settings, ignored: &Ignored| {
@@ -63,7 +68,8 @@ impl Run<'_> {
                     }
                 }
                 config.ignored = ignored.clone();
-                let (results, details) = self.query.search(starts, &config, is_lazy.then_some("lazy"))?;
+                let (results, details) =
+                    self.query.search(starts, &config, is_lazy.then_some("lazy"), pause)?;
                 seen = Some(self.see(settings, starts, &results, details));
                 Ok(results)
             })

@@ -7,10 +7,12 @@ use std::time::Duration;
 use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
+use super::ledger::OWN;
 use super::omission::Omission;
 use super::report::Report;
 use crate::model::state::State;
 use crate::results::{Coverage, Results, Stats, Verdict};
+use crate::strategy::exhaustive::Reduction;
 use crate::strategy::guided::Reach;
 
 /// The searches so far.
@@ -29,6 +31,8 @@ pub(super) struct Totals {
     idle_option: Option<String>,
     /// The reason for each system that was skipped.
     skipped: Vec<String>,
+    /// Whether the breadth-first search of the own system has run out of memory.
+    is_out_of_memory: bool,
 }
 
 /// The searches of one system.
@@ -37,6 +41,12 @@ struct Searched {
     is_complete: bool,
     /// The steps and the coverage of its longest guided search.
     longest: (u64, Reach),
+    /// The steps of all its walks, and their greatest depth.
+    walked: (u64, u32),
+    /// The states of its last breadth-first search, and the depth up to which that has visited all.
+    visited: Option<(u64, Option<u32>)>,
+    /// The reduction of that search.
+    reduction: Option<Reduction>,
 }
 
 impl Totals {
@@ -50,6 +60,11 @@ impl Totals {
             if results.stats.states >= searched.longest.0 {
                 searched.longest = (results.stats.states, reach.clone());
             }
+            let (steps, depth) = searched.walked;
+            searched.walked = (steps + results.stats.states, depth.max(results.stats.depth));
+        } else {
+            searched.visited = Some((results.stats.states, results.coverage.complete_depth));
+            searched.reduction.clone_from(&details.reduction);
         }
         if is_complete(report) {
             searched.is_complete = true;
@@ -73,6 +88,44 @@ impl Totals {
 
     pub(super) fn is_complete(&self, system: usize) -> bool {
         self.systems.get(&system).is_some_and(|searched| searched.is_complete)
+    }
+
+    pub(super) fn is_all_complete(&self) -> bool {
+        self.systems.values().all(|searched| searched.is_complete)
+    }
+
+    /// Returns whether the last breadth-first search of a system was reduced.
+    pub(super) fn is_reduced(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| matches!(it.reduction, Some(Reduction::On { .. })))
+    }
+
+    /// Returns whether the walks of a system check healing, and still reach new abstract states.
+    pub(super) fn may_fail_to_heal(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| it.longest.1.healed.is_some() && it.longest.1.growing)
+    }
+
+    pub(super) fn note_memory(&mut self) {
+        self.is_out_of_memory = true;
+    }
+
+    /// Says what the walks and the breadth-first search have covered of the own system.
+    fn parts(&self) -> Vec<String> {
+        let Some(own) = self.systems.get(&OWN) else { return Vec::new() };
+        let (steps, depth) = (counted(own.walked.0, "step"), own.walked.1);
+        let exhaustive = own.visited.map(|(states, depth)| {
+            let kind = if self.is_reduced(OWN) { "reduced" } else { "breadth-first" };
+            let extent = match depth.filter(|_| !own.is_complete) {
+                Some(depth) => format!(", among them all up to depth {depth}"),
+                None if own.is_complete => ", and was complete".to_owned(),
+                None => String::new(),
+            };
+            let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
+            format!("a {kind} search visited {}{extent}{memory}", counted(states, "state"))
+        });
+        [format!("guided walks took {steps}, and reached depth {depth}")]
+            .into_iter()
+            .chain(exhaustive)
+            .collect()
     }
 
     /// Returns the objection to an option for crashes, if no system had any.
@@ -109,6 +162,11 @@ impl Totals {
         let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
+        if let Some(own) = self.systems.get(&OWN).filter(|_| self.systems.len() == 1) {
+            report.details.reduction.clone_from(&own.reduction);
+            report.details.parts = self.parts();
+            report.notes.extend(self.parts());
+        }
         if let Some(first) = self.skipped.first() {
             report
                 .notes

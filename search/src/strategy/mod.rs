@@ -12,3 +12,4 @@ pub(crate) mod missed;
 pub(crate) mod properties;
 pub(crate) mod reduce;
 pub(crate) mod walk;
+pub(crate) mod work;

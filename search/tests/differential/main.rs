@@ -165,6 +165,10 @@ fn every_search_agrees_with_the_enumerator() {
     tally.require(is_sample, &["CanFinish: Passed", "CanFinish: Trapped", "CanFinish: Undecided"]);
     tally.require(is_sample, &["liveness: stuck", "liveness: livelock", "keep going: 2 failures"]);
     tally.require(is_sample, &["symmetry saves states", "reduction saves states", "way: Processes"]);
+    tally.require(
+        is_sample,
+        &["reduction saves states with a history", "reduction saves states with a budget"],
+    );
     for strategy in ["random", "guided", "auto"] {
         let [found, missed] = ["found", "missed"].map(|word| tally.of(&format!("{strategy}: {word}")));
         assert!(found >= 19 * missed, "{strategy} finds too little");

@@ -408,7 +408,7 @@ impl<'a> Comparison<'a> {
     fn check_reduction(&self, report: &Report, tally: &mut Tally) {
         let worlds = self.answer.depths.keys().map(|state| &self.case.graph.worlds[*state]);
         let tuples: ahash::AHashSet<_> =
-            worlds.map(|world| (&world.nodes, world.crashes, world.restarts)).collect();
+            worlds.map(|world| (&world.nodes, world.history, world.crashes, world.restarts)).collect();
         if let Some(Reduction::On { tuples: counted, .. }) = report.details.reduction
             && self.case.is_countable()
         {
@@ -421,6 +421,12 @@ impl<'a> Comparison<'a> {
             assert!((least..=tuples.len()).contains(&(counted as usize)), "{counted} tuples");
             if report.results.stats.states < self.answer.depths.len() as u64 {
                 tally.count("reduction saves states");
+                if self.case.has(History) {
+                    tally.count("reduction saves states with a history");
+                }
+                if self.case.setup.actions.iter().any(|action| action.budget.is_some()) {
+                    tally.count("reduction saves states with a budget");
+                }
             }
         }
     }

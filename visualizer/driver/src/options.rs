@@ -233,7 +233,7 @@ fn with_search_options(command: Command) -> Command {
             search(valued("strategy", "STRATEGY"))
                 .value_parser(PossibleValuesParser::new(Strategy::ALL.iter().map(|strategy| strategy.name())))
                 .default_value("bfs")
-                .help("Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for guided walks of many systems"),
+                .help("Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for walks and exhaustive searches of many systems"),
         )
         .arg(
             search(valued("max-depth", "N"))

@@ -3,6 +3,7 @@
 use std::error::Error;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::time::Duration;
 use std::{slice, thread};
 
 use foreign::{Host, Identity};
@@ -23,7 +24,7 @@ type Build = Rc<dyn Fn(&Host) -> Model>;
 
 /// A search that passes if it visits every state, finds no failure, and reaches each goal of the model.
 ///
-/// It is breadth-first by default, and ends after 3 million states unless it has another limit. It runs in the test's process,
+/// It is breadth-first by default. Without a limit, it stops after 3 million states, and then tries [`auto`](Self::auto) for about as long. It runs in the test's process,
 /// so a handler that aborts or overflows its stack ends the test binary; the command `search` reports those with a trace.
 #[derive(Clone)]
 #[must_use = "nothing is checked until `assert_ok` is called"]
@@ -49,7 +50,7 @@ impl Check {
     /// A check of a model. Its traces can be shown and exported.
     pub fn new(model: Model) -> Self {
         let mut query = Query::of(&model.scenario);
-        query.guidance = model.guidance.clone();
+        (query.guidance, query.falls_back) = (model.guidance.clone(), true);
         Self {
             model,
             query,
@@ -154,6 +155,12 @@ impl Check {
         self
     }
 
+    /// Limits the time of each search. Unlike the other limits, this makes the result depend on the machine.
+    pub fn max_time(mut self, time: Duration) -> Self {
+        self.query.settings.max_time = Some(time);
+        self
+    }
+
     /// Lets the check pass at its limit of depth, states or time. It must still reach each goal within that limit.
     pub fn accept_bound(mut self) -> Self {
         self.query.accept_bound = true;
@@ -225,7 +232,7 @@ impl Check {
     /// Chooses a strategy, and the seed of its walks.
     pub fn strategy(mut self, strategy: Strategy, seed: u64) -> Self {
         self.query.strategy = strategy;
-        self.query.seed = seed;
+        (self.query.seed, self.query.falls_back) = (seed, false);
         self
     }
 
@@ -234,6 +241,18 @@ impl Check {
         self.query.strategy = Strategy::Bfs;
         self.query.reduce = true;
         self
+    }
+
+    /// Visits only one of the states that differ by a permutation of servers. If the servers turn out to differ, the report says how.
+    pub fn symmetry(mut self) -> Self {
+        self.query.settings.symmetry = true;
+        self
+    }
+
+    /// Takes turns between guided walks and an exhaustive search, and so finds deep bugs as well as shallow ones.
+    pub fn auto(self) -> Self {
+        let seed = self.query.seed;
+        self.strategy(Strategy::Auto, seed)
     }
 
     /// Takes random walks. They only sample, so passing needs [`accept_bound`](Self::accept_bound).
@@ -252,7 +271,7 @@ impl Check {
         self
     }
 
-    /// Changes any other setting of the engine, such as symmetry, threads or partitions.
+    /// Changes any other setting of the engine, such as threads or partitions.
     pub fn configure(mut self, change: impl FnOnce(&mut Settings)) -> Self {
         change(&mut self.query.settings);
         self

@@ -467,17 +467,18 @@ impl State {
         View::new(self)
     }
 
-    /// Returns the reason why a step at one node can disable an event at another, if it can. Reductions assume that it cannot.
+    /// Returns the reason why a step at one node can disable an event at another, if it can. Commutation and symmetry assume that it cannot.
     pub(crate) fn coupling(&self) -> Option<&'static str> {
+        let shares_budget = self.locals.iter().any(|local| local.shares_budget());
+        self.network_coupling().or(shares_budget.then_some("nodes share the budget of an action"))
+    }
+
+    /// Returns such a reason that the local states do not show, if there is one. It also rules out dominance.
+    pub(crate) fn network_coupling(&self) -> Option<&'static str> {
         if self.links.consume() {
             Some("a delivery takes its message out of the network")
-        } else if self.zone.is_some() {
-            Some(TIMED)
         } else {
-            self.locals
-                .iter()
-                .any(|local| local.shares_budget())
-                .then_some("nodes share the budget of an action")
+            self.zone.as_ref().map(|_| TIMED)
         }
     }
 

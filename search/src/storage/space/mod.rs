@@ -218,7 +218,7 @@ pub(crate) struct Space {
     /// A state of the system, if some node may [choose](framework::Context::choose).
     choosing: Option<State>,
     /// Whether a monitor has a history variable. Then an event that changes nothing else is a step, too.
-    sees_all: bool,
+    pub(crate) sees_all: bool,
     pub(crate) seeks_deadlocks: bool,
     /// A state of the system, if the search is [audited](crate::model::audit).
     audited: Option<State>,
@@ -240,6 +240,8 @@ pub(crate) struct Space {
     /// The sources of the events that may happen at each node.
     pub(crate) sources: Vec<Vec<MessageSource>>,
     pub(crate) handler_calls: u64,
+    /// The bytes of the locals of all these calls.
+    pub(crate) handled_bytes: usize,
     pub(crate) memo_misses: u64,
     /// The problems of the handlers behind [`Transition::Fault`].
     problems: AHashMap<(usize, LocalId, EventId), (FaultKind, String)>,
@@ -330,6 +332,7 @@ impl Space {
             delivery: settings.delivery.clone(),
             nodes,
             handler_calls: 0,
+            handled_bytes: 0,
             memo_misses: 0,
         };
         space.layouts = space.make_layouts();

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ahash::AHashMap;
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep};
-use framework::testing::View;
+use framework::testing::{ReadSet, View};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{ComponentId, EventId, LocalId, Space};
@@ -115,30 +115,64 @@ impl Space {
         self.observed.get(node) == Some(&true)
     }
 
-    /// Returns the number of the first monitor that a state violates, or one that cannot judge it.
+    /// Returns the number of the first monitor that a state violates, or one that cannot judge it. Calls `note` with the name of each
+    /// that has looked at the state, and with what it has read.
     #[inline]
-    pub(crate) fn violated_monitor(&self, ids: &[ComponentId]) -> Option<Result<usize, MonitorFault>> {
+    pub(crate) fn violated_monitor(
+        &self,
+        ids: &[ComponentId],
+        note: impl Fn(&str, ReadSet),
+    ) -> Option<Result<usize, MonitorFault>> {
         let residuals = ids.get(self.monitors_start()..)?;
         let violated = residuals.iter().position(|residual| *residual == VIOLATED).map(Ok);
-        violated.or_else(|| self.sees_all.then(|| self.violated_history(ids, residuals))?)
+        violated.or_else(|| self.sees_all.then(|| self.violated_history(ids, residuals, &note))?)
     }
 
     fn violated_history(
         &self,
         ids: &[ComponentId],
         residuals: &[ResidualId],
+        note: &dyn Fn(&str, ReadSet),
     ) -> Option<Result<usize, MonitorFault>> {
         let state = self.state_ref(ids);
-        self.monitors.iter().zip(residuals).enumerate().find_map(
-            |(number, (table, id))| match observe::check(
-                &table.monitor,
-                &table.residuals[*id as usize],
-                &View::new(&state),
-            ) {
+        self.monitors.iter().zip(residuals).enumerate().find_map(|(number, (table, id))| {
+            let view = View::new(&state);
+            let outcome = observe::check(&table.monitor, &table.residuals[*id as usize], &view);
+            note(table.monitor.name(), view.read_set());
+            match outcome {
                 Ok(outcome) => (!outcome.is_ok()).then_some(Ok(number)),
                 Err(reason) => Some(Err((table.monitor.name().to_owned(), reason))),
-            },
-        )
+            }
+        })
+    }
+
+    /// Returns the words of the monitors in a state. Those without a history variable count as violated, so no step changes them.
+    pub(crate) fn histories(&self, ids: &[ComponentId]) -> Box<[ComponentId]> {
+        let words = self.monitors.iter().zip(&ids[self.monitors_start()..]);
+        words.map(|(table, word)| table.monitor.history().map_or(VIOLATED, |_| *word)).collect()
+    }
+
+    /// Returns a state with these [`histories`](Self::histories) and one given component. Its other words are arbitrary.
+    pub(crate) fn with_histories(
+        &self,
+        (node, component): (usize, ComponentId),
+        histories: &[ComponentId],
+    ) -> Vec<ComponentId> {
+        let mut ids = vec![0; self.monitors_start()];
+        ids[node] = component;
+        ids.extend_from_slice(histories);
+        ids
+    }
+
+    /// Returns whether a step that leaves its local unchanged also leaves all monitors unchanged, if a history variable sees it. Returns
+    /// `None` if one of them has to see the step first.
+    #[inline]
+    pub(crate) fn keeps_histories(&self, ids: &[ComponentId], node: usize, event: EventId) -> Option<bool> {
+        if !self.sees_all {
+            return Some(true);
+        }
+        let mut after = ids.to_vec();
+        self.advance_monitors(&mut after, node, event, ids[node]).then(|| after == ids)
     }
 
     /// Returns the bytes of a history variable in a state, if a monitor has it.

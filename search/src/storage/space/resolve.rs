@@ -227,6 +227,7 @@ impl Space {
         for (group, effects) in groups.iter().zip(effects) {
             let (node, local, _) = group[0];
             let i = node as usize;
+            self.handled_bytes += group.len() * self.nodes[i].locals[local as usize].bytes.len();
             for ((_, _, event), effect) in group.iter().zip(effects) {
                 if self.layer_of(*event).0 == 0 {
                     self.nodes[i].note_run(*event, !matches!(effect, Effect::None));

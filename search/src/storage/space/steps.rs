@@ -68,13 +68,21 @@ impl Space {
     }
 
     /// Returns whether an event is an action whose shared budget is spent, or a delivery that waits for a choice.
-    fn is_blocked(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
+    pub(crate) fn is_blocked(&self, ids: &[ComponentId], node: usize, event: EventId) -> bool {
         let local = |i: usize| &*self.nodes[i].locals[self.local_of(i, ids[i]) as usize].local;
         if self.base_group(event) != self.own_group() {
             return local(node).is_choosing();
         }
         let OwnEvent::Timer(timer) = &self.nodes[node].own_events[event.bit()] else { return false };
         !within_budget(timer, (0..self.len()).map(local))
+    }
+
+    /// Returns whether other nodes may have spent the budget of an event: that of faults, or that of an action.
+    pub(crate) fn has_shared_budget(&self, node: usize, event: EventId) -> bool {
+        self.faults_of(event) > 0
+            || self.coupling.is_some()
+                && event.group() == self.own_group()
+                && matches!(&self.nodes[node].own_events[event.bit()], OwnEvent::Timer(it) if it.is_action())
     }
 
     /// Returns the first step that leads from one state to another.

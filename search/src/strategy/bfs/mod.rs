@@ -145,7 +145,7 @@ impl<'s> Bfs<'s> {
 
     /// Visits the states of a search in memory. Returns how it ended.
     pub(crate) fn run(&mut self, starts: &[State]) -> Ending {
-        self.run_from(Position::new(starts), starts).expect(IN_MEMORY)
+        self.run_from(Position::new(starts), starts, &mut |_| true).expect(IN_MEMORY)
     }
 
     /// Reports how a search in memory ended.
@@ -153,8 +153,13 @@ impl<'s> Bfs<'s> {
         self.try_finish(ending, starts).expect(IN_MEMORY)
     }
 
-    /// Visits the states that are left at some place.
-    pub(crate) fn run_from(&mut self, mut at: Position, starts: &[State]) -> Fallible<Ending> {
+    /// Visits the states that are left at some place. After each round it asks `goes_on`, and ends as canceled if that fails.
+    pub(crate) fn run_from(
+        &mut self,
+        mut at: Position,
+        starts: &[State],
+        goes_on: &mut dyn FnMut(&Self) -> bool,
+    ) -> Fallible<Ending> {
         let mut outputs: Vec<Output> = Vec::new();
         loop {
             // A checkpoint is never at the beginning of a level.
@@ -165,7 +170,7 @@ impl<'s> Bfs<'s> {
             }
             let depth = at.depth + 1;
             self.make_level(depth);
-            if let Some(ending) = self.expand_level(&mut at, &mut outputs)? {
+            if let Some(ending) = self.expand_level(&mut at, &mut outputs, goes_on)? {
                 // A finding from before the budget was spent still counts.
                 let found = match ending {
                     Ending::Verdict(..) => at.findings.ending(&self.engine, &self.storage)?,
@@ -254,7 +259,12 @@ impl<'s> Bfs<'s> {
         Ok(None)
     }
 
-    fn expand_level(&mut self, at: &mut Position, outputs: &mut Vec<Output>) -> Fallible<Option<Ending>> {
+    fn expand_level(
+        &mut self,
+        at: &mut Position,
+        outputs: &mut Vec<Output>,
+        goes_on: &mut dyn FnMut(&Self) -> bool,
+    ) -> Fallible<Option<Ending>> {
         let blocks: Vec<(usize, Range<u32>)> = at
             .frontier
             .iter()
@@ -304,6 +314,9 @@ impl<'s> Bfs<'s> {
                 },
                 &self.storage.shards,
             );
+            if !goes_on(self) {
+                return Ok(Some(Ending::Verdict(Verdict::Canceled, Some(at.depth))));
+            }
         }
         Ok(None)
     }

@@ -22,6 +22,7 @@ use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
 use crate::strategy::missed;
 use crate::strategy::reduce::{self, Reduced, Stop};
+use crate::strategy::work::{PLAIN_STEP, Pause, Work};
 
 /// A breadth-first search with options beyond its [`Settings`].
 ///
@@ -44,8 +45,14 @@ pub struct BreadthFirst<'s> {
 pub(crate) struct Exhaustive<'c> {
     pub(crate) settings: &'c Config,
     pub(crate) reduce: bool,
+    /// Whether a requested reduction waits until it [pays](reduce::pays).
+    pub(crate) reduces_late: bool,
     pub(crate) max_handler_calls: u64,
+    pub(crate) pause: Pause<'c>,
 }
+
+/// The number of states from which a search looks whether the reduction pays. It looks again whenever they have doubled.
+const FIRST_LOOK: u64 = 1_000;
 
 /// The outcome of a [`BreadthFirst`] search.
 #[derive(Clone, Debug)]
@@ -75,6 +82,8 @@ pub(crate) struct Remarks {
     pub(crate) would_reduce: bool,
     /// See [`Bfs::has_trusted_prunes`].
     pub(crate) has_trusted_prunes: bool,
+    /// The work of its last attempt.
+    pub(crate) work: Work,
 }
 
 /// The report of [`BreadthFirst::reduce`].
@@ -169,7 +178,8 @@ impl<'s> BreadthFirst<'s> {
 
     fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
         let settings = &Config::new(self.settings, starts, &[]);
-        run(Exhaustive { settings, reduce: self.reduce, max_handler_calls: self.max_handler_calls })
+        let Self { reduce, max_handler_calls, .. } = self;
+        run(Exhaustive { settings, reduce, reduces_late: false, max_handler_calls, pause: &|_| true })
     }
 }
 
@@ -202,7 +212,8 @@ impl Exhaustive<'_> {
     }
 
     fn first_plan(self, starts: &[State]) -> Plan {
-        let mode = if self.reduce { self.unless_obstacle(starts, Mode::UntilReducible) } else { Mode::Plain };
+        let is_due = self.reduce && !self.reduces_late;
+        let mode = if is_due { self.unless_obstacle(starts, Mode::UntilReducible) } else { Mode::Plain };
         Plan { mode, difference: None }
     }
 
@@ -225,7 +236,12 @@ impl Exhaustive<'_> {
             };
             (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
             let searched = if plan.mode == Mode::Reduced {
-                reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut plan, &mut known)?
+                self.reduced(
+                    Reduced::new(engine, peers, files.as_deref_mut()),
+                    starts,
+                    &mut plan,
+                    &mut known,
+                )?
             } else {
                 self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut plan, &mut known)?
             };
@@ -258,12 +274,23 @@ impl Exhaustive<'_> {
         bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
         bfs.engine.space.subsume_zones();
         let position = bfs.resume(starts)?;
-        let ending = bfs.run_from(position, starts)?;
+        let mut next_look = (self.reduce && plan.mode == Mode::Plain).then_some(FIRST_LOOK);
+        let (mut work, mut pays) = (0, false);
+        let ending = bfs.run_from(position, starts, &mut |bfs| {
+            if next_look.is_some_and(|states| bfs.states >= states) {
+                pays = reduce::would_apply(&bfs.engine, starts) && reduce::pays(bfs);
+                next_look = Some(bfs.states * 2);
+            }
+            let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
+            (self.pause)(work - before) && !pays
+        })?;
+        // A finding of the last round stands.
+        let pays = pays && matches!(ending, Ending::Verdict(..));
         if plan.drops_symmetry(&bfs.engine.space) {
             remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
         }
-        if bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
+        if pays || bfs.engine.until_reducible && bfs.engine.space.is_reducible() {
             plan.mode = self.unless_obstacle(starts, Mode::Reduced);
             remember(&mut bfs.engine, ending, starts, known);
             return Ok(None);
@@ -285,6 +312,7 @@ impl Exhaustive<'_> {
         let would_reduce = plan.mode == Mode::Plain
             && matches!(results.verdict, Verdict::BudgetSpent(_))
             && reduce::would_apply(&bfs.engine, starts);
+        let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
         let Engine { space, pruned, undecodable, .. } = bfs.engine;
         let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
@@ -295,45 +323,48 @@ impl Exhaustive<'_> {
                 || starts[0].has_idle_write_in_init(self.settings)
                 || actions.iter().any(|it| it.action.is_optional()));
         let has_trusted_prunes = bfs.has_trusted_prunes;
-        let remarks = Remarks { undecodable, actions, may_miss_deadlock, would_reduce, has_trusted_prunes };
+        let remarks =
+            Remarks { undecodable, actions, may_miss_deadlock, would_reduce, has_trusted_prunes, work };
         Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
     }
-}
 
-/// Visits the states that no other dominates. Returns `None` if it has changed the plan.
-fn reduced(
-    mut search: Reduced<'_>,
-    starts: &[State],
-    plan: &mut Plan,
-    known: &mut Option<Results>,
-) -> Fallible<Option<Searched>> {
-    let ending = match search.run(starts) {
-        Stop::Failed(failure) => return Err(failure),
-        stop if plan.drops_symmetry(&search.engine.space) => {
-            if let Stop::Ended(ending) = stop {
-                remember(&mut search.engine, ending, starts, known);
+    /// Visits the states that no other dominates. Returns `None` if it has changed the plan.
+    fn reduced(
+        self,
+        mut search: Reduced<'_>,
+        starts: &[State],
+        plan: &mut Plan,
+        known: &mut Option<Results>,
+    ) -> Fallible<Option<Searched>> {
+        let ending = match search.run(starts, self.pause) {
+            Stop::Failed(failure) => return Err(failure),
+            stop if plan.drops_symmetry(&search.engine.space) => {
+                if let Stop::Ended(ending) = stop {
+                    remember(&mut search.engine, ending, starts, known);
+                }
+                return Ok(None);
             }
-            return Ok(None);
+            Stop::Unsound(reason) => {
+                plan.mode = Mode::Unreduced(reason);
+                return Ok(None);
+            }
+            Stop::Ended(ending) => ending,
+        };
+        let (tuples, shares) = search.count()?;
+        let mut results = search.engine.finish(ending, starts);
+        let settings = search.engine.settings;
+        if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
+            && settings.explain_missed
+            && !settings.goals.is_empty()
+        {
+            results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
         }
-        Stop::Unsound(reason) => {
-            plan.mode = Mode::Unreduced(reason);
-            return Ok(None);
-        }
-        Stop::Ended(ending) => ending,
-    };
-    let (tuples, shares) = search.count()?;
-    let mut results = search.engine.finish(ending, starts);
-    let settings = search.engine.settings;
-    if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
-        && settings.explain_missed
-        && !settings.goals.is_empty()
-    {
-        results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
+        let reduction = Some(Reduction::On { tuples });
+        let actions = ActionUse::of_tables(&starts[0], &search.engine.space);
+        let work = search.work();
+        let remarks = Remarks { undecodable: search.engine.undecodable, actions, work, ..Remarks::default() };
+        Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
     }
-    let reduction = Some(Reduction::On { tuples });
-    let actions = ActionUse::of_tables(&starts[0], &search.engine.space);
-    let remarks = Remarks { undecodable: search.engine.undecodable, actions, ..Remarks::default() };
-    Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
 }
 
 /// Keeps the failure of an attempt that is given up, if a replay confirms it.

@@ -129,7 +129,7 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         && cursor.walker.random.percent(TUNING.stagnant_walk)
     {
         cursor.enter()?;
-        return cursor.wander(TUNING.stagnant_length);
+        return if cursor.wander(TUNING.stagnant_length, false)? { Ok(()) } else { Err(Stop::Walk) };
     }
     let is_situation = prefers_situation(cursor, TUNING.situation_walk);
     let random = &mut cursor.walker.random;
@@ -171,7 +171,18 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
             break;
         }
         choose_care(cursor.walker);
-        phase::run(cursor, confined)?;
+        if !phase::run(cursor, confined)? && needs_push(cursor) && !cursor.wander(TUNING.push_length, true)? {
+            break;
+        }
     }
     Ok(())
+}
+
+/// Returns whether uniform steps should follow a phase that has stalled.
+///
+/// Phases lose messages and let few nodes time out, so they rely on a protocol that retries. In one that does not, most walks would end
+/// after a step or two, and only the archive would get deeper. An abstraction shows that the walks were fitted to the protocol.
+fn needs_push(cursor: &Cursor<'_, '_>) -> bool {
+    let Walked { states, probes, .. } = cursor.walker.walked;
+    !cursor.guidance.abstracts() && !cursor.is_replayed && states < TUNING.mean_walk * probes
 }

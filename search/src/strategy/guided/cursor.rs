@@ -271,15 +271,18 @@ impl<'c, 'p> Cursor<'c, 'p> {
         Ok(())
     }
 
-    /// Takes steps of a uniform walk.
-    pub(super) fn wander(&mut self, steps: usize) -> Result<(), Stop> {
-        let mut menu = Menu::default();
+    /// Takes steps of a uniform walk, and returns whether there were enough. A push leaves crashes to the phases, and does not count the
+    /// steps that only a history variable sees.
+    pub(super) fn wander(&mut self, mut steps: usize, is_push: bool) -> Result<bool, Stop> {
+        let mut menu = Menu::new(is_push);
         menu.fill(&self.walker.world, |message| self.in_flight.contains(&message));
-        (0..steps).try_for_each(|_| {
+        while steps > 0 {
             self.within_limits()?;
-            let effects = menu.step(self.walker)?.ok_or(Stop::Walk)?;
-            Ok(self.follow(None, &effects)?)
-        })
+            let Some(effects) = menu.step(self.walker)? else { return Ok(false) };
+            self.follow(None, &effects)?;
+            steps -= usize::from(effects.is_step || !is_push);
+        }
+        Ok(true)
     }
 
     fn launch(&mut self, messages: &[Move]) {

@@ -35,6 +35,7 @@ use crate::strategy::walk::plan::{Plan, Way};
 use crate::strategy::walk::walked::{End, Sum, Walked};
 use crate::strategy::walk::walker::Walker;
 use crate::strategy::walk::{Search, finish, interruption, lock, prepare, table};
+use crate::strategy::work::Work;
 
 /// The budget of a guided search that has no limit on states or time.
 pub const GUIDED_STEPS: u64 = 1_000_000;
@@ -53,6 +54,7 @@ pub struct Guided {
     /// The state in which the first healing run reached its goal.
     pub recovered: Option<State>,
     pub(crate) actions: Vec<ActionUse>,
+    pub(crate) work: Work,
 }
 
 /// The coverage of a guided search.
@@ -144,11 +146,16 @@ impl fmt::Display for Reach {
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 pub fn guided(start: &State, settings: &Settings, guidance: &Guidance, seed: u64) -> Guided {
-    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), guidance, seed)
+    search(start, &Config::new(settings, std::slice::from_ref(start), &[]), guidance, (seed, 0))
 }
 
-/// Does the work of [`guided`].
-pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed: u64) -> Guided {
+/// Does the work of [`guided`], from the campaign with the number `first` on.
+pub(crate) fn search(
+    start: &State,
+    settings: &Config,
+    guidance: &Guidance,
+    (seed, first): (u64, u64),
+) -> Guided {
     let begun = Instant::now();
     let (plan, mut all) = match prepare(start, settings, seed) {
         Ok(prepared) => prepared,
@@ -158,12 +165,13 @@ pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed
                 reach: Reach::default(),
                 recovered: None,
                 actions: Vec::new(),
+                work: 0,
             };
         }
     };
     all.end = all.end.or_else(|| interruption(settings, begun).map(End::Verdict));
     if all.end.is_none() {
-        all = run(Search::new(Arc::clone(&plan), THREAD_BYTES, begun), all, guidance);
+        all = run(Search::new(Arc::clone(&plan), THREAD_BYTES, begun), all, guidance, first);
     }
     let survey = std::mem::take(&mut all.survey);
     let reach = Reach {
@@ -172,27 +180,27 @@ pub(crate) fn search(start: &State, settings: &Config, guidance: &Guidance, seed
         healed: healing::property(guidance, &plan.rules).map(|_| survey.healed),
         situations: survey.situations(),
     };
-    let actions = ActionUse::of_walks(start, &all.tally.actions);
+    let (actions, work) = (ActionUse::of_walks(start, &all.tally.actions), all.work);
     let mut results = finish(&plan, all, begun);
     if let Some(trial) = survey.stalled {
         lasso::explain(&mut results, settings, guidance, trial);
     }
-    Guided { results, reach, recovered: survey.recovered, actions }
+    Guided { results, reach, recovered: survey.recovered, actions, work }
 }
 
 /// Runs the campaigns, and adds their results to those of the start.
-fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
+fn run(mut search: Search, start: Walked, guidance: &Guidance, first: u64) -> Walked {
     let settings = &search.plan.settings;
     let states =
         settings.max_states.unwrap_or(if settings.max_time.is_some() { u64::MAX } else { GUIDED_STEPS });
-    let campaigns = Mutex::new((0..).zip(lengths(states.saturating_sub(start.states))));
+    let campaigns = Mutex::new((0..).zip(lengths(first, states.saturating_sub(start.states))));
     let sum = Arc::new(Mutex::new(Sum::new(start, u64::MAX, true)));
     let (own, guidance) = (Arc::clone(&sum), guidance.clone());
     let work = move |plan: &Plan, way: &Way, running: &Running| {
         let next = || {
-            lock(&campaigns)
-                .next()
-                .map(|(number, steps)| (number, Walker::new(plan, number, way, running), steps))
+            lock(&campaigns).next().map(|(number, steps)| {
+                (number, Walker::new(plan, number, way, running).seeded(first + number), steps)
+            })
         };
         while let Some((number, walker, steps)) = next().filter(|(_, walker, _)| !walker.is_over()) {
             let walked = campaign::run(walker, &guidance, steps);
@@ -205,10 +213,15 @@ fn run(mut search: Search, start: Walked, guidance: &Guidance) -> Walked {
     all
 }
 
-/// Divides a budget into campaigns. Early ones are short, to try many settings; later ones are longer, to get deeper.
-fn lengths(mut left: u64) -> impl Iterator<Item = u64> {
-    (0_u64..).map_while(move |number| {
-        let steps = left.min(TUNING.first_campaign << (number / 4).min(4));
+/// Returns the steps of a campaign. Early ones are short, to try many settings; later ones are longer, to get deeper.
+pub(crate) fn length(campaign: u64) -> u64 {
+    TUNING.first_campaign << (campaign / 4).min(4)
+}
+
+/// Divides a budget into campaigns.
+fn lengths(first: u64, mut left: u64) -> impl Iterator<Item = u64> {
+    (first..).map_while(move |number| {
+        let steps = left.min(length(number));
         left -= steps;
         (steps > 0).then_some(steps)
     })

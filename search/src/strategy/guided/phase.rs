@@ -31,8 +31,8 @@ struct Phase {
     confined: bool,
 }
 
-/// Draws a phase and runs it.
-pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Stop> {
+/// Draws a phase and runs it. Returns whether it has made progress to its end.
+pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<bool, Stop> {
     let focus = focus(cursor, confined);
     let phase = Phase::draw(cursor, focus, confined);
     let rules = &cursor.walker.plan.rules;
@@ -86,13 +86,13 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<(), Sto
             sweep::run(cursor, node)?;
         }
         if !has_advanced {
-            break;
+            return Ok(false);
         }
         if backtracks && cursor.walker.random.percent(TUNING.stale_sweep) {
             sweep::stale_messages(cursor)?;
         }
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Draws the node that drives a phase: a server, often one that has just been active, or the one that has missed most.

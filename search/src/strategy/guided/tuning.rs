@@ -19,6 +19,10 @@ pub(super) struct Tuning {
     pub(super) stagnant_walk: usize,
     /// The steps of such a walk.
     pub(super) stagnant_length: usize,
+    /// The mean number of steps below which the walks of a system without an abstraction are too short.
+    pub(super) mean_walk: u64,
+    /// The uniform steps that then follow a phase which has stalled.
+    pub(super) push_length: usize,
     /// The share of walks that begin where a node has lost something.
     pub(super) loss_walk: usize,
     /// The share of walks that begin in a situation, if the guidance observes any.
@@ -183,6 +187,8 @@ pub(super) const TUNING: Tuning = Tuning {
     stagnant_steps: 200,
     stagnant_walk: 50,
     stagnant_length: 20,
+    mean_walk: 10,
+    push_length: 10,
     loss_walk: 15,
     situation_walk: 20,
     large_group: 5,

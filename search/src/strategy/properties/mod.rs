@@ -319,6 +319,17 @@ impl Properties<'_> {
         }
     }
 
+    /// Returns whether a state violates an assumption.
+    fn is_excluded(&self, space: &Space, ids: &[ComponentId]) -> bool {
+        let state = space.state_ref(ids);
+        self.settings.assumptions.iter().any(|assumption| {
+            let view = View::new(&state);
+            let holds = guard::catch(|| assumption.check(&view).is_ok());
+            self.note_reader(assumption.name(), view.read_set());
+            holds == Ok(false)
+        })
+    }
+
     /// Like [`guarded`], but evaluates nothing more after a predicate that must not run.
     fn guarded<R>(
         &self,
@@ -370,8 +381,8 @@ impl Evaluator {
             return None;
         }
         let settings = properties.settings;
-        if let Some(monitor) = space.violated_monitor(ids)
-            && settings.excluding(&View::new(&space.state_ref(ids))).is_none()
+        if let Some(monitor) = space.violated_monitor(ids, |name, read| properties.note_reader(name, read))
+            && !properties.is_excluded(space, ids)
         {
             let before = settings.invariants.len() + settings.step_invariants.len();
             let panics = |(monitor, reason)| Finding::Panics(monitor, reason);

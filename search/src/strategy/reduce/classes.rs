@@ -33,15 +33,22 @@ pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
     missing
 }
 
-/// Computes the coarsest classes for all known steps. Returns the local states whose classes have changed.
-pub(super) fn refine(effects: &mut Effects, space: &Space) -> Vec<Place> {
+/// Computes the coarsest classes for all known steps that are no coarser than those of the [history variables](super::histories).
+/// Returns the local states whose classes have changed.
+pub(super) fn refine(
+    effects: &mut Effects,
+    space: &Space,
+    by_history: &BTreeMap<Place, Vec<Class>>,
+) -> Vec<Place> {
     let mut open: BTreeSet<Place> = std::mem::take(&mut effects.dirty);
     // New messages were classified by a guess, so their rows begin again. The other rows can only split.
     let mut refined: BTreeMap<Place, Vec<Class>> = order::inserted(open.iter().map(|place| {
-        (
-            *place,
-            by_effect(effects.row(*place), |slot| effects.is_single(space, effects.inboxes[place.0][slot])),
-        )
+        let row = effects.row(*place);
+        let mut class_of = by_effect(row, |slot| effects.is_single(space, effects.inboxes[place.0][slot]));
+        if let Some(other) = by_history.get(place) {
+            split(&mut class_of, other, &Vec::from_iter(row.known().map(|(slot, _)| slot)));
+        }
+        (*place, class_of)
     }));
     // Later local states first: distinctions travel backwards.
     while let Some(place @ (node, _)) = open.pop_last() {
@@ -78,7 +85,7 @@ fn by_effect(row: &Row, is_single: impl Fn(usize) -> bool) -> Vec<Class> {
 }
 
 /// Splits the classes whose messages `other` tells apart. Returns whether there were any.
-fn split(class_of: &mut [Class], other: &[Class], slots: &[usize]) -> bool {
+pub(super) fn split(class_of: &mut [Class], other: &[Class], slots: &[usize]) -> bool {
     let count = slots.iter().map(|slot| class_of[*slot]).max().unwrap_or(DEAD) + 1;
     // The class in `other` of the messages that keep each number.
     let mut keeps = vec![UNKNOWN; count.into()];

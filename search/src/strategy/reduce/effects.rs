@@ -304,8 +304,10 @@ impl Effects {
         for (layer, miss) in (0..).zip(with_crashes(&engine.space, miss).collect::<Vec<_>>()) {
             if let Some(successor) = successor(&engine.space, miss) {
                 let (to, sent) = self.split(engine, (miss.node as usize, successor))?;
-                // Step invariants also see a step whose messages can never arrive.
-                if to != miss.component || !sent.is_empty() || self.sees_events[miss.node as usize] {
+                // Step invariants also see a step whose messages can never arrive, and history variables see every timer.
+                let is_seen = self.sees_events[miss.node as usize] && successor != miss.component
+                    || engine.space.sees_all && engine.space.base_group(miss.event) == engine.space.len();
+                if to != miss.component || !sent.is_empty() || is_seen {
                     effects.push(Effect { layer, to: Some(to), sent: sent.into() });
                 }
             } else if self.faults.contains_key(&miss) {

@@ -4,19 +4,16 @@
 //! whole batch are collected first, and each link of the chain is fetched for all of them before the next.
 
 use super::antichain::{Origin, Shard, shard_for};
-use super::effects::MessageId;
+use super::effects::{MessageId, successor};
 use super::inboxes::Inboxes;
 use super::network::Bits;
-use super::round::{Candidate, Hit, Worker, canonical};
+use super::round::{Candidate, Hit, Unseen, Worker, canonical};
 use crate::storage::space::{ComponentId, EventId, Miss};
 use crate::storage::visited::{StateIndex, record_of, shard_of};
 use crate::strategy::engine::Engine;
 
 /// The number of states whose successors are looked up together.
 const BATCH: usize = 8;
-
-/// A step that the monitors have not seen: the tuple before it, the node, the event, and the next local state.
-pub(super) type Unseen = (Origin, Vec<ComponentId>, usize, EventId, ComponentId);
 
 /// The result of expanding some states.
 #[derive(Default)]
@@ -102,28 +99,33 @@ impl<'a> Worker<'a> {
         let (source, ids) = (&mut sources[state], shard.ids(record.tuple));
         (source.ids, source.messages, source.depth) = (ids, messages, record.depth);
         source.inboxes.fill(effects, ids, messages, key);
-        source.inboxes.for_each_step(effects, ids, |node, event, effect| {
-            let event = space.in_layer(event, effect.layer.into());
-            if !space.allows(ids, event) {
+        source.inboxes.for_each_step((space, effects), ids, |node, event, to, sent| {
+            if !space.allows(ids, event) || space.coupling.is_some() && space.is_blocked(ids, node, event) {
                 return;
             }
             let origin = Origin::Step { from, node: node as u8, event };
-            let Some(to) = effect.to else {
-                let fault = &effects.faults[&Miss { node: node as u32, component: ids[node], event }];
+            let step = Miss { node: node as u32, component: ids[node], event };
+            let Some(to) = to else {
+                let fault = &effects.faults[&step];
                 return out.hits.push((Hit::Fault(fault.kind, fault.problem.clone()), origin));
             };
-            if !self.engine.settings.step_invariants.is_empty() {
+            let stutters = || space.sees_all && space.stutters(ids, node, event, successor(space, step));
+            if !self.engine.settings.step_invariants.is_empty() && !stutters() {
                 out.hits.extend(self.check_step(ids, (node, event), to).map(|hit| (hit, origin)));
             }
-            if to == ids[node] && !effect.sent.iter().any(|id| source.inboxes.lacks(*id)) {
+            let is_idle = to == ids[node] && !sent.iter().any(|id| source.inboxes.lacks(*id));
+            if is_idle && !space.sees_all {
                 return;
             }
             ids.clone_into(after);
             if !space.advance(after, node, event, to) {
                 return out.unseen.push((origin, ids.to_vec(), node, event, to));
             }
+            if is_idle && after == ids {
+                return;
+            }
             let (hash, permutation, orbit) = canonical(space, after, hashes, tuples);
-            let (sent, shard) = (&effect.sent, &shards[shard_for(hash)]);
+            let shard = &shards[shard_for(hash)];
             steps.push(Step { state, origin, node, to, sent, hash, permutation, orbit, shard, guess: None });
         });
     }

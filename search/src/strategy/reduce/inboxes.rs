@@ -1,8 +1,8 @@
 //! The messages of a state that is being expanded, arranged so that a step classifies few of them again.
 
-use super::effects::{DEAD, Effect, Effects, MessageId, UNKNOWN};
+use super::effects::{DEAD, Effects, MessageId, UNKNOWN, successor};
 use super::network::Bits;
-use crate::storage::space::{ComponentId, EventId};
+use crate::storage::space::{ComponentId, EventId, Miss, Space};
 
 /// The messages of a visited state, by receiver.
 #[derive(Default)]
@@ -61,23 +61,32 @@ impl Inboxes {
         !self.present.contains(id.into())
     }
 
-    /// Visits the steps of the state: its own events, and one message of each class.
+    /// Visits the steps of the state: its own events, and one message of each class. Each has the next local state, unless the handler is
+    /// faulty, and the messages that it sends.
     pub(super) fn for_each_step<'e>(
         &self,
-        effects: &'e Effects,
+        (space, effects): (&Space, &'e Effects),
         ids: &[ComponentId],
-        mut visit: impl FnMut(usize, EventId, &'e Effect),
+        mut visit: impl FnMut(usize, EventId, Option<ComponentId>, &'e [MessageId]),
     ) {
         for place @ (node, _) in ids.iter().copied().take(self.bounds.len()).enumerate() {
             for (event, all) in effects.row(place).own.iter().flatten() {
-                all.iter().for_each(|effect| visit(node, *event, effect));
+                all.iter()
+                    .for_each(|it| visit(node, space.in_layer(*event, it.layer.into()), it.to, &it.sent));
             }
         }
         for message in self.firsts.iter().map(|id| effects.messages[usize::from(*id)]) {
-            let node = usize::from(message.to);
+            let (node, event) = (usize::from(message.to), message.event);
             let row = effects.row((node, ids[node]));
             let all = &row.classes[usize::from(row.class(message.slot.into()))];
-            all.iter().for_each(|effect| visit(node, message.event, effect));
+            all.iter().for_each(|it| visit(node, space.in_layer(event, it.layer.into()), it.to, &it.sent));
+            // A history variable also sees a message that is ignored.
+            if space.sees_all
+                && all.first().is_none_or(|effect| effect.layer > 0)
+                && successor(space, Miss { node: node as u32, component: ids[node], event }).is_some()
+            {
+                visit(node, event, Some(ids[node]), &[]);
+            }
         }
     }
 

@@ -1,8 +1,9 @@
 //! A search that drops dominated states.
 //!
 //! Delivery removes no message, and a handler sees one local state and one event. So a state simulates every state that has the
-//! same *tuple* (local states, fault counters, monitors) and a subset of its messages. Three reductions follow: saturation
-//! (`network`), subsumption (`antichain`), and classes of interchangeable messages (`classes`).
+//! same *tuple* (local states, fault counters, monitors) and a subset of its messages. History variables and shared budgets are
+//! functions of the tuple and the event, so they keep this true. Three reductions follow: saturation (`network`), subsumption
+//! (`antichain`), and classes of interchangeable messages (`classes`, `histories`).
 //!
 //! When the search is exhausted, the starts and all successors of undominated states are dominated. By induction, so is every
 //! reachable state: all reachable tuples, and all steps between them, were checked.
@@ -14,6 +15,7 @@ mod antichain;
 mod classes;
 mod effects;
 mod expand;
+mod histories;
 mod inboxes;
 mod network;
 mod path;
@@ -25,23 +27,27 @@ use std::convert::Infallible;
 use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 
+use ahash::AHashSet;
 use framework::testing::{Predicate, guard};
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
 use self::effects::{Effects, Input};
-use self::round::{Admitted, Candidate, Hit, Worker};
+use self::histories::Histories;
+use self::round::{Admitted, Candidate, Hit, Unseen, Worker};
 pub(crate) use self::stop::Stop;
+use crate::model::order;
 use crate::model::state::State;
-use crate::model::{observe, order};
 use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers, Share};
 use crate::storage::space::{FaultKind, Miss};
 use crate::storage::visited::{SHARD_MAX, SHARDS, mix, state_index};
+use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
+use crate::strategy::work::{Pause, REDUCED_STEP, Work};
 
 /// The states of a shard that one round expands.
 const BLOCK: usize = 256;
@@ -52,16 +58,17 @@ const TASK: usize = 32;
 /// A phase with fewer states than this runs on one thread.
 const SMALL: usize = 48;
 
+/// The number of states for each tuple from which the reduction pays. It must make up for slower steps, but grows with the depth.
+const STATES_PER_TUPLE: u64 = 3;
+
 /// Returns the reason why a search needs every state, if it does.
 pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
     if settings.stuck.is_some() {
         Some("a dominated state may be deadlocked")
     } else if settings.max_depth.is_some() {
         Some("a depth limit counts every event")
-    } else if observe::has_history(&settings.monitors) {
-        Some(observe::SEES_ALL)
     } else {
-        starts.first()?.coupling()
+        starts.first()?.network_coupling()
     }
 }
 
@@ -78,12 +85,30 @@ pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {
         && !settings.prunes.iter().any(cuts_start)
 }
 
+/// Returns whether the states of a plain search in memory have so few tuples that a reduced search would be faster.
+pub(crate) fn pays(bfs: &Bfs<'_>) -> bool {
+    // A sample by hash keeps the set small.
+    let (space, sample) = (&bfs.engine.space, 1 + (bfs.states >> 14));
+    let mut tuples = AHashSet::new();
+    for shard in 0..SHARDS {
+        bfs.for_each_state_of(shard, |state| {
+            let locals = state.ids.iter().take(space.len()).enumerate();
+            let hash = locals.fold(space.rest_hash(state.ids), |hash, (node, id)| {
+                mix(hash ^ u64::from(space.local_of(node, *id)) ^ 1 << 32)
+            });
+            tuples.extend(hash.is_multiple_of(sample).then_some(hash));
+        });
+    }
+    bfs.states >= STATES_PER_TUPLE * sample * tuples.len() as u64
+}
+
 /// A reduced search.
 pub(crate) struct Reduced<'s> {
     pub(crate) engine: Engine<'s>,
     peers: &'s Peers,
     files: Option<&'s mut Files>,
     visited: Visited,
+    histories: Histories,
 }
 
 /// Everything that a search knows between two rounds.
@@ -114,29 +139,44 @@ impl<'s> Reduced<'s> {
         engine.properties.network_readers = Some(Mutex::default());
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
         let visited = Visited { effects: Effects::new(&engine), shards, ..Visited::default() };
-        Self { engine, peers, files, visited }
+        Self { engine, peers, files, visited, histories: Histories::default() }
     }
 
     /// Visits the states.
-    pub(crate) fn run(&mut self, starts: &[State]) -> Stop {
-        let Err(stop) = self.visit(starts);
+    pub(crate) fn run(&mut self, starts: &[State], pause: Pause<'_>) -> Stop {
+        let Err(stop) = self.visit(starts, pause);
         stop
     }
 
-    fn visit(&mut self, starts: &[State]) -> Result<Infallible, Stop> {
+    /// Returns the work so far.
+    pub(crate) fn work(&self) -> Work {
+        self.engine.work(self.visited.generated, REDUCED_STEP)
+    }
+
+    fn visit(&mut self, starts: &[State], pause: Pause<'_>) -> Result<Infallible, Stop> {
         if !self.resume()? {
             self.split_starts(starts)?;
             self.admit_starts()?;
         }
         loop {
+            let before = self.work();
             let own = self.visited.shards.iter().filter_map(Shard::next_rank).min();
             match self.peers.all(own)?.into_iter().flatten().min() {
-                None if self.visited.effects.dirty.is_empty() => return Err(Verdict::Exhausted.into()),
                 // Refining on the way, too, keeps a search that never ends from missing shallow states.
                 Some(rank) if self.visited.states <= self.visited.refined_at * 2 => self.round(rank)?,
-                _ => self.refine()?,
+                rank => {
+                    let Visited { effects, shards, .. } = &mut self.visited;
+                    self.histories.read((&self.engine.space, self.peers), shards, effects)?;
+                    if rank.is_none() && effects.dirty.is_empty() {
+                        return Err(Verdict::Exhausted.into());
+                    }
+                    self.refine()?;
+                }
             }
             self.end_round()?;
+            if !pause(self.work() - before) {
+                return Err(Verdict::Canceled.into());
+            }
         }
     }
 
@@ -237,18 +277,20 @@ impl<'s> Reduced<'s> {
             });
             let mut admitted = self.peers.concat(admitted)?;
             order::sort_by_key(&mut admitted, |(shard, _)| *shard);
-            let (mut hits, mut unknown) = (Vec::new(), Vec::new());
+            let (mut hits, mut unknown, mut unseen) = (Vec::new(), Vec::new(), Vec::new());
             for (shard, admitted) in admitted {
                 self.note(&admitted);
                 active.extend(admitted.waits.then_some(shard));
                 hits.extend(admitted.hits);
                 unknown.extend(admitted.unknown);
+                unseen.extend(admitted.unseen);
             }
             self.judge(hits)?;
-            if left == 0 && unknown.is_empty() && !active.is_empty() {
+            if left == 0 && unknown.is_empty() && unseen.is_empty() && !active.is_empty() {
                 return Err(Verdict::BudgetSpent(Budget::States).into());
             }
             self.learn(&unknown)?;
+            self.show_silent(unseen)?;
         }
         Ok(())
     }
@@ -283,12 +325,24 @@ impl<'s> Reduced<'s> {
         let Miss { node, component, event } = fatal.miss;
         let node = node as usize;
         let input = ((node, component), effects.delivered_by(node, event));
-        // A crash or a restart may be beyond the budget of faults.
-        let caller =
-            unknown.iter().find(|(wanted, _)| *wanted == input && self.engine.space.faults_of(event) == 0);
+        let is_budgeted = self.engine.space.has_shared_budget(node, event);
+        let caller = unknown.iter().find(|(wanted, _)| *wanted == input && !is_budgeted);
         let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?.1)?;
         ancestry.1.push((node, event));
         Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)))))
+    }
+
+    /// Shows the monitors the steps that candidates can take without changing a local state.
+    fn show_silent(&mut self, unseen: Vec<Unseen>) -> Result<(), Stop> {
+        for (origin, ids, node, event, to) in unseen {
+            if let Err((predicate, panic)) = self.engine.learn_step(&ids, node, event, to) {
+                let mut ancestry = self.ancestry(origin)?;
+                ancestry.1.push((node, event));
+                let found = Found::PredicatePanic { predicate, panic, at: self.unfold(ancestry) };
+                return Err(Stop::Ended(Ending::Found(found)));
+            }
+        }
+        Ok(())
     }
 
     /// Corrects the classes of messages, and queues the states whose successors were dropped by wrong ones.
@@ -298,7 +352,8 @@ impl<'s> Reduced<'s> {
         if effects.learn(&mut self.engine, self.peers, classes::missing_inputs(effects))?.is_some() {
             return Err(fatal_on_speculation());
         }
-        let places = classes::refine(effects, &self.engine.space);
+        let by_history = self.histories.classes(&mut self.engine, self.peers, effects)?;
+        let places = classes::refine(effects, &self.engine.space, &by_history);
         if places.is_empty() {
             return Ok(());
         }
@@ -349,7 +404,8 @@ impl<'s> Reduced<'s> {
 
     fn bytes(&self) -> u64 {
         let Visited { effects, shards, .. } = &self.visited;
-        self.engine.space.bytes() + effects.bytes as u64 + shards.iter().map(Shard::bytes).sum::<u64>()
+        let own = effects.bytes + self.histories.bytes;
+        self.engine.space.bytes() + own as u64 + shards.iter().map(Shard::bytes).sum::<u64>()
     }
 
     /// Reports progress, writes a checkpoint, and checks the budgets.

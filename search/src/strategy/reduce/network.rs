@@ -56,29 +56,11 @@ pub(super) struct Network {
     /// The classes of its messages at their receivers, except the dead ones.
     pub(super) key: Bits,
     present: Bits,
+    /// The steps that the last saturation has left out because their effect on a history variable is not known.
+    pub(super) unseen: Vec<(usize, EventId)>,
 }
 
 impl Network {
-    /// Adds a message to the key. Returns its effects if its class is new, and an error if it has none yet.
-    #[inline(always)]
-    fn add<'e>(
-        &mut self,
-        effects: &'e Effects,
-        ids: &[ComponentId],
-        id: MessageId,
-    ) -> Result<Option<&'e Vec<Effect>>, Input> {
-        let message = effects.messages[usize::from(id)];
-        let node = usize::from(message.to);
-        let row = effects.row((node, ids[node]));
-        match row.class(message.slot.into()) {
-            UNKNOWN => Err(((node, ids[node]), Some(id))),
-            DEAD => Ok(None),
-            class => {
-                Ok(self.key.insert(effects.key_bit(node, class)).then(|| &row.classes[usize::from(class)]))
-            }
-        }
-    }
-
     /// Computes the key of messages at a tuple. Returns whether all of them have classes.
     #[inline]
     pub(super) fn classify(
@@ -106,7 +88,8 @@ impl Network {
     }
 
     /// Takes all silent steps, which send a new message and leave their local state and the monitors unchanged, and computes the key. Calls
-    /// `taken` with each step and the number of messages after it. The result is incomplete if inputs are added to `unknown`.
+    /// `taken` with each step and the number of messages after it. The result is incomplete if inputs are added to `unknown`, or
+    /// if there are [`unseen`](Self::unseen) steps.
     pub(super) fn saturate(
         &mut self,
         (space, effects): (&Space, &Effects),
@@ -117,6 +100,7 @@ impl Network {
     ) {
         self.key.0.clear();
         self.present.0.clear();
+        self.unseen.clear();
         for id in &*messages {
             self.present.insert((*id).into());
         }
@@ -131,6 +115,11 @@ impl Network {
                 && effect.sent.iter().any(|id| !present.contains((*id).into()))
                 && !space.may_begin_command(ids, node, event)
             {
+                match space.keeps_histories(ids, node, event) {
+                    Some(true) => {}
+                    Some(false) => return,
+                    None => return self.unseen.push((node, event)),
+                }
                 for &id in &effect.sent {
                     if present.insert(id.into()) {
                         messages.push(id);
@@ -151,10 +140,21 @@ impl Network {
         while let Some(&id) = messages.get(next) {
             next += 1;
             let message = effects.messages[usize::from(id)];
-            match self.add(effects, ids, id) {
-                Ok(Some(all)) => take(&mut self.present, messages, (message.to.into(), message.event), all),
-                Ok(None) => {}
-                Err(input) => unknown.push(input),
+            let node = usize::from(message.to);
+            let row = effects.row((node, ids[node]));
+            match row.class(message.slot.into()) {
+                UNKNOWN => unknown.push(((node, ids[node]), Some(id))),
+                DEAD => {}
+                // Until the next refinement, the messages of a class may differ for a history variable.
+                class if self.key.insert(effects.key_bit(node, class)) || space.sees_all => {
+                    take(
+                        &mut self.present,
+                        messages,
+                        (node, message.event),
+                        &row.classes[usize::from(class)],
+                    );
+                }
+                _ => {}
             }
         }
     }

@@ -57,14 +57,12 @@ impl Reduced<'_> {
                 }
                 None => row.own.iter().flatten().find(|(own, _)| *own == base).map(|(_, all)| all),
             };
-            let effect = all
-                .into_iter()
-                .flatten()
-                .find(|effect| usize::from(effect.layer) == layer)
-                .expect("the search took this step");
-            messages.extend(effect.sent.iter().filter(|id| network.lacks(**id)));
+            let effect = all.into_iter().flatten().find(|effect| usize::from(effect.layer) == layer);
+            // A step without one changes only a history variable.
+            let (to, sent) = effect.map_or((Some(ids[node]), &[][..]), |effect| (effect.to, &effect.sent));
+            messages.extend(sent.iter().filter(|id| network.lacks(**id)));
             path.push(Taken { step, messages: messages.len(), is_needed: true });
-            space.advance(&mut ids, node, event, effect.to.expect("a faulty handler has no successor"));
+            space.advance(&mut ids, node, event, to.expect("a faulty handler has no successor"));
             // Every permutation keeps the start, so the image of a path is a path.
             let (_, permutation, _) = canonical(space, &std::mem::take(&mut ids), &mut Vec::new(), &mut ids);
             messages.iter_mut().for_each(|id| *id = effects.images[permutation][usize::from(*id)]);

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::antichain::{Origin, Shard};
 use super::effects::{Effects, Input, MessageId, Place};
 use super::network::Network;
-use crate::storage::space::{ComponentId, FaultKind, Space};
+use crate::storage::space::{ComponentId, EventId, FaultKind, Space};
 use crate::strategy::engine::Engine;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
 
@@ -25,6 +25,9 @@ pub(super) struct Candidate {
     #[serde(skip)]
     pub(super) changed: Option<u8>,
 }
+
+/// A step that the monitors have not seen: the tuple before it, the node, the event, and the next local state.
+pub(super) type Unseen = (Origin, Vec<ComponentId>, usize, EventId, ComponentId);
 
 /// A reason to end the search, the most serious first.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -49,7 +52,9 @@ pub(super) struct Admitted {
     pub(super) edges: Vec<(Place, ComponentId)>,
     /// The handlers that have to run, each with a candidate that can call it.
     pub(super) unknown: Vec<(Input, Origin)>,
-    /// Whether candidates wait for those handlers, or for room in the budget.
+    /// The steps that only send unless they change a history variable, each with a candidate that can take it.
+    pub(super) unseen: Vec<Unseen>,
+    /// Whether candidates wait for those handlers and steps, or for room in the budget.
     pub(super) waits: bool,
 }
 
@@ -116,8 +121,10 @@ impl Worker<'_> {
             }
             messages.clone_from(&candidate.messages);
             network.saturate((space, effects), ids, &mut messages, &mut unknown, |_, _| {});
-            if !unknown.is_empty() {
+            if !unknown.is_empty() || !network.unseen.is_empty() {
                 out.unknown.extend(unknown.drain(..).map(|input| (input, origin)));
+                let step = |(node, event): (usize, EventId)| (origin, ids.clone(), node, event, ids[node]);
+                out.unseen.extend(network.unseen.drain(..).map(step));
                 return true;
             }
             if !is_full {

@@ -77,9 +77,16 @@ pub(crate) struct Menu {
     timers: Vec<Choices<PendingTimer>>,
     /// The number of steps of this walk that closed the last open choice.
     decisions: u32,
+    /// Whether it leaves out crashes.
+    spares_nodes: bool,
 }
 
 impl Menu {
+    /// Returns an empty menu, which may leave out crashes.
+    pub(crate) fn new(spares_nodes: bool) -> Self {
+        Self { spares_nodes, ..Self::default() }
+    }
+
     /// Lists the events of a state.
     pub(crate) fn fill(&mut self, world: &World<'_>, is_fresh: impl Fn(Move) -> bool) {
         self.decisions = 0;
@@ -122,11 +129,11 @@ impl Menu {
             };
             let (known, was_choosing) =
                 (walker.world.messages().len(), walker.world.local(node).is_choosing());
-            let effects = walker.take(step, true)?;
+            let effects = walker.take(step, !self.spares_nodes)?;
             let is_first = matches!(choice, Choice::Deliver(place) if self.inboxes[node].is_fresh(place));
             // As long as its node stays as it is, an event does nothing new, but a crash in its handler may.
             match choice {
-                _ if effects.interruptible && !effects.changed => {}
+                _ if effects.interruptible && !effects.changed && !self.spares_nodes => {}
                 Choice::Deliver(place) => self.inboxes[node].close(place),
                 Choice::Fire(place) => self.timers[node].close(place),
                 Choice::Crash | Choice::Restart if effects.happened => {}
@@ -221,7 +228,7 @@ impl Menu {
         (0..world.len()).fold((0, 0), |(crashes, others), node| {
             if world.is_up(node) {
                 let own = self.inboxes[node].weight(stale_max) + self.timers[node].weight(stale_max);
-                (crashes + weight(world.allows_crash(node)), others + own)
+                (crashes + weight(world.allows_crash(node) && !self.spares_nodes), others + own)
             } else {
                 (crashes, others + weight(world.may_restart()))
             }
@@ -251,7 +258,7 @@ impl Menu {
                 return (node, Choice::Deliver(inbox.place(number, random)));
             } else if let Some(number) = within(timers.weight(stale_max)) {
                 return (node, Choice::Fire(timers.place(number, random)));
-            } else if within(weight(world.allows_crash(node))).is_some() {
+            } else if within(weight(world.allows_crash(node) && !self.spares_nodes)).is_some() {
                 return (node, Choice::Crash);
             }
         }

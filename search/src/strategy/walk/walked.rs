@@ -12,6 +12,7 @@ use crate::results::{Budget, HandlerFault, Verdict};
 use crate::settings::Settings;
 use crate::storage::space::FaultKind;
 use crate::strategy::engine::tally::Tally;
+use crate::strategy::work::Work;
 
 /// The finding of a probe.
 pub(crate) struct Found {
@@ -57,6 +58,7 @@ pub(crate) struct Walked {
     /// A hash of all steps.
     pub(crate) digest: u64,
     pub(crate) calls: u64,
+    pub(crate) work: Work,
     /// The states that each prune has cut.
     pub(crate) pruned: Vec<u64>,
     pub(crate) tally: Tally,
@@ -93,6 +95,7 @@ impl Walked {
         self.depth = self.depth.max(next.depth);
         self.digest = self.digest.wrapping_add(next.digest);
         self.calls += next.calls;
+        self.work += next.work;
         self.pruned.iter_mut().zip(next.pruned).for_each(|(sum, more)| *sum += more);
         self.tally.add(next.tally);
         self.read.iter_mut().zip(next.read).for_each(|(all, more)| *all = all.union(more));

@@ -50,6 +50,9 @@ pub(super) fn run(
             return Err(skipped);
         }
         if report.results.trace.is_some() || report.failures().next().is_some() {
+            if report.is_reduced() {
+                drawn.request.command.push_str(" --reduce");
+            }
             finders.push((turn, drawn));
         }
         Ok(report)
@@ -151,6 +154,7 @@ fn command_line(
         _ => false,
     };
     let given = given.filter(|option| request.switches.crashes > 0 || !is_idle(option));
+    let given = given.filter(|(name, _)| *name != "symmetry" || !turn.strategy.samples());
     let of_turn = [
         ("strategy", Some(turn.strategy.to_string())),
         ("seed", Some(request.lab.seed.to_string())),

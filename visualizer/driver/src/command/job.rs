@@ -133,6 +133,7 @@ fn query(request: &Request, scenario: &Scenario) -> Query {
         ..query.settings
     };
     (query.strategy, query.seed, query.probes) = (request.strategy, request.lab.seed, request.probes);
+    query.falls_back = request.given.iter().all(|(option, _)| option != "strategy");
     (query.reduce, query.keep_going) = (request.reduce, request.keep_going);
     (query.strict, query.accept_bound) = (request.strict, request.accept_bound);
     query.liveness.extend(goals(request.can_finish).map(Liveness::CanFinish));

@@ -15,7 +15,8 @@ const SERVERS: [Address; 3] = [Address::server(1), Address::server(2), Address::
 fn main() {
     let bugs = [
         ("Two-phase commit that does not resend its decision", commit::check(commit::Retry::Never, 0)),
-        ("Paxos whose acceptors do not raise their promise when they accept", paxos::check(false)),
+        ("Paxos whose acceptors do not raise their promise when they accept", paxos::check(false).auto()),
+        ("The same, judged by the history of its votes", paxos::check_votes(false, 3).auto()),
         ("The ABD register without write-back", register::check(false)),
         ("Safra's termination detection without colors", termination::check(false)),
     ];

@@ -2,9 +2,9 @@
 //!
 //! Read literally, the paper lets an acceptor accept a ballot without promising it. A delayed lower ballot then overwrites a chosen value.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use everyorder::{Address, Check, Context, Model, Node, Predicate};
+use everyorder::{Address, Check, Context, HistoryVariable, Model, Node, Predicate};
 use serde::{Deserialize, Serialize};
 
 use crate::SERVERS;
@@ -93,28 +93,46 @@ impl Node for Proposer {
     }
 }
 
-/// Three acceptors and three proposers.
-pub(crate) fn check(accepting_promises: bool) -> Check {
+/// Three acceptors and some proposers.
+fn model(accepting_promises: bool, proposers: u16) -> Model {
     let mut model = Model::new();
-    for (ballot, server) in (1..).zip(SERVERS) {
-        model = model.node(server, Acceptor { accepting_promises, promised: 0, accepted: None }).node(
-            Address::numbered("proposer", ballot),
-            Proposer::Preparing { ballot, promises: BTreeMap::new() },
-        );
+    for server in SERVERS {
+        model = model.node(server, Acceptor { accepting_promises, promised: 0, accepted: None });
     }
+    for ballot in 1..=proposers {
+        let proposer = Proposer::Preparing { ballot, promises: BTreeMap::new() };
+        model = model.node(Address::numbered("proposer", ballot), proposer);
+    }
+    model.goal(Predicate::holds("a value is chosen", |view| {
+        view.nodes().any(|(_, it)| matches!(it, Proposer::Chose(_)))
+    }))
+}
+
+/// Checks what three proposers learn.
+pub(crate) fn check(accepting_promises: bool) -> Check {
     let agreement = Predicate::for_each_pair::<Proposer>("agreement", |(_, a), (_, b)| {
         (!matches!((a, b), (Proposer::Chose(a), Proposer::Chose(b)) if a != b)).into()
     });
-    let chosen = Predicate::holds("a value is chosen", |view| {
-        view.nodes().any(|(_, it)| matches!(it, Proposer::Chose(_)))
+    Check::new(model(accepting_promises, 3).invariant(agreement))
+}
+
+/// Checks agreement as the paper defines it: a value is chosen once a majority has accepted a proposal, even if no node learns that.
+pub(crate) fn check_votes(accepting_promises: bool, proposers: u16) -> Check {
+    let votes = HistoryVariable::new(BTreeSet::<(Proposal, Address)>::new(), |votes, step| {
+        votes.extend(step.after::<Acceptor>().and_then(|it| Some((it.accepted?, step.node()))));
     });
-    Check::new(model.invariant(agreement).goal(chosen))
-        .reduce()
-        .configure(|settings| settings.symmetry = true)
+    let agreement = votes.invariant("one value is chosen", |votes, _| {
+        let is_chosen = |it: &Proposal| votes.iter().filter(|(other, _)| other == it).count() >= MAJORITY;
+        let mut chosen = votes.iter().map(|(proposal, _)| *proposal).filter(is_chosen);
+        chosen.next().is_none_or(|first| chosen.all(|it| it.value == first.value)).into()
+    });
+    Check::new(model(accepting_promises, proposers).monitor(agreement))
 }
 
 #[test]
 fn accepting_must_raise_the_promise() {
-    check(false).assert_violates("agreement");
-    check(true).assert_ok();
+    check(false).reduce().assert_violates("agreement");
+    check(true).reduce().symmetry().assert_ok();
+    check_votes(false, 3).reduce().assert_violates("one value is chosen");
+    check_votes(true, 3).reduce().assert_ok();
 }

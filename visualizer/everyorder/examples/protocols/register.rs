@@ -144,11 +144,11 @@ pub(crate) fn check(writes_back: bool) -> Check {
             Workload::commands([command]),
         );
     }
-    Check::new(model).reduce().configure(|settings| settings.symmetry = true)
+    Check::new(model)
 }
 
 #[test]
 fn readers_must_write_back() {
-    check(false).assert_violates("results are linearizable");
-    check(true).assert_ok();
+    check(false).reduce().assert_violates("results are linearizable");
+    check(true).reduce().symmetry().assert_ok();
 }

@@ -38,7 +38,14 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
     assert_eq!(advice(Check::new(model())), [true, true]);
     Check::new(model()).max_states(100).reduce().assert_ok();
 
-    let history = HistoryVariable::new((), |(), _| {}).invariant("any", |(), _| true.into());
+    let history = HistoryVariable::new((), |(), _| {});
+    assert_eq!(
+        advice(Check::new(model().monitor(history.invariant("any", |(), _| true.into())))),
+        [true, true]
+    );
+
+    let history =
+        history.invariant("quiet", |(), view| (!view.any_message::<u8>(|_, _, it| *it > 99)).into());
     let of_network = Predicate::holds("quiet", |view| !view.any_message::<u8>(|_, _, number| *number > 99));
     for check in [
         Check::new(model().monitor(history)),

@@ -13,6 +13,7 @@ mod inits;
 mod losses;
 mod obligations;
 mod open_choices;
+mod portfolio;
 mod refusals;
 mod strategies;
 mod timers;

@@ -41,7 +41,10 @@ fn walks_refuse_reductions_in_either_order() {
     for strategy in [Strategy::Random, Strategy::Guided, Strategy::Auto] {
         let text =
             |option| format!("`{option}` needs a breadth-first search; leave `strategy {strategy}` out");
-        assert_eq!(refusal(symmetric(check().strategy(strategy, 0))), text("symmetry"));
+        match symmetric(check().strategy(strategy, 0)) {
+            check if strategy == Strategy::Auto => check.assert_ok(),
+            check => assert_eq!(refusal(check), text("symmetry")),
+        }
         check().strategy(strategy, 0).reduce().assert_ok();
         assert_eq!(refusal(check().reduce().strategy(strategy, 0)), text("reduce"));
     }

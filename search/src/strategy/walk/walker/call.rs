@@ -16,6 +16,7 @@ use crate::strategy::walk::sampler::Care;
 use crate::strategy::walk::table::{Move, Sort};
 use crate::strategy::walk::walked::{End, Found};
 use crate::strategy::walk::world::fingerprint;
+use crate::strategy::work;
 
 /// The outcome of a handler.
 pub(super) struct Called {
@@ -67,6 +68,7 @@ impl Walker<'_> {
         drop(way);
         self.noted = self.world.path.len();
         self.walked.calls += 1;
+        self.walked.work += work::of_call(self.world.facts(step.node()).size);
         self.audited = None;
 
         // If a handler ends the process, its supervisor starts a thorough search, which notes each call.

@@ -104,6 +104,14 @@ impl<'p> Walker<'p> {
         walker
     }
 
+    /// Makes it draw the random numbers of another block.
+    pub(crate) fn seeded(mut self, block: u64) -> Self {
+        let Plan { seed, settings, .. } = self.plan;
+        self.random = Random::of_probe(*seed, block);
+        self.sampler = Sampler::new(Random::of_probe(!seed, block), settings.invariants.len());
+        self
+    }
+
     /// Makes a state the start, and invalidates all moves and snapshots.
     pub(crate) fn load(&mut self, state: &State, sizes: &[usize]) {
         self.world.load(state, sizes, &self.plan.residuals);

@@ -1,0 +1,132 @@
+//! The reduction with history variables and shared budgets, its turns in `auto`, and the searches that follow an undecided one.
+
+use std::collections::BTreeSet;
+
+use everyorder::search::{Conclusion, Status};
+use everyorder::{Action, Address, Check, Context, HistoryVariable, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+const FIRST: Address = Address::server(1);
+
+/// The message that raises the count, and the first of the answers.
+const TICK: u8 = 100;
+
+/// Answers each number below `numbers` with one that it ignores, and counts to `top`. Each count has 2^`numbers` states.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Chatty {
+    numbers: u8,
+    count: u32,
+    top: u32,
+}
+
+impl Node for Chatty {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        (0..self.numbers).chain([TICK]).for_each(|number| ctx.send(ctx.address(), number));
+    }
+
+    fn on_message(&mut self, from: Address, number: u8, ctx: &mut Context<u8, ()>) {
+        match number {
+            ..TICK => ctx.send(from, TICK + 1 + number),
+            TICK => self.count = self.top.min(self.count + 1),
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Context<u8, ()>) {
+        self.count += 1;
+    }
+}
+
+fn chatty(numbers: u8, top: u32) -> Model {
+    Model::new().node(FIRST, Chatty { numbers, count: 0, top })
+}
+
+fn below(limit: u32) -> Predicate {
+    Predicate::holds("below", move |view| view.nodes::<Chatty>().map(|(_, it)| it.count).sum::<u32>() < limit)
+}
+
+/// The counts at which a message has arrived.
+fn arrivals(number: u8) -> HistoryVariable<BTreeSet<u32>> {
+    HistoryVariable::new(BTreeSet::new(), move |counts, step| {
+        if step.received::<u8>().is_some_and(|(_, it)| *it == number) {
+            counts.extend(step.after::<Chatty>().map(|it| it.count));
+        }
+    })
+}
+
+#[test]
+fn the_reduction_keeps_messages_that_only_a_history_sees() {
+    // A message that only sends, and one that is ignored.
+    for number in [7, TICK + 8] {
+        let skips = arrivals(number).invariant("no gap", |counts, _| (*counts != [0, 2].into()).into());
+        let check = Check::new(chatty(30, 2).monitor(skips)).reduce();
+        assert!(check.clone().run().to_string().contains("dominated states were dropped"));
+        check.assert_violates("no gap");
+
+        let any = arrivals(number).invariant("any", |_, _| true.into());
+        let report = Check::new(chatty(30, 2).monitor(any)).reduce().run();
+        assert!(report.is_ok() && report.results.stats.states < 100, "{report}");
+    }
+}
+
+#[test]
+fn a_panic_of_a_history_is_found_with_the_reduction() {
+    for number in [3, TICK, TICK + 4] {
+        let history = HistoryVariable::new((), move |(), step| {
+            let is_late = step.before::<Chatty>().is_some_and(|it| it.count == 5);
+            assert!(!is_late || step.received::<u8>().is_none_or(|(_, it)| *it != number));
+        });
+        let report =
+            Check::new(chatty(6, 9).monitor(history.invariant("any", |(), _| true.into()))).reduce().run();
+        assert_eq!(report.results.verdict.word(), "predicate-panicked", "{report}");
+    }
+}
+
+#[test]
+fn the_reduction_spends_a_shared_budget_exactly() {
+    let idle = Chatty { numbers: 20, count: 0, top: 0 };
+    let check = |limit| {
+        let model = Model::new().node(FIRST, idle.clone()).node(Address::server(2), idle.clone());
+        Check::new(model.action(Action::new(()).budget(3)).invariant(below(limit))).reduce()
+    };
+    check(4).assert_ok();
+    check(3).assert_violates("below");
+}
+
+#[test]
+fn auto_reduces_once_that_pays() {
+    // Walks end at depth 1,000.
+    Check::new(chatty(40, 1_500).invariant(below(1_500))).auto().assert_violates("below");
+    let report = Check::new(chatty(40, 1_500).goal(below(1_500).not())).auto().run();
+    assert!(
+        report.is_ok() && report.to_string().contains("a reduced search visited 1,501 states"),
+        "{report}"
+    );
+}
+
+#[test]
+fn an_undecided_default_search_goes_on() {
+    let check = Check::new(chatty(40, 50).invariant(below(50)));
+    assert!(check.clone().run().to_string().contains("so the strategy `auto` followed"));
+    check.assert_violates("below");
+    Check::new(chatty(40, 50).goal(below(50).not())).assert_ok();
+}
+
+#[test]
+fn going_on_decides_no_liveness_property() {
+    let report = Check::new(chatty(40, 50).eventually_always(below(50))).run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+    let property = report.obligations().iter().find(|it| it.name.contains("below")).unwrap();
+    assert_ne!(property.status, Status::Exhausted);
+}
+
+#[test]
+fn a_chosen_strategy_or_limit_ends_the_search() {
+    let check = Check::new(chatty(40, 50).invariant(below(50)));
+    for check in [check.clone().max_states(1_000), check.strategy(Default::default(), 0)] {
+        assert_eq!(check.run().conclusion(), Conclusion::Undecided);
+    }
+}
