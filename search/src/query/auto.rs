@@ -50,7 +50,7 @@ impl Query {
     /// Divides the budget among the systems of `search`, until it is spent or all of them are exhausted.
     ///
     /// The query's `own` system gets short searches first, and whatever the others leave. Its goals are searched afterwards, as
-    /// with any strategy. With such a system, walks are followed by breadth-first searches, which are reduced once that pays. The report is
+    /// with any strategy. With such a system, walks are followed by reduced searches. The report is
     /// that of the search with a finding, if there is one, and otherwise covers all searches.
     ///
     /// # Errors

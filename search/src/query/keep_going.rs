@@ -61,11 +61,12 @@ pub(super) fn repeat<E>(
 }
 
 impl Query {
-    /// Makes the query ignore a failure that another has reported.
-    pub(super) fn ignore(&mut self, verdict: &Verdict) {
+    /// Makes the query ignore a failure that another has reported. Returns whether it did not already.
+    pub(super) fn ignore(&mut self, verdict: &Verdict) -> bool {
         let mut ignored = self.ignored().clone();
-        ignore(&mut self.settings, &mut ignored, verdict);
+        let is_new = ignore(&mut self.settings, &mut ignored, verdict);
         self.ignored = Some(ignored);
+        is_new
     }
 
     pub(super) fn ignored(&self) -> &Ignored {

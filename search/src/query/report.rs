@@ -77,7 +77,7 @@ pub struct Details {
     pub(super) remarks: Remarks,
     /// The objection to an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,
-    /// What the walks and the breadth-first search of [`Strategy::Auto`](super::Strategy::Auto) have covered of the query's own system.
+    /// The coverage of the query's own system by the walks and the breadth-first search of `auto`, in words.
     pub(super) parts: Vec<String>,
 }
 

@@ -43,8 +43,8 @@ struct Searched {
     longest: (u64, Reach),
     /// The steps of all its walks, and their greatest depth.
     walked: (u64, u32),
-    /// The states of its last breadth-first search, and the depth up to which that has visited all.
-    visited: Option<(u64, Option<u32>)>,
+    /// The states of its last breadth-first search, and in words which states are among them.
+    visited: Option<(u64, String)>,
     /// The reduction of that search.
     reduction: Option<Reduction>,
 }
@@ -63,7 +63,12 @@ impl Totals {
             let (steps, depth) = searched.walked;
             searched.walked = (steps + results.stats.states, depth.max(results.stats.depth));
         } else {
-            searched.visited = Some((results.stats.states, results.coverage.complete_depth));
+            let extent = match results.coverage.complete_depth {
+                _ if results.verdict == Verdict::Exhausted => ", and exhausted the system".to_owned(),
+                Some(depth) => format!(", among them all up to depth {depth}"),
+                None => String::new(),
+            };
+            searched.visited = Some((results.stats.states, extent));
             searched.reduction.clone_from(&details.reduction);
         }
         if is_complete(report) {
@@ -112,15 +117,10 @@ impl Totals {
     fn parts(&self) -> Vec<String> {
         let Some(own) = self.systems.get(&OWN) else { return Vec::new() };
         let (steps, depth) = (counted(own.walked.0, "step"), own.walked.1);
-        let exhaustive = own.visited.map(|(states, depth)| {
+        let exhaustive = own.visited.as_ref().map(|(states, extent)| {
             let kind = if self.is_reduced(OWN) { "reduced" } else { "breadth-first" };
-            let extent = match depth.filter(|_| !own.is_complete) {
-                Some(depth) => format!(", among them all up to depth {depth}"),
-                None if own.is_complete => ", and was complete".to_owned(),
-                None => String::new(),
-            };
             let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
-            format!("a {kind} search visited {}{extent}{memory}", counted(states, "state"))
+            format!("a {kind} search visited {}{extent}{memory}", counted(*states, "state"))
         });
         [format!("guided walks took {steps}, and reached depth {depth}")]
             .into_iter()

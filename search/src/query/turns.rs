@@ -21,6 +21,7 @@ use super::start::Start;
 use super::totals::Totals;
 use super::{Query, Strategy};
 use crate::results::{Budget, Results, Verdict};
+use crate::strategy::engine::default_threads;
 use crate::strategy::guided;
 use crate::strategy::work::Work;
 
@@ -37,13 +38,18 @@ pub(super) struct Sequel {
 
 /// The reason why no further search runs.
 enum End<E> {
-    /// A search has concluded on its finding.
-    Found(Box<Report>),
+    /// A turn has concluded on its finding.
+    Found(Turn, Box<Report>),
     Interrupted(Verdict),
     Error(E),
 }
 
 type Flow<E, T = ()> = ControlFlow<End<E>, T>;
+
+/// Returns the turn by which a report names the system of a finding.
+fn origin(turn: Turn) -> Option<Turn> {
+    (turn.system != OWN).then_some(turn)
+}
 
 /// The searches so far, and those to come.
 pub(super) struct Turns<'a, 'd, E> {
@@ -100,7 +106,8 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
         let is_open = |turns: &Self| turns.allocation.may_draw() || !turns.totals.is_all_complete();
         let limit = match self.take_all() {
             Break(End::Error(error)) => return Err(error),
-            Break(End::Found(mut report)) => {
+            Break(End::Found(turn, mut report)) => {
+                self.found_in.push(origin(turn));
                 (report.earlier, report.details.found_in) = (self.failures, self.found_in);
                 return Ok((*report, None));
             }
@@ -194,7 +201,8 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
     fn exhaust_own(&mut self, start: &dyn Start, turn: Turn) -> Flow<E> {
         self.allocation.defer(Turn { strategy: Strategy::Guided, ..turn });
         let memory = self.query.settings.max_memory.unwrap_or_else(supervisor::default_limit);
-        while !self.totals.is_complete(OWN) && self.sequel.is_none_or(|sequel| sequel.reduces) {
+        let applies = self.sequel.is_none_or(|sequel| sequel.reduces);
+        while applies && !self.totals.is_complete(OWN) && self.allocation.left() > 0 {
             let turn = Turn { states: self.allocation.left().div_ceil(2), ..turn };
             let mut query = self.query.clone();
             self.adapter(turn)(&mut query);
@@ -211,28 +219,36 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
             let (_, flow) = paused.into_inner();
             self.spare_memory = None;
             self.allocation.set_left(self.allocation.left() + turn.states);
-            let mut report = match (searched, flow) {
-                (Err(error), _) => return Break(End::Error(error.into())),
-                (Ok(mut report), Break(End::Interrupted(verdict))) if self.failures.len() == known => {
-                    if report.results.verdict == Verdict::Canceled {
-                        report.results.verdict = verdict.clone();
+            let mut report = match searched {
+                Ok(report) => report,
+                Err(error) => return Break(End::Error(error.into())),
+            };
+            self.spend(report.results.stats.states);
+            let is_outdated = self.failures.len() > known;
+            self.keep_failures(turn, &mut report);
+            let verdict = &mut report.results.verdict;
+            match flow {
+                Break(End::Interrupted(limit)) => {
+                    if *verdict == Verdict::Canceled {
+                        *verdict = limit.clone();
                     }
                     self.add(turn, &mut report)?;
-                    return Break(End::Interrupted(verdict));
+                    return Break(End::Interrupted(limit));
                 }
-                (_, Break(end)) => return Break(end),
-                // It has to begin again without the failure that another turn has found.
-                _ if self.failures.len() > known => continue,
-                (Ok(report), Continue(())) => report,
-            };
-            // Walks need little memory, and go on.
-            if report.results.verdict == Verdict::BudgetSpent(Budget::Memory) {
-                self.totals.note_memory();
-                report.results.verdict = Verdict::BudgetSpent(Budget::States);
+                Break(end) => return Break(end),
+                // It begins again, without the failure that another turn has found.
+                Continue(()) if is_outdated && !verdict.is_failure() => {
+                    self.ledger.adopt(OWN, &report.ledger)
+                }
+                Continue(()) => {
+                    // Walks need little memory, so they continue.
+                    if *verdict == Verdict::BudgetSpent(Budget::Memory) {
+                        *verdict = Verdict::BudgetSpent(Budget::States);
+                        self.totals.note_memory();
+                    }
+                    return self.add(turn, &mut report);
+                }
             }
-            self.spend(report.results.stats.states);
-            self.add(turn, &mut report)?;
-            break;
         }
         Continue(())
     }
@@ -286,7 +302,8 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
             Ok(mut report) => {
                 // The long search shares its time only with the turns of its own system and with those in its pauses.
                 if turn.system == OWN || self.spare_memory.is_some() {
-                    self.work.1 += report.details.remarks.work;
+                    // Even walks that cannot take a step must catch up.
+                    self.work.1 += report.details.remarks.work.max(turn.states);
                 }
                 self.add(turn, &mut report)?;
                 return Continue(Some(report));
@@ -303,29 +320,49 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
         let (all, begun, spare_memory) = (self.query, self.begun, self.spare_memory);
         let first_campaign = if turn.system == OWN { self.campaigns } else { 0 };
         let reduces = self.own.is_some() && turn.strategy == Strategy::Bfs;
-        let reduces_late = self.sequel.is_none();
+        // The turn of a drawn system must be a search that a command can repeat.
+        let reduces_late = self.sequel.is_none() && turn.system == OWN;
         let known = Vec::from_iter(self.failures.iter().map(|failure| failure.verdict.clone()));
         move |query| {
             turn.apply(query);
             (query.reduce, query.reduces_late) = (query.reduce || reduces, reduces_late);
             (query.accept_bound, query.first_campaign) = (all.accept_bound, first_campaign);
             query.settings.max_time = all.settings.max_time.map(|max| max.saturating_sub(begun.elapsed()));
-            query.settings.max_memory = spare_memory.or(query.settings.max_memory);
+            match spare_memory {
+                Some(memory) if turn.strategy == Strategy::Bfs => query.settings.max_memory = Some(memory),
+                // A lower limit would also apply to the state of a walk.
+                Some(memory) => {
+                    let threads = query.settings.threads.unwrap_or_else(default_threads);
+                    let fitting = usize::try_from(memory).unwrap_or(usize::MAX) / guided::THREAD_BYTES;
+                    query.settings.threads = Some(threads.min(fitting).max(1));
+                }
+                None => {}
+            }
             // A search that ends at a goal looks for no others, and only lists them.
             query.reachable.retain(|_| !all.settings.goals.is_empty());
-            known.iter().for_each(|verdict| query.ignore(verdict));
+            known.iter().for_each(|verdict| _ = query.ignore(verdict));
         }
+    }
+
+    /// Takes the failures after which a turn has continued. Another turn may have found one of them in a pause.
+    fn keep_failures(&mut self, turn: Turn, report: &mut Report) {
+        if report.earlier.is_empty() {
+            return;
+        }
+        let mut query = self.query.clone();
+        self.failures.iter().for_each(|failure| _ = query.ignore(&failure.verdict));
+        // A drawn system may have properties that the query lacks, but its turns never pause.
+        let is_new = |failure: &Results| turn.system != OWN || query.ignore(&failure.verdict);
+        self.failures.extend(std::mem::take(&mut report.earlier).into_iter().filter(is_new));
+        self.found_in.resize(self.failures.len(), origin(turn));
     }
 
     /// Adds the report of a turn to the totals, unless it has a finding.
     fn add(&mut self, turn: Turn, report: &mut Report) -> Flow<E> {
-        let origin = (turn.system != OWN).then_some(turn);
-        self.failures.append(&mut report.earlier);
-        self.found_in.resize(self.failures.len(), origin);
+        self.keep_failures(turn, report);
         let verdict = &report.results.verdict;
         if verdict.is_failure() || matches!(verdict, Verdict::GoalFound { .. }) {
-            self.found_in.push(origin);
-            return Break(End::Found(Box::new(report.clone())));
+            return Break(End::Found(turn, Box::new(report.clone())));
         }
         self.ledger.adopt(turn.system, &report.ledger);
         self.totals.add(turn.system, report);

@@ -41,7 +41,7 @@ use crate::strategy::work::Work;
 pub const GUIDED_STEPS: u64 = 1_000_000;
 
 /// The memory that one thread may need.
-const THREAD_BYTES: usize = archive::BYTES_MAX + 2 * table::BYTES_MAX;
+pub(crate) const THREAD_BYTES: usize = archive::BYTES_MAX + 2 * table::BYTES_MAX;
 
 /// The outcome of a guided search.
 #[derive(Clone, Debug)]

@@ -33,7 +33,7 @@ pub(super) fn missing_inputs(effects: &Effects) -> Vec<Input> {
     missing
 }
 
-/// Computes the coarsest classes for all known steps that are no coarser than those of the [history variables](super::histories).
+/// Computes the coarsest classes for all known steps, within the classes by [history variables](super::histories).
 /// Returns the local states whose classes have changed.
 pub(super) fn refine(
     effects: &mut Effects,

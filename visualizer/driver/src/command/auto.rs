@@ -50,9 +50,6 @@ pub(super) fn run(
             return Err(skipped);
         }
         if report.results.trace.is_some() || report.failures().next().is_some() {
-            if report.is_reduced() {
-                drawn.request.command.push_str(" --reduce");
-            }
             finders.push((turn, drawn));
         }
         Ok(report)
@@ -161,6 +158,7 @@ fn command_line(
         ("max-states", Some(turn.states.to_string())),
     ];
     let options = given.chain(drawn).filter(|(name, _)| !NOT_REPEATED.contains(name)).chain(of_turn);
+    let options = options.chain((!turn.strategy.samples()).then_some(("reduce", None)));
     let words = options.flat_map(|(name, value)| match value {
         Some(value) if value.starts_with('-') => vec![format!("--{name}={value}")],
         value => [format!("--{name}")].into_iter().chain(value).collect(),

@@ -1,5 +1,7 @@
 //! `Strategy::Auto` spends its budget or exhausts its systems, and its report covers all searches.
 
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use everyorder::search::{Budget, Conclusion, Omission, Status, Strategy};
@@ -117,6 +119,21 @@ fn keep_going_continues_with_later_searches() {
     assert_eq!(check.clone().max_states(4_000).run().failures.len(), 1);
     let report = check.run();
     assert_eq!((report.failures.len(), &report.results.verdict), (2, &Verdict::Exhausted), "{report}");
+}
+
+#[test]
+fn a_finding_of_the_walks_keeps_those_of_the_exhaustive_search() {
+    // The walks see the second failure only once the exhaustive search has seen the first.
+    static IS_SEEN: AtomicBool = AtomicBool::new(false);
+    let rare = number("rare", |it| {
+        IS_SEEN.fetch_or(it == 9_998, Relaxed);
+        it != 9_998
+    });
+    let deep = number("deep", |it| it < 10_000_000 || !IS_SEEN.load(Relaxed));
+    let report = auto(dial(100_000_000).invariant(rare).invariant(deep), 100_000).keep_going().run();
+    let failed = report.obligations().iter().filter(|it| it.status == Status::Failed);
+    assert_eq!(Vec::from_iter(failed.map(|it| it.name.as_str())), ["rare", "deep"], "{report}");
+    assert_eq!(report.failures.len(), 2);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The reduction with history variables and shared budgets, its turns in `auto`, and the searches that follow an undecided one.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use everyorder::search::{Conclusion, Status};
 use everyorder::{Action, Address, Check, Context, HistoryVariable, Model, Node, Predicate};
@@ -129,4 +130,32 @@ fn a_chosen_strategy_or_limit_ends_the_search() {
     for check in [check.clone().max_states(1_000), check.strategy(Default::default(), 0)] {
         assert_eq!(check.run().conclusion(), Conclusion::Undecided);
     }
+}
+
+#[test]
+fn a_system_without_a_step_is_exhausted_long_before_a_time_limit() {
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Still;
+
+    impl Node for Still {
+        type Message = ();
+        type Timer = ();
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {}
+    }
+
+    Check::new(Model::new().node(FIRST, Still)).auto().max_time(Duration::from_secs(60)).assert_ok();
+}
+
+#[test]
+fn walks_have_their_memory_beside_an_exhaustive_search() {
+    let limited =
+        |check: Check| check.max_states(60_000).accept_bound().configure(|it| it.max_memory = Some(5 << 20));
+    let of_network = Predicate::holds("quiet", |view| !view.any_message::<u8>(|_, _, it| *it == u8::MAX));
+    let mut model = chatty(30, 5_000).invariant(of_network);
+    for server in 2..=9 {
+        model = model.node(Address::server(server), Chatty { numbers: 1, count: 0, top: 1 });
+    }
+    limited(Check::new(model.clone()).guided(0)).assert_ok();
+    limited(Check::new(model).auto()).assert_ok();
 }
