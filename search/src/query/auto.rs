@@ -85,7 +85,7 @@ impl Query {
             format!("breadth-first search was undecided after {states}, so the strategy `auto` followed");
         let has_liveness = !self.liveness.is_empty() || self.losses.is_some();
         match second.conclusion {
-            Conclusion::Failed => {
+            Conclusion::Failed | Conclusion::GoalNotFound => {
                 second.ledger.open_properties(self, false);
                 second.obligations = second.ledger.obligations();
             }

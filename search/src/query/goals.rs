@@ -14,11 +14,13 @@ use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
+use crate::strategy::exhaustive::Reduction;
 
 /// The outcome of one search for a goal.
 struct Found {
     results: Results,
     usage: Usage,
+    is_reduced: bool,
     /// The goal without the states in which it holds only because it skips a node that is down, if the search ended in such a state.
     stricter: Option<Predicate>,
 }
@@ -92,20 +94,29 @@ impl Run<'_> {
                 let known = self.report.ledger.own().find(|(it, ..)| *it == key).map(|(.., entry)| entry);
                 let known = known.filter(|entry| entry.status == Status::Reached);
                 if !self.is_over() && known.is_none_or(|entry| !entry.omissions.is_empty()) {
-                    self.reach(key, goal, is_lazy, known.is_none())?;
+                    self.reach(key, goal, (is_lazy, has_lazy), known.is_none())?;
                 }
             }
         }
         Ok(())
     }
 
-    fn reach(&mut self, key: Key, goal: &Predicate, is_lazy: bool, is_new: bool) -> Result<(), QueryError> {
+    fn reach(
+        &mut self,
+        key: Key,
+        goal: &Predicate,
+        (is_lazy, has_lazy): (bool, bool),
+        is_new: bool,
+    ) -> Result<(), QueryError> {
         let name = goal.name().to_owned();
         let folder = format!("{}goal-{}", if is_lazy { "lazy-" } else { "" }, key.number + 1);
         let mut found = self.search_goal(goal, self.settings.clone(), is_lazy, &folder)?;
         if !found.is_reached() {
             if self.query.is_enough(&found.results.verdict) {
-                self.report.ledger.settle(key, Status::Missed);
+                // Lazy clients may still reach it.
+                if is_lazy || !has_lazy {
+                    self.report.ledger.settle(key, Status::Missed);
+                }
                 self.report
                     .misses
                     .extend(found.results.missed.map(|missed| (key.number, missed)).filter(|_| !is_lazy));
@@ -138,7 +149,7 @@ impl Run<'_> {
                 None => has_crash(&found.results).then(|| Omission::NeedsCrash(name.clone())),
             };
         }
-        let is_least = !self.report.is_reduced() && !self.query.strategy.samples();
+        let is_least = !found.is_reduced && !self.query.strategy.samples();
         let first =
             if is_least { format!(", first at depth {}", found.results.stats.depth) } else { String::new() };
         self.report.notes.extend(is_new.then(|| format!("goal reached: {name}{first}")));
@@ -162,16 +173,17 @@ impl Run<'_> {
         is_lazy: bool,
         folder: &str,
     ) -> Result<Found, QueryError> {
-        let (mut usage, mut skipping) = (Usage::Unknown, None);
+        let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
         let settings = settings.goal(goal.clone());
         let results = self.search((&settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
-            let (results, _) = self.query.search(starts, &config, Some(folder), &|_| true)?;
+            let (results, details) = self.query.search(starts, &config, Some(folder), &|_| true)?;
+            is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
             if matches!(results.verdict, Verdict::GoalFound { .. }) {
                 usage = vacuity::of_predicate(goal, &starts[0]);
                 skipping = stricter(goal, &self.settings, starts, &results);
             }
             Ok(results)
         })?;
-        Ok(Found { results, usage, stricter: skipping })
+        Ok(Found { results, usage, is_reduced, stricter: skipping })
     }
 }

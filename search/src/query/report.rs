@@ -11,6 +11,7 @@ use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::Feature;
+use super::totals::Covered;
 use super::{DEFAULT_STATES, Query, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;
@@ -79,6 +80,8 @@ pub struct Details {
     pub(super) idle_option: Option<String>,
     /// The coverage of the query's own system by the walks and the breadth-first search of `auto`, in words.
     pub(super) parts: Vec<String>,
+    /// The searches for violations: at the clients' own pace, and perhaps with lazy ones.
+    pub(super) paces: Vec<Covered>,
 }
 
 impl Report {

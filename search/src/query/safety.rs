@@ -11,6 +11,7 @@ use super::omission::{self, Omission};
 use super::refusal::QueryError;
 use super::report::Details;
 use super::run::Run;
+use super::totals::Covered;
 use super::vacuity::{self, Usage};
 use super::{budgets, goals, keep_going};
 use crate::model::ignored::Ignored;
@@ -84,16 +85,23 @@ impl Run<'_> {
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
         let checked = seen.as_ref().filter(|_| failures.is_empty());
         let safety = checked.and_then(|seen| self.settle_safety(&results, seen, is_lazy));
+        let mut details = seen.map(|seen| seen.details).unwrap_or_default();
+        details.paces.push(Covered::of(&results, &details, is_lazy));
         if is_lazy {
             let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_))
                 && self.report.results.verdict == Verdict::Exhausted;
             let note =
                 "the limit was reached only with lazy clients, which have an event for every invocation";
             self.report.notes.extend(is_limited.then(|| note.to_owned()));
+            let all = &mut self.report.details;
+            all.paces.append(&mut details.paces);
+            all.remarks.work += details.remarks.work;
+            if is_limited {
+                (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
+            }
             self.report.earlier = earlier;
             self.show_if_worse(results);
         } else {
-            let details = seen.map(|seen| seen.details).unwrap_or_default();
             let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
             let note = details.remarks.has_trusted_prunes.then(|| note.to_owned());
             let report = &mut *self.report;

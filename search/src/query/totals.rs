@@ -9,9 +9,9 @@ use tracefile::numbers::counted;
 use super::allocation::is_complete;
 use super::ledger::OWN;
 use super::omission::Omission;
-use super::report::Report;
+use super::report::{Details, Report};
 use crate::model::state::State;
-use crate::results::{Coverage, Results, Stats, Verdict};
+use crate::results::{Budget, Coverage, Results, Stats, Verdict};
 use crate::strategy::exhaustive::Reduction;
 use crate::strategy::guided::Reach;
 
@@ -31,8 +31,6 @@ pub(super) struct Totals {
     idle_option: Option<String>,
     /// The reason for each system that was skipped.
     skipped: Vec<String>,
-    /// Whether the breadth-first search of the own system has run out of memory.
-    is_out_of_memory: bool,
 }
 
 /// The searches of one system.
@@ -43,10 +41,51 @@ struct Searched {
     longest: (u64, Reach),
     /// The steps of all its walks, and their greatest depth.
     walked: (u64, u32),
-    /// The states of its last breadth-first search, and in words which states are among them.
-    visited: Option<(u64, String)>,
+    /// The coverage of its last breadth-first search, at each pace of the clients.
+    visited: Vec<Covered>,
     /// The reduction of that search.
     reduction: Option<Reduction>,
+    /// The notes of that search, or else of the last walks.
+    notes: Vec<String>,
+}
+
+/// The coverage of one search for violations.
+#[derive(Clone, Debug)]
+pub(super) struct Covered {
+    is_lazy: bool,
+    is_reduced: bool,
+    is_exhausted: bool,
+    is_out_of_memory: bool,
+    states: u64,
+    depth: u32,
+    complete_depth: Option<u32>,
+}
+
+impl Covered {
+    pub(super) fn of(results: &Results, details: &Details, is_lazy: bool) -> Self {
+        Self {
+            is_lazy,
+            is_reduced: matches!(details.reduction, Some(Reduction::On { .. })),
+            is_exhausted: results.verdict == Verdict::Exhausted,
+            is_out_of_memory: results.verdict == Verdict::BudgetSpent(Budget::Memory),
+            states: results.stats.states,
+            depth: results.stats.depth,
+            complete_depth: results.coverage.complete_depth,
+        }
+    }
+
+    /// Describes a breadth-first search.
+    fn text(&self) -> String {
+        let kind = if self.is_reduced { "reduced" } else { "breadth-first" };
+        let pace = if self.is_lazy { " with lazy clients" } else { "" };
+        let extent = match self.complete_depth {
+            _ if self.is_exhausted => ", and was exhaustive".to_owned(),
+            Some(depth) => format!(", among them all up to depth {depth}"),
+            None => String::new(),
+        };
+        let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
+        format!("a {kind} search{pace} visited {}{extent}{memory}", counted(self.states, "state"))
+    }
 }
 
 impl Totals {
@@ -60,16 +99,15 @@ impl Totals {
             if results.stats.states >= searched.longest.0 {
                 searched.longest = (results.stats.states, reach.clone());
             }
-            let (steps, depth) = searched.walked;
-            searched.walked = (steps + results.stats.states, depth.max(results.stats.depth));
+            for Covered { states, depth, .. } in &details.paces {
+                searched.walked = (searched.walked.0 + states, searched.walked.1.max(*depth));
+            }
         } else {
-            let extent = match results.coverage.complete_depth {
-                _ if results.verdict == Verdict::Exhausted => ", and exhausted the system".to_owned(),
-                Some(depth) => format!(", among them all up to depth {depth}"),
-                None => String::new(),
-            };
-            searched.visited = Some((results.stats.states, extent));
+            searched.visited.clone_from(&details.paces);
             searched.reduction.clone_from(&details.reduction);
+        }
+        if details.reach.is_none() || searched.visited.is_empty() {
+            searched.notes.clone_from(&report.notes);
         }
         if is_complete(report) {
             searched.is_complete = true;
@@ -99,33 +137,14 @@ impl Totals {
         self.systems.values().all(|searched| searched.is_complete)
     }
 
-    /// Returns whether the last breadth-first search of a system was reduced.
+    /// Returns whether the last breadth-first search of a system was reduced at some pace.
     pub(super) fn is_reduced(&self, system: usize) -> bool {
-        self.systems.get(&system).is_some_and(|it| matches!(it.reduction, Some(Reduction::On { .. })))
+        self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.is_reduced))
     }
 
     /// Returns whether the walks of a system check healing, and still reach new abstract states.
     pub(super) fn may_fail_to_heal(&self, system: usize) -> bool {
         self.systems.get(&system).is_some_and(|it| it.longest.1.healed.is_some() && it.longest.1.growing)
-    }
-
-    pub(super) fn note_memory(&mut self) {
-        self.is_out_of_memory = true;
-    }
-
-    /// Says what the walks and the breadth-first search have covered of the own system.
-    fn parts(&self) -> Vec<String> {
-        let Some(own) = self.systems.get(&OWN) else { return Vec::new() };
-        let (steps, depth) = (counted(own.walked.0, "step"), own.walked.1);
-        let exhaustive = own.visited.as_ref().map(|(states, extent)| {
-            let kind = if self.is_reduced(OWN) { "reduced" } else { "breadth-first" };
-            let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
-            format!("a {kind} search visited {}{extent}{memory}", counted(*states, "state"))
-        });
-        [format!("guided walks took {steps}, and reached depth {depth}")]
-            .into_iter()
-            .chain(exhaustive)
-            .collect()
     }
 
     /// Returns the objection to an option for crashes, if no system had any.
@@ -162,11 +181,16 @@ impl Totals {
         let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
-        if let Some(own) = self.systems.get(&OWN).filter(|_| self.systems.len() == 1) {
-            report.details.reduction.clone_from(&own.reduction);
-            report.details.parts = self.parts();
-            report.notes.extend(self.parts());
+        let own = self.systems.get(&OWN);
+        if let Some(Searched { walked: (steps, depth), visited, reduction, .. }) =
+            own.filter(|_| self.systems.len() == 1)
+        {
+            let walks = format!("guided walks took {}, and reached depth {depth}", counted(*steps, "step"));
+            report.details.parts = [walks].into_iter().chain(visited.iter().map(Covered::text)).collect();
+            report.details.reduction.clone_from(reduction);
+            report.notes.extend_from_slice(&report.details.parts);
         }
+        report.notes.extend(own.iter().flat_map(|own| own.notes.iter().cloned()));
         if let Some(first) = self.skipped.first() {
             report
                 .notes

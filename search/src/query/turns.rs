@@ -244,7 +244,6 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
                     // Walks need little memory, so they continue.
                     if *verdict == Verdict::BudgetSpent(Budget::Memory) {
                         *verdict = Verdict::BudgetSpent(Budget::States);
-                        self.totals.note_memory();
                     }
                     return self.add(turn, &mut report);
                 }

@@ -3,8 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use everyorder::foreign::Identity;
+use everyorder::linearizability::{Monitor, Specification};
 use everyorder::search::{Conclusion, Status};
-use everyorder::{Action, Address, Check, Context, HistoryVariable, Model, Node, Predicate};
+use everyorder::{
+    Action, Address, Check, Client, Context, HistoryVariable, Model, Node, Predicate, Workload,
+};
 use serde::{Deserialize, Serialize};
 
 const FIRST: Address = Address::server(1);
@@ -122,6 +126,9 @@ fn going_on_decides_no_liveness_property() {
     assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
     let property = report.obligations().iter().find(|it| it.name.contains("below")).unwrap();
     assert_ne!(property.status, Status::Exhausted);
+
+    let missed = chatty(40, 50).eventually_always(below(50)).goal(below(51).not());
+    assert_eq!(Check::new(missed).run().conclusion(), Conclusion::GoalNotFound);
 }
 
 #[test]
@@ -158,4 +165,85 @@ fn walks_have_their_memory_beside_an_exhaustive_search() {
     }
     limited(Check::new(model.clone()).guided(0)).assert_ok();
     limited(Check::new(model).auto()).assert_ok();
+}
+
+/// A client that is its own server. Between its two commands it is [`Chatty`], which only lazy clients show.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Idler {
+    idle: Chatty,
+    commands: u8,
+    is_done: bool,
+}
+
+const ANSWER: u8 = u8::MAX;
+
+impl Node for Idler {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        self.idle.init(ctx);
+    }
+
+    fn on_message(&mut self, from: Address, number: u8, ctx: &mut Context<u8, ()>) {
+        if number == ANSWER {
+            self.is_done = true;
+        } else if self.is_done && self.commands == 1 {
+            self.idle.on_message(from, number, ctx);
+        }
+    }
+}
+
+impl Client for Idler {
+    type Command = ();
+    type Response = ();
+
+    fn send_command(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        (self.commands, self.is_done) = (self.commands + 1, false);
+        ctx.send(ctx.address(), ANSWER);
+    }
+
+    fn response(&self) -> Option<()> {
+        self.is_done.then_some(())
+    }
+}
+
+struct Nothing;
+
+impl Specification for Nothing {
+    type State = ();
+    type Command = ();
+    type Response = ();
+
+    fn initial(&self) {}
+
+    fn apply(&self, (): &mut (), (): &()) {}
+}
+
+#[test]
+fn the_search_with_lazy_clients_is_reduced_too() {
+    let idler = Idler { idle: Chatty { numbers: 30, count: 0, top: 40 }, commands: 0, is_done: false };
+    let model = Model::new().client(Address::client(1), idler, Workload::commands([(), ()]));
+    let model = model.monitor(Monitor::linearizable(Nothing));
+    let has_counted = |view: &everyorder::View<'_>| view.nodes::<Idler>().any(|(_, it)| it.idle.count == 40);
+    let goal = Predicate::holds("counted", has_counted);
+
+    let report = Check::new(model.clone().goal(goal.clone())).auto().max_states(100_000).run();
+    assert!(report.is_ok() && report.to_string().contains("a reduced search with lazy clients"), "{report}");
+    Check::new(model.clone().goal(goal)).assert_ok();
+
+    // The search for this goal cannot be reduced, so it ends at its limit.
+    let of_network =
+        Predicate::holds("counted", move |view| view.any_message::<u8>(|_, _, _| true) && has_counted(view));
+    let report = Check::new(model.goal(of_network)).reduce().max_states(10_000).run();
+    assert_eq!(report.conclusion(), Conclusion::Undecided, "{report}");
+}
+
+#[test]
+fn a_pass_of_auto_names_the_identity_of_foreign_nodes() {
+    let check = Check::foreign(Identity::View, |_| chatty(2, 2));
+    for check in [check.clone(), check.auto()] {
+        let report = check.run();
+        assert!(report.is_ok() && report.to_string().contains("note: identity: view"), "{report}");
+    }
 }
