@@ -184,5 +184,8 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
 /// after a step or two, and only the archive would get deeper. An abstraction shows that the walks were fitted to the protocol.
 fn needs_push(cursor: &Cursor<'_, '_>) -> bool {
     let Walked { states, probes, .. } = cursor.walker.walked;
-    !cursor.guidance.abstracts() && !cursor.is_replayed && states < TUNING.mean_walk * probes
+    let is_short = !cursor.guidance.abstracts() && !cursor.is_replayed && states < TUNING.mean_walk * probes;
+    // Restarts are left to the phases and to healing runs.
+    is_short
+        && (0..cursor.walker.world.len()).all(|node| cursor.is_up(node) || !cursor.walker.world.may_restart())
 }
