@@ -7,6 +7,7 @@ mod advice;
 pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
+mod covered;
 mod goals;
 pub(crate) mod keep_going;
 mod ledger;

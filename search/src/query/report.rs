@@ -7,11 +7,11 @@ use tracefile::file::{Finding, Origin};
 use tracefile::numbers::counted;
 
 use super::allocation::Turn;
+use super::covered::Covered;
 use super::ledger::Ledger;
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::refusal::Feature;
-use super::totals::Covered;
 use super::{DEFAULT_STATES, Query, advice};
 use crate::analysis::liveness::trap::{CanFinish, FinishAnswer};
 use crate::counterexample::record::record_with_goals;

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use framework::testing::Pace;
 
+use super::covered::Covered;
 use super::ledger::{Entry, Key};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::omission::{self, Omission};
 use super::refusal::QueryError;
 use super::report::Details;
 use super::run::Run;
-use super::totals::Covered;
 use super::vacuity::{self, Usage};
 use super::{budgets, goals, keep_going};
 use crate::model::ignored::Ignored;
@@ -86,7 +86,7 @@ impl Run<'_> {
         let checked = seen.as_ref().filter(|_| failures.is_empty());
         let safety = checked.and_then(|seen| self.settle_safety(&results, seen, is_lazy));
         let mut details = seen.map(|seen| seen.details).unwrap_or_default();
-        details.paces.push(Covered::of(&results, &details, is_lazy));
+        details.paces.push(Covered::of(&results, details.reduction.as_ref(), is_lazy));
         if is_lazy {
             let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_))
                 && self.report.results.verdict == Verdict::Exhausted;

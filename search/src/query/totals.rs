@@ -7,11 +7,12 @@ use std::time::Duration;
 use tracefile::numbers::counted;
 
 use super::allocation::is_complete;
+use super::covered::Covered;
 use super::ledger::OWN;
 use super::omission::Omission;
-use super::report::{Details, Report};
+use super::report::Report;
 use crate::model::state::State;
-use crate::results::{Budget, Coverage, Results, Stats, Verdict};
+use crate::results::{Coverage, Results, Stats, Verdict};
 use crate::strategy::exhaustive::Reduction;
 use crate::strategy::guided::Reach;
 
@@ -47,45 +48,6 @@ struct Searched {
     reduction: Option<Reduction>,
     /// The notes of that search, or else of the last walks.
     notes: Vec<String>,
-}
-
-/// The coverage of one search for violations.
-#[derive(Clone, Debug)]
-pub(super) struct Covered {
-    is_lazy: bool,
-    is_reduced: bool,
-    is_exhausted: bool,
-    is_out_of_memory: bool,
-    states: u64,
-    depth: u32,
-    complete_depth: Option<u32>,
-}
-
-impl Covered {
-    pub(super) fn of(results: &Results, details: &Details, is_lazy: bool) -> Self {
-        Self {
-            is_lazy,
-            is_reduced: matches!(details.reduction, Some(Reduction::On { .. })),
-            is_exhausted: results.verdict == Verdict::Exhausted,
-            is_out_of_memory: results.verdict == Verdict::BudgetSpent(Budget::Memory),
-            states: results.stats.states,
-            depth: results.stats.depth,
-            complete_depth: results.coverage.complete_depth,
-        }
-    }
-
-    /// Describes a breadth-first search.
-    fn text(&self) -> String {
-        let kind = if self.is_reduced { "reduced" } else { "breadth-first" };
-        let pace = if self.is_lazy { " with lazy clients" } else { "" };
-        let extent = match self.complete_depth {
-            _ if self.is_exhausted => ", and was exhaustive".to_owned(),
-            Some(depth) => format!(", among them all up to depth {depth}"),
-            None => String::new(),
-        };
-        let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
-        format!("a {kind} search{pace} visited {}{extent}{memory}", counted(self.states, "state"))
-    }
 }
 
 impl Totals {

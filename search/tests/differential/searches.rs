@@ -147,6 +147,10 @@ pub(super) fn compare(case: &Case, questions: &[Question], dice: &mut Dice, tall
         };
         comparison.compare(search, dice.once_in(16).then_some(way).as_slice(), dice, tally);
     }
+    // Few systems have these and can be reduced, so each of them is.
+    if case.has(History) || case.setup.actions.iter().any(|action| action.budget.is_some()) {
+        comparisons[0].compare(Search::Reduced { symmetry: false }, &[], &mut Dice::new(0), tally);
+    }
 }
 
 /// Returns the report of each process.
