@@ -1,6 +1,6 @@
 //! A measure of CPU time that is the same on every machine, by which searches share their time.
 //!
-//! Its unit is about a tenth of a microsecond. The weights were fitted to a dozen protocols, and are off by a factor of up to two for each.
+//! Its unit is about a tenth of a microsecond. The weights are rough fits to a dozen protocols.
 
 use crate::strategy::engine::Engine;
 
