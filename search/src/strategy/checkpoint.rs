@@ -182,8 +182,8 @@ impl Files {
     fn note(&mut self, space: &Space, learned: &Learned) {
         if let Learned::Shown(ids, node, event, successor) = learned {
             let mut after = ids.clone();
-            space.advance(&mut after, *node, *event, *successor);
-            let step = space.hash_of(ids).rotate_left(1) ^ space.hash_of(&after);
+            let panics = !space.advance(&mut after, *node, *event, *successor);
+            let step = space.hash_of(ids).rotate_left(1) ^ space.hash_of(&after) ^ u64::from(panics);
             self.shown = self.shown.wrapping_add(xxh3_64(&step.to_le_bytes()));
         }
     }
@@ -427,7 +427,9 @@ fn replay(engine: &mut Engine<'_>, learned: &Learned) -> Option<usize> {
                 && space.has_outboxes(ids)
                 && space.has_zone(ids))
             .then_some(())?;
-            space.learn_step(ids, node, event, successor).ok().map(|()| 0)
+            // The reduction also tries steps on which a monitor panics. Which ones do is part of the hash of the rules.
+            _ = space.learn_step(ids, node, event, successor);
+            Some(0)
         }
         Learned::Bare(node, component) => {
             ((component as usize) < space.nodes[node].components.len()).then_some(())?;

@@ -85,7 +85,7 @@ impl Histories {
                     let event = effects.messages[usize::from(effects.inboxes[place.0][slot])].event;
                     let step = Miss { node: place.0 as u32, component: place.1, event };
                     let next = numbers.len() as Class;
-                    by_change[slot] = *numbers.entry(changes(engine, values, step)?).or_insert(next);
+                    by_change[slot] = *numbers.entry(changes(engine, values, step)).or_insert(next);
                 }
                 split(&mut class_of, &by_change, &slots);
                 folds += slots.len();
@@ -102,20 +102,24 @@ impl Histories {
 }
 
 /// Returns the new values after a delivery and after each crash in its handler, by layer, where they differ from the old ones.
-fn changes(engine: &mut Engine<'_>, values: &Values, step: Miss) -> Result<Vec<(usize, Values)>, Stop> {
+///
+/// A fold may panic on a step that no state can take. That counts as a change to no values, so that the message is kept, and the panic is
+/// reported if a state does take the step.
+fn changes(engine: &mut Engine<'_>, values: &Values, step: Miss) -> Vec<(usize, Values)> {
     let (node, mut changes) = (step.node as usize, Vec::new());
     let before = engine.space.with_histories((node, step.component), values);
     for (layer, step) in Vec::from_iter(with_crashes(&engine.space, step)).into_iter().enumerate() {
         let Some(to) = successor(&engine.space, step) else { continue };
         let mut after = before.clone();
         if !engine.space.advance(&mut after, node, step.event, to) {
-            engine.learn_step(&before, node, step.event, to).map_err(|(monitor, _)| {
-                Stop::Unsound(format!("the history of `{monitor}` panics on a step that may be unreachable"))
-            })?;
+            if engine.learn_step(&before, node, step.event, to).is_err() {
+                changes.push((layer, Values::default()));
+                continue;
+            }
             after.clone_from(&before);
             engine.space.advance(&mut after, node, step.event, to);
         }
         changes.extend(Some((layer, engine.space.histories(&after))).filter(|(_, after)| after != values));
     }
-    Ok(changes)
+    changes
 }

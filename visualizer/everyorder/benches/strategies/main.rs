@@ -91,6 +91,7 @@ fn main() {
             assert!(report.is_ok(), "{report}");
             (seconds, report.results.stats.states)
         });
+        assert!(kept < states, "the reduction is off for {name}");
         println!("| {name} | {states} | {plain:.1} | {kept} | {reduced:.2} | {:.0} |", plain / reduced);
     }
 }
