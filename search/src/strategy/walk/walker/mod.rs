@@ -84,13 +84,14 @@ pub(crate) struct Walker<'p> {
 impl<'p> Walker<'p> {
     pub(crate) fn new(plan: &'p Plan, block: u64, way: &'p Way, running: &'p Running) -> Self {
         let (mut world, nodes) = (World::new(&plan.rules), plan.sizes.len());
+        let (random, sampler) = Self::generators(plan, block);
         let mut walker = Self {
             plan,
             start: Rc::new(world.snapshot(0)),
             world,
             care: plan.care,
-            random: Random::of_probe(plan.seed, block),
-            sampler: Sampler::new(Random::of_probe(!plan.seed, block), plan.settings.invariants.len()),
+            random,
+            sampler,
             walked: Walked::new(&plan.settings, nodes),
             audited: None,
             counts: Counts::new(nodes),
@@ -106,10 +107,13 @@ impl<'p> Walker<'p> {
 
     /// Makes it draw the random numbers of another block.
     pub(crate) fn seeded(mut self, block: u64) -> Self {
-        let Plan { seed, settings, .. } = self.plan;
-        self.random = Random::of_probe(*seed, block);
-        self.sampler = Sampler::new(Random::of_probe(!seed, block), settings.invariants.len());
+        (self.random, self.sampler) = Self::generators(self.plan, block);
         self
+    }
+
+    fn generators(Plan { seed, settings, .. }: &Plan, block: u64) -> (Random, Sampler) {
+        let sampler = Sampler::new(Random::of_probe(!seed, block), settings.invariants.len());
+        (Random::of_probe(*seed, block), sampler)
     }
 
     /// Makes a state the start, and invalidates all moves and snapshots.
