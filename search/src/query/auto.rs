@@ -99,6 +99,7 @@ impl Query {
             }
         }
         second.notes.insert(0, note);
+        second.details.has_fallen_back = true;
         Ok(second)
     }
 

@@ -75,7 +75,7 @@ impl Query {
 }
 
 /// Makes later searches ignore a failure. Returns whether they did not already.
-fn ignore(settings: &mut Settings, ignored: &mut Ignored, verdict: &Verdict) -> bool {
+pub(super) fn ignore(settings: &mut Settings, ignored: &mut Ignored, verdict: &Verdict) -> bool {
     let Settings { invariants, step_invariants, monitors, stuck, .. } = settings;
     match verdict {
         Verdict::Violated { invariant: name, .. } => {

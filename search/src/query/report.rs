@@ -75,6 +75,8 @@ pub struct Details {
     pub recovered: Option<State>,
     /// For each finding of [`Query::run_drawn`], the turn that made it; `None`, or no entry, in the query's own system.
     pub found_in: Vec<Option<Turn>>,
+    /// Whether the report is that of `auto`, to which the query [fell back](Query::falls_back).
+    pub has_fallen_back: bool,
     pub(super) remarks: Remarks,
     /// The objection to an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,

@@ -19,9 +19,10 @@ use crate::model::state::State;
 use crate::results::{Results, Verdict};
 use crate::settings::Settings;
 use crate::strategy::engine::VACUITY_STATES;
+use crate::strategy::exhaustive::Reduction;
 use crate::strategy::work::Pause;
 
-/// A search that found nothing, as later ones need it.
+/// A search that found nothing, or nothing further, as later ones need it.
 pub(super) struct Safety {
     pub(super) is_lazy: bool,
     pub(super) verdict: Verdict,
@@ -76,15 +77,27 @@ impl Run<'_> {
             })
         };
         let (earlier, results) = if self.query.keep_going {
-            let findings = keep_going::repeat(&self.settings, self.query.ignored().clone(), once)?;
+            let (mut settings, mut ignored) = (self.settings.clone(), self.query.ignored().clone());
+            for failure in &self.report.earlier {
+                keep_going::ignore(&mut settings, &mut ignored, &failure.verdict);
+            }
+            let findings = keep_going::repeat(&settings, ignored, once)?;
             (findings.failures, findings.rest)
         } else {
             (Vec::new(), once(&self.settings, self.query.ignored())?)
         };
         let failures = Vec::from_iter(earlier.iter().chain([&results]).filter(|it| it.verdict.is_failure()));
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
-        let checked = seen.as_ref().filter(|_| failures.is_empty());
-        let safety = checked.and_then(|seen| self.settle_safety(&results, seen, is_lazy));
+        let has_failed = !failures.is_empty() || !self.report.earlier.is_empty();
+        let safety = match seen.as_ref().filter(|_| !results.verdict.is_failure()) {
+            // A search that ignores failures establishes nothing, but lazy clients may show further ones.
+            Some(seen) if has_failed => self.repeats_lazily(seen).then(|| {
+                self.report.ledger.open_properties(self.query, true);
+                let (verdict, bounds) = (results.verdict.clone(), Vec::new());
+                Safety { is_lazy, verdict, repeats_lazily: true, leaves_deadlock: false, bounds }
+            }),
+            seen => seen.and_then(|seen| self.settle_safety(&results, seen, is_lazy)),
+        };
         let mut details = seen.map(|seen| seen.details).unwrap_or_default();
         details.paces.push(Covered::of(&results, details.reduction.as_ref(), is_lazy));
         if is_lazy {
@@ -99,7 +112,7 @@ impl Run<'_> {
             if is_limited {
                 (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
             }
-            self.report.earlier = earlier;
+            self.report.earlier.extend(earlier);
             self.show_if_worse(results);
         } else {
             let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
@@ -150,12 +163,16 @@ impl Run<'_> {
         ledger.settle(key, Status::Failed);
     }
 
+    fn repeats_lazily(&self, seen: &Seen) -> bool {
+        seen.hasty.contains(&Pace::AdaptiveThenLazy)
+            && seen.is_initial
+            && self.query.settings.goals.is_empty()
+    }
+
     /// Settles what a search without a failure has checked.
     fn settle_safety(&mut self, results: &Results, seen: &Seen, is_lazy: bool) -> Option<Safety> {
+        let repeats_lazily = self.repeats_lazily(seen);
         let (query, ledger, remarks) = (self.query, &mut self.report.ledger, &seen.details.remarks);
-        let repeats_lazily = seen.hasty.contains(&Pace::AdaptiveThenLazy)
-            && seen.is_initial
-            && query.settings.goals.is_empty();
         if !seen.hasty.is_empty() && !is_lazy {
             ledger.open_properties(query, true);
             let lazy = Vec::from_iter(ledger.own().map(|(key, ..)| key).filter(|key| key.is_lazy));
@@ -172,11 +189,13 @@ impl Run<'_> {
         }
         let scope = Status::of(results, query.strategy.samples());
         let leaves_deadlock = query.losses.is_some() || remarks.may_miss_deadlock;
+        let is_reduced_fully =
+            results.coverage.exhausted && matches!(seen.details.reduction, Some(Reduction::On { .. }));
         let usage = |name: &str| {
             let known = seen.vacuous.iter().filter(|(it, _)| it == name).map(|(_, usage)| *usage).max();
             let is_idle = results.coverage.vacuous_invariants.iter().any(|it| it == name);
             // A shorter search calls no invariant vacuous because nothing changed.
-            let can_tell = is_idle || results.stats.states >= VACUITY_STATES;
+            let can_tell = is_idle || results.stats.states >= VACUITY_STATES || is_reduced_fully;
             known.unwrap_or(if can_tell { Usage::of(false, is_idle) } else { Usage::Unknown })
         };
         let held = |usage| Entry { status: scope.clone(), usage, omissions: bounds.clone() };

@@ -79,9 +79,10 @@ impl Report {
     pub fn established(&self) -> Vec<String> {
         let is_pass = matches!(self.conclusion, Conclusion::Passed | Conclusion::Vacuous);
         if !is_pass && self.conclusion != Conclusion::Undecided {
-            // A larger budget might reach the goal.
-            let budgets = self.omissions.iter().filter(|it| matches!(it, Omission::Budget(_)));
-            return Vec::from_iter(Omission::line(budgets).map(|line| one_line(&line)));
+            // A larger budget might reach the goal, and so might lazy clients.
+            let bounds =
+                self.omissions.iter().filter(|it| matches!(it, Omission::Budget(_) | Omission::IdleClients));
+            return Vec::from_iter(Omission::line(bounds).map(|line| one_line(&line)));
         }
         let mut groups: Vec<((bool, String), Vec<&Obligation>)> = Vec::new();
         for obligation in &self.obligations {

@@ -22,6 +22,7 @@ use super::totals::Totals;
 use super::{Query, Strategy};
 use crate::results::{Budget, Results, Verdict};
 use crate::strategy::engine::default_threads;
+use crate::strategy::engine::memory::MEASURED_MIN;
 use crate::strategy::guided;
 use crate::strategy::work::Work;
 
@@ -201,12 +202,14 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
     fn exhaust_own(&mut self, start: &dyn Start, turn: Turn) -> Flow<E> {
         self.allocation.defer(Turn { strategy: Strategy::Guided, ..turn });
         let memory = self.query.settings.max_memory.unwrap_or_else(supervisor::default_limit);
+        // A limit that is held against the resident size must remain one.
+        let own_memory = (memory - memory / 4).max(if memory >= MEASURED_MIN { MEASURED_MIN } else { 0 });
         let applies = self.sequel.is_none_or(|sequel| sequel.reduces);
         while applies && !self.totals.is_complete(OWN) && self.allocation.left() > 0 {
             let turn = Turn { states: self.allocation.left().div_ceil(2), ..turn };
             let mut query = self.query.clone();
             self.adapter(turn)(&mut query);
-            (query.settings.max_memory, self.spare_memory) = (Some(memory - memory / 4), Some(memory / 4));
+            (query.settings.max_memory, self.spare_memory) = (Some(own_memory), Some(memory / 4));
             self.allocation.set_left(self.allocation.left() - turn.states);
             let (known, paused) = (self.failures.len(), RefCell::new((&mut *self, Continue(()))));
             let searched = query.run_pausing(start, &|work| {

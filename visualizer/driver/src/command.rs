@@ -338,6 +338,35 @@ mod tests {
         }
     }
 
+    /// The register, with the invariant that it never reaches its goal.
+    struct Unfinished;
+
+    impl Lab for Unfinished {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            let scenario = Register.scenario(options)?;
+            Ok(Scenario { invariants: vec![scenario.goals[0].not()], ..scenario })
+        }
+    }
+
+    #[test]
+    fn an_undecided_default_search_goes_on_with_auto() {
+        let here = folder();
+        let (code, out, _) = run_with(&Unfinished, here.path(), "search --clients 12 --json");
+        let json: serde_json::Value = serde_json::from_str(&out).unwrap();
+        assert_eq!((code, json["strategy"].as_str()), (10, Some("auto")), "{out}");
+        let trace = TraceFile::load(&here.path().join(json["trace"].as_str().unwrap())).unwrap();
+        assert_eq!(trace.search.strategy, "auto");
+    }
+
     /// The register, which draws these options in turn.
     struct Varied(&'static [&'static [(&'static str, &'static str)]]);
 

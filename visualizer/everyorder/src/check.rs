@@ -331,7 +331,7 @@ impl Check {
     }
 
     fn answer(&self, name: &str) -> Result<Report, Box<dyn Error>> {
-        let query = self.query();
+        let mut query = self.query();
         let links = self.model.system().links();
         let drift = self.model.system().drift();
         let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
@@ -341,10 +341,14 @@ impl Check {
             drift,
         });
         let start = foreign.as_ref().map_or(self.model.system() as &dyn Start, |foreign| foreign);
-        let own = (&query, &self.origin, &self.model.rules[..]);
         if query.strategy != Strategy::Auto {
-            return Ok(Report::new(query.run(start)?, own, &[], name));
+            let answer = query.run(start)?;
+            if answer.details.has_fallen_back {
+                query.strategy = Strategy::Auto;
+            }
+            return Ok(Report::new(answer, (&query, &self.origin, &self.model.rules), &[], name));
         }
+        let own = (&query, &self.origin, &self.model.rules[..]);
         let mut finders = Vec::new();
         let mut answer = query.run_drawn::<Box<dyn Error>>(Some(start), &mut |turn, adapt| {
             let (check, variation) = self.drawn(turn)?;

@@ -7,7 +7,7 @@ use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Below this limit only the count matters: the program itself would take much of it.
-pub(super) const MEASURED_MIN: u64 = 128 << 20;
+pub(crate) const MEASURED_MIN: u64 = 128 << 20;
 
 /// The numbers of scopes that have begun and ended in this process.
 static BEGUN: AtomicU64 = AtomicU64::new(0);

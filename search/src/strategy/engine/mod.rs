@@ -86,6 +86,8 @@ pub(crate) struct Engine<'s> {
     /// The time that the search took until the checkpoint from which it continues.
     pub(crate) elapsed_before: Duration,
     pub(crate) commutation: bool,
+    /// Whether the search drops dominated states, so that its count says little about the size of the system.
+    pub(crate) is_reduced: bool,
     /// The difference between servers that prevents a requested symmetry.
     no_symmetry: Option<String>,
     /// The depth up to which every state was visited before the level in which something was found.
@@ -151,6 +153,7 @@ impl<'s> Engine<'s> {
             begun,
             elapsed_before: Duration::ZERO,
             commutation,
+            is_reduced: false,
             no_symmetry,
             complete_before_finding: None,
             starts: ids,
@@ -299,7 +302,7 @@ impl<'s> Engine<'s> {
             Coverage {
                 most_varied: if is_too_large { most_varied(&self.space) } else { None },
                 ignored_fields: unserialized.list(),
-                ..self.coverage(&starts[0])
+                ..self.coverage(&starts[0], exhausted)
             }
         };
         let coverage = Coverage { exhausted, complete_depth, ..reported(self.settings, report) };
@@ -400,11 +403,13 @@ impl<'s> Engine<'s> {
         }
     }
 
-    fn coverage(&self, start: &State) -> Coverage {
+    fn coverage(&self, start: &State, is_exhausted: bool) -> Coverage {
         let space = &self.space;
-        let vacuous = self.settings.invariants.iter().enumerate().filter(|(number, _)| {
-            self.stats.states >= VACUITY_STATES && self.properties.is_vacuous(*number, space, &self.starts[0])
-        });
+        let can_tell = self.stats.states >= VACUITY_STATES || self.is_reduced && is_exhausted;
+        let vacuous =
+            self.settings.invariants.iter().enumerate().filter(|(number, _)| {
+                can_tell && self.properties.is_vacuous(*number, space, &self.starts[0])
+            });
         let passed_over = space
             .passed_over
             .iter()

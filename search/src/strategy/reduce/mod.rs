@@ -135,7 +135,7 @@ struct Level {
 
 impl<'s> Reduced<'s> {
     pub(crate) fn new(mut engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
-        engine.commutation = false;
+        (engine.commutation, engine.is_reduced) = (false, true);
         engine.properties.network_readers = Some(Mutex::default());
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
         let visited = Visited { effects: Effects::new(&engine), shards, ..Visited::default() };

@@ -165,3 +165,28 @@ fn command_line(
     });
     shell::line(&shell::command("search", lab.name()), &words.collect::<Vec<_>>())
 }
+
+#[cfg(test)]
+mod tests {
+    use models::register::Register;
+    use search::{Allocation, Strategy};
+
+    use super::*;
+
+    #[test]
+    fn only_the_command_of_an_exhaustive_turn_reduces_and_uses_symmetry() {
+        let args = ["--strategy", "auto", "--symmetry"].map(Into::into);
+        let request = crate::options::parse(&Register, "search", &args).unwrap();
+        let variation = Variation::draw(&Register, &request.lab, &|_| false, 0).unwrap();
+        let mut turn = Allocation::new(10).next_turn().unwrap();
+        let lines = [Strategy::Guided, Strategy::Bfs].map(|strategy| {
+            turn.strategy = strategy;
+            command_line(&Register, &request, &variation, turn, false)
+        });
+        let expected = [
+            "cargo lab search register --strategy guided --seed 0 --max-states 10",
+            "cargo lab search register --symmetry --strategy bfs --seed 0 --max-states 10 --reduce",
+        ];
+        assert_eq!(lines, expected);
+    }
+}

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use child::Process;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
-use search::{Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings};
+use search::{Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Strategy};
 use shell::{Console, ExitCode};
 use supervisor::Activity;
 
@@ -77,6 +77,9 @@ impl<'a> Job<'a> {
         }
         match self.search(together) {
             Ok(report) => {
+                if report.details.has_fallen_back {
+                    self.query.strategy = Strategy::Auto;
+                }
                 let _noted = supervision.note_text(Activity::Report, "the report");
                 Output { job: &self, report: &report, finders: &[] }.write(console, found)
             }

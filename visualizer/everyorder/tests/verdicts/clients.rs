@@ -219,6 +219,24 @@ mod cache {
     }
 
     #[test]
+    fn a_search_that_keeps_going_tries_lazy_clients_too() {
+        let broken = model(Cache { is_slow: true, ..stale() }, reads(2)).monitor(Monitor::linearizable(Flag));
+        let broken = broken.invariant(clients_done().not().named("unfinished"));
+        for check in [Check::new(broken.clone()), Check::new(broken).auto()] {
+            let report = check.keep_going().run();
+            let verdicts = Vec::from_iter(report.failures.iter().map(|it| it.verdict.to_string()));
+            assert!(verdicts.len() == 2 && verdicts[1].contains(LINEARIZABLE), "{verdicts:?}");
+        }
+    }
+
+    #[test]
+    fn a_missed_goal_says_that_clients_were_never_idle() {
+        let model = model(Cache::default(), reads(2)).goal(clients_done().and(&clients_done().not()));
+        let report = Check::new(model).run().to_string();
+        assert!(report.contains("goal not found") && report.contains("between its commands"), "{report}");
+    }
+
+    #[test]
     fn the_search_with_lazy_clients_changes_no_count() {
         let correct = model(Cache { is_slow: true, ..Cache::default() }, reads(2));
         let report = Check::new(correct.clone().monitor(Monitor::linearizable(Flag))).run();

@@ -1,11 +1,13 @@
 //! The reduction with history variables and shared budgets, its turns in `auto`, and the searches that follow an undecided one.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use everyorder::foreign::Identity;
 use everyorder::linearizability::{Monitor, Specification};
 use everyorder::search::{Conclusion, Status};
+use everyorder::trace::TraceFile;
 use everyorder::{
     Action, Address, Check, Client, Context, HistoryVariable, Model, Node, Predicate, Workload,
 };
@@ -102,6 +104,84 @@ fn the_reduction_spends_a_shared_budget_exactly() {
 }
 
 #[test]
+fn a_reduced_search_of_one_state_sees_a_vacuous_invariant() {
+    let check = |top| Check::new(chatty(8, top).invariant(below(2))).strict().reduce().run().conclusion();
+    assert_eq!([check(0), check(1)], [Conclusion::Vacuous, Conclusion::Passed]);
+}
+
+/// Passes a count to the next of three servers, and never sends it again.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Relay(u8);
+
+impl Node for Relay {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        if ctx.address() == FIRST {
+            ctx.send(FIRST, 1);
+        }
+    }
+
+    fn on_message(&mut self, _: Address, count: u8, ctx: &mut Context<u8, ()>) {
+        if count > self.0 && count < 60 {
+            self.0 = count;
+            ctx.send(Address::server(1 + u16::from(count) % 3), count + 1);
+        }
+    }
+}
+
+#[test]
+fn walks_are_long_in_a_protocol_without_retries() {
+    let model = (1..=3).fold(Model::new(), |model, number| model.node(Address::server(number), Relay(0)));
+    let stats = Check::new(model).guided(0).max_states(20_000).run().results.stats;
+    assert!(stats.states >= 8 * stats.probes, "{stats}");
+}
+
+/// Keeps the first value that arrives, and passes it to the second server. Only the first server is offered two.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Keeper(Option<u8>);
+
+impl Node for Keeper {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        if ctx.address() == FIRST {
+            (0..2).for_each(|value| ctx.send(FIRST, value));
+        }
+    }
+
+    fn on_message(&mut self, _: Address, value: u8, ctx: &mut Context<u8, ()>) {
+        ctx.send(Address::server(2), *self.0.get_or_insert(value));
+    }
+}
+
+#[test]
+fn a_history_may_panic_on_a_step_that_no_state_takes() {
+    static HAS_PANICKED: AtomicBool = AtomicBool::new(false);
+    let check = |node| {
+        let history = HistoryVariable::new((), move |(), step| {
+            let kept = step.before::<Keeper>().filter(|_| step.node() == node).and_then(|it| it.0);
+            let differs = kept.zip(step.received::<u8>()).is_some_and(|(kept, (_, value))| kept != *value);
+            HAS_PANICKED.fetch_or(differs, Ordering::Relaxed);
+            assert!(!differs);
+        });
+        let model = Model::new().node(FIRST, Keeper(None)).node(Address::server(2), Keeper(None));
+        let model = model.node(Address::server(3), Chatty { numbers: 4, count: 0, top: 60 });
+        Check::new(model.monitor(history.invariant("any", |(), _| true.into()))).reduce()
+    };
+    let (folder, correct) = (tempfile::tempdir().unwrap(), check(Address::server(2)));
+    let first = correct.clone().checkpoint(folder.path()).max_states(100).run();
+    assert!(first.conclusion() == Conclusion::Undecided && HAS_PANICKED.load(Ordering::Relaxed), "{first}");
+    for check in [correct.clone().checkpoint(folder.path()), correct] {
+        let report = check.run();
+        assert!(report.is_ok() && report.to_string().contains("dominated states were dropped"), "{report}");
+    }
+    assert_eq!(check(FIRST).run().results.verdict.word(), "predicate-panicked");
+}
+
+#[test]
 fn auto_reduces_once_that_pays() {
     // Walks end at depth 1,000.
     Check::new(chatty(40, 1_500).invariant(below(1_500))).auto().assert_violates("below");
@@ -115,7 +195,9 @@ fn auto_reduces_once_that_pays() {
 #[test]
 fn an_undecided_default_search_goes_on() {
     let check = Check::new(chatty(40, 50).invariant(below(50)));
-    assert!(check.clone().run().to_string().contains("so the strategy `auto` followed"));
+    let report = check.clone().run();
+    assert!(report.to_string().contains("so the strategy `auto` followed"));
+    assert_eq!(TraceFile::load(&report.traces[0]).unwrap().search.strategy, "auto");
     check.assert_violates("below");
     Check::new(chatty(40, 50).goal(below(50).not())).assert_ok();
 }
