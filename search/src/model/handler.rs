@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use framework::Address;
-use framework::model::Applied;
 use framework::testing::{EncodeError, Event, Local, Payload, Value};
 use supervisor::{Activity, Supervision};
 
@@ -63,46 +62,49 @@ pub(crate) struct Subject {
     pub(crate) bytes: Arc<[u8]>,
 }
 
-/// The memory that the trials of one node share.
+/// The outcome of one run of a handler. The trials of one node reuse it, since moving it takes longer than a small handler.
 #[derive(Default)]
-struct Lent {
-    bytes: (Vec<u8>, Vec<u8>),
-    /// The node after the last first run, if it did not change. The next first run uses it, which saves a copy. The
-    /// second run never does, so hidden state that is not in the bytes makes the two runs differ.
-    unchanged: Option<Local>,
-}
-
-/// The outcome of one run of a handler.
 struct Run {
-    local: Local,
+    /// The node afterwards. A run starts from the node that is left here, and from a new copy otherwise.
+    local: Option<Local>,
     bytes: Vec<u8>,
     sent: Vec<(Address, Payload)>,
     interruptions: usize,
     writes_idly: bool,
 }
 
+impl Run {
+    fn local(&self) -> &Local {
+        self.local.as_ref().expect("the run has ended")
+    }
+}
+
 impl Subject {
-    /// Runs the handler on a node that `copy` makes. `bytes` is memory to reuse.
+    /// Runs the handler, on a node that `copy` makes if `run` has none. A run that fails leaves no node.
     fn run(
         &self,
+        run: &mut Run,
         copy: impl FnOnce() -> Result<Local, String>,
         event: &Event,
-        mut bytes: Vec<u8>,
-    ) -> Result<Result<Run, Panic>, String> {
+    ) -> Result<Result<(), Panic>, String> {
         // Cloning and encoding may run student code as well.
-        let run = guard::catch(|| -> Result<Run, String> {
+        let outcome = guard::catch(|| -> Result<(), String> {
             let text = |error: EncodeError| error.to_string();
-            let mut local = copy()?;
-            let Applied { sent, crash_points: interruptions, sent_before_idle_writes, .. } =
-                local.apply(self.address, event.transition()).map_err(text)?;
-            bytes.clear();
-            local.encode_into(&mut bytes).map_err(text)?;
-            Ok(Run { local, bytes, sent, interruptions, writes_idly: !sent_before_idle_writes.is_empty() })
+            let local = match &mut run.local {
+                Some(local) => local,
+                none => none.insert(copy()?),
+            };
+            let applied = local.apply(self.address, event.transition()).map_err(text)?;
+            (run.interruptions, run.writes_idly) =
+                (applied.crash_points, !applied.sent_before_idle_writes.is_empty());
+            run.sent = applied.sent;
+            run.bytes.clear();
+            local.encode_into(&mut run.bytes).map_err(text)
         });
-        match run {
-            Ok(run) => run.map(Ok),
-            Err(panic) => Ok(Err(panic)),
+        if !matches!(outcome, Ok(Ok(()))) {
+            run.local = None;
         }
+        outcome.map_or_else(|panic| Ok(Err(panic)), |ended| ended.map(Ok))
     }
 
     /// Tries every event on the node. Calls `before` with the number of each event just before its handler runs, and
@@ -130,7 +132,7 @@ impl Subject {
             Ok(copy) => copy,
             Err(problem) => return vec![Effect::Unsound(problem); events.len()],
         };
-        let mut lent = Lent::default();
+        let mut runs = Default::default();
         let mut effects: Vec<Effect> = events
             .iter()
             .enumerate()
@@ -140,7 +142,7 @@ impl Subject {
                     let (text, digest) = named(i);
                     noted.next(Activity::Handler, &self.address, &text, digest);
                 }
-                let effect = self.compare(|| Ok(copy.clone()), event, &mut lent);
+                let effect = self.compare(|| Ok(copy.clone()), event, &mut runs);
                 let effect = effect.unwrap_or_else(Effect::Unsound);
                 if let (true, Effect::Change { local, sent, .. }) = (supervision.try_debug, &effect) {
                     try_debug(local.as_ref().map_or(&self.local, |(local, _)| local), sent);
@@ -160,7 +162,7 @@ impl Subject {
     /// copy itself is only compared to find the reason: that would be one more encoding for each event.
     pub(crate) fn try_alone(&self, event: &Event) -> Effect {
         let effect =
-            self.compare(|| self.decoded(), event, &mut Lent::default()).unwrap_or_else(Effect::Unsound);
+            self.compare(|| self.decoded(), event, &mut Default::default()).unwrap_or_else(Effect::Unsound);
         if matches!(effect, Effect::Unsound(_) | Effect::Panicked(_))
             && let Err(problem) = self.rebuild()
         {
@@ -174,39 +176,56 @@ impl Subject {
     }
 
     /// Runs the handler twice and compares the results. `copy` makes the node of the second run.
+    ///
+    /// A node that the first run has not changed stays for the next first run, which saves a copy. The second run always has a new one,
+    /// so hidden state that is not in the bytes makes the two runs differ.
     fn compare(
         &self,
         copy: impl FnOnce() -> Result<Local, String>,
         event: &Event,
-        lent: &mut Lent,
+        [first, second]: &mut [Run; 2],
     ) -> Result<Effect, String> {
-        let used = lent.unchanged.take();
-        let first_copy = || Ok(used.unwrap_or_else(|| Local::clone(&self.local)));
-        let first = self.run(first_copy, event, std::mem::take(&mut lent.bytes.0))?;
-        let changed = first.as_ref().is_ok_and(|run| run.bytes[..] != self.bytes[..]);
-        let second = self.run(copy, event, std::mem::take(&mut lent.bytes.1))?;
-        match (first, second) {
-            (Ok(first), Ok(second)) => {
+        let outcome = self.run(first, || Ok(Local::clone(&self.local)), event)?;
+        let effect =
+            self.run(second, copy, event).and_then(|again| self.effect([outcome, again], first, second));
+        second.local = None;
+        if !matches!(effect, Ok(Effect::None | Effect::Change { .. })) {
+            first.local = None;
+        }
+        effect
+    }
+
+    /// Returns the effect on which two runs agree, and takes the node from the first if it has changed.
+    fn effect(
+        &self,
+        outcomes: [Result<(), Panic>; 2],
+        first: &mut Run,
+        second: &Run,
+    ) -> Result<Effect, String> {
+        match outcomes.into() {
+            (Ok(()), Ok(())) => {
                 if first.bytes != second.bytes || first.sent != second.sent {
-                    return Err(difference(&first, &second));
+                    return Err(difference(first, second));
                 }
-                let Run { local, bytes, sent, interruptions, writes_idly } = first;
                 // A reset may leave the bytes as they are, but it moves a deadline.
-                let cancels = !local.cancelled().is_empty();
-                let effect = if changed || local.ended() != 0 {
-                    let local = Some((Arc::new(local), bytes[..].into()));
-                    Effect::Change { local, sent, interruptions, writes_idly }
-                } else {
-                    lent.unchanged = Some(local);
-                    // A handler that saves two values and ends with the one saved before can be interrupted in between.
-                    if sent.is_empty() && interruptions == 0 && !cancels {
-                        Effect::None
-                    } else {
-                        Effect::Change { local: None, sent, interruptions, writes_idly }
-                    }
-                };
-                lent.bytes = (bytes, second.bytes);
-                Ok(effect)
+                let is_changed = first.bytes[..] != self.bytes[..] || first.local().ended() != 0;
+                // A handler that saves two values and ends with the one saved before can be interrupted in between.
+                let is_idle =
+                    first.sent.is_empty() && first.interruptions == 0 && first.local().cancelled().is_empty();
+                if is_idle && !is_changed {
+                    return Ok(Effect::None);
+                }
+                let local = first
+                    .local
+                    .take_if(|_| is_changed)
+                    .map(|local| (Arc::new(local), first.bytes[..].into()));
+                let Run { interruptions, writes_idly, .. } = *first;
+                Ok(Effect::Change {
+                    local,
+                    sent: std::mem::take(&mut first.sent),
+                    interruptions,
+                    writes_idly,
+                })
             }
             (Err(first), Err(second)) if first == second => Ok(Effect::Panicked(first.text)),
             (Err(first), Err(second)) => Err(format!(
@@ -215,7 +234,7 @@ impl Subject {
                 second.text,
                 causes(&self.local)
             )),
-            (Ok(_), Err(panic)) | (Err(panic), Ok(_)) => Err(format!(
+            (Ok(()), Err(panic)) | (Err(panic), Ok(())) => Err(format!(
                 "it panicked in one of two runs on the same input: `{}`; {}",
                 panic.text,
                 causes(&self.local)
@@ -309,7 +328,7 @@ fn difference(first: &Run, second: &Run) -> String {
     let sent = |sent: &[(Address, Payload)]| -> Vec<String> {
         sent.iter().map(|(to, message)| format!("{message:?} to {to}")).collect()
     };
-    let what = match local(&first.local).changes(&local(&second.local)).first() {
+    let what = match local(first.local()).changes(&local(second.local())).first() {
         Some(change) => {
             let path = change.path.strip_prefix("node.").unwrap_or(&change.path);
             let side = |value: &Option<Value>| value.as_ref().map_or("nothing".to_owned(), Value::to_string);
@@ -326,5 +345,5 @@ fn difference(first: &Run, second: &Run) -> String {
             format!("it sent {} in one run and {} in the other", side(&a), side(&b))
         }
     };
-    format!("two runs on the same input differ: {what}; {}", causes(&first.local))
+    format!("two runs on the same input differ: {what}; {}", causes(first.local()))
 }
