@@ -9,6 +9,7 @@ use super::refusal::QueryError;
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
+use super::totals::Totals;
 use super::turns::{Sequel, Turns};
 use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
@@ -129,19 +130,44 @@ impl Query {
         if let Some(start) =
             own.filter(|_| report.earlier.is_empty() && self.is_enough(&report.results.verdict))
         {
-            // Each strategy gets the whole budget for the goals that those before it have missed.
-            let walks = (!totals.is_complete(OWN)).then_some(Strategy::Guided);
-            for strategy in walks.into_iter().chain([Strategy::Bfs]) {
-                let query = &Self { strategy, reduce: totals.is_reduced(OWN), ..self.clone() };
-                let settings = self.settings.clone().max_states(self.budget());
-                Run { query, start, settings, report: &mut report }.reach_goals()?;
-            }
+            self.reach_own_goals(start, &totals, &mut report)?;
         }
         let mut report = report.concluded(&query);
         if !report.results.verdict.is_failure() {
             totals.complete_coverage(&mut report);
         }
         Ok(report)
+    }
+
+    /// Searches for the goals of the query's own system. Each strategy gets the whole budget for those that the one before has left.
+    fn reach_own_goals(
+        &self,
+        start: &dyn Start,
+        totals: &Totals,
+        report: &mut Report,
+    ) -> Result<(), QueryError> {
+        let (reduce, results) = (totals.is_reduced(OWN), report.results.clone());
+        let strategies: &[_] = match totals.is_complete(OWN) {
+            false => &[Strategy::Guided, Strategy::Bfs],
+            // A goal that reads the network turns the reduction off.
+            true if reduce => &[Strategy::Bfs, Strategy::Guided],
+            true => &[Strategy::Bfs],
+        };
+        for &strategy in strategies {
+            let query = &Self { strategy, reduce, ..self.clone() };
+            let settings = self.settings.clone().max_states(self.budget());
+            Run { query, start, settings, report }.reach_goals()?;
+        }
+        // The limit of one strategy does not matter if the other has reached the goal.
+        if report
+            .ledger
+            .own()
+            .all(|(key, _, entry)| key.kind != Kind::Goal || entry.status == Status::Reached)
+            && matches!(report.results.verdict, Verdict::BudgetSpent(_))
+        {
+            report.results = results;
+        }
+        Ok(())
     }
 
     /// Returns the steps of all searches together.

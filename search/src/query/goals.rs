@@ -90,6 +90,9 @@ impl Run<'_> {
                 }
                 continue;
             }
+            if self.report.ledger.own().any(|(it, _, entry)| it == key && entry.is_unreachable()) {
+                continue;
+            }
             for is_lazy in [false].into_iter().chain(has_lazy.then_some(true)) {
                 let known = self.report.ledger.own().find(|(it, ..)| *it == key).map(|(.., entry)| entry);
                 let known = known.filter(|entry| entry.status == Status::Reached);
@@ -115,7 +118,13 @@ impl Run<'_> {
             if self.query.is_enough(&found.results.verdict) {
                 // Lazy clients may still reach it.
                 if is_lazy || !has_lazy {
-                    self.report.ledger.settle(key, Status::Missed);
+                    let rest = match Status::of(&found.results, self.query.strategy.samples()) {
+                        Status::UpToStates { states } => Some(Omission::States(states)),
+                        Status::Sampled => Some(Omission::Sampled),
+                        _ => None,
+                    };
+                    let omissions = Vec::from_iter(rest);
+                    self.report.ledger.settle(key, Entry { omissions, ..Status::Missed.into() });
                 }
                 self.report
                     .misses

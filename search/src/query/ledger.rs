@@ -51,13 +51,19 @@ impl Entry {
         Self { omissions: vec![omission], ..Status::LeftOut.into() }
     }
 
+    /// Returns whether a goal was missed by a search that no limit on states or time has cut short.
+    pub(super) fn is_unreachable(&self) -> bool {
+        self.status == Status::Missed && self.omissions.is_empty()
+    }
+
     /// Orders the entries of one obligation; the greatest stand. A finding outweighs every search that lacks it.
     fn weight(&self) -> (u8, (u8, u64)) {
         let tier = match self.status {
-            Status::Failed => 7,
-            Status::Reached if self.omissions.is_empty() => 6,
-            Status::Reached if !self.omissions.iter().any(Omission::is_suspicious) => 5,
-            Status::Reached => 4,
+            Status::Failed => 8,
+            Status::Reached if self.omissions.is_empty() => 7,
+            Status::Reached if !self.omissions.iter().any(Omission::is_suspicious) => 6,
+            Status::Reached => 5,
+            Status::Missed if self.is_unreachable() => 4,
             Status::Missed | Status::Trapped => 3,
             Status::Undecided { .. } => 2,
             _ => 1,

@@ -23,8 +23,10 @@ impl Report {
     pub fn headline(&self) -> String {
         let (verdict, goals) = (&self.results.verdict, self.missed_goals.join("` or `"));
         let is_partial = self.omissions.iter().any(|omission| matches!(omission, Omission::Unmodeled(_)));
+        let is_cut =
+            self.ledger.own().any(|(.., entry)| entry.status == Status::Missed && !entry.is_unreachable());
         one_line(&match self.conclusion {
-            Conclusion::GoalNotFound if *verdict == Verdict::Exhausted => {
+            Conclusion::GoalNotFound if *verdict == Verdict::Exhausted && !is_cut => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
             }
             Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),

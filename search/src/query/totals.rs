@@ -104,9 +104,11 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.is_reduced))
     }
 
-    /// Returns whether the walks of a system check healing, and still reach new abstract states.
+    /// Returns whether the walks of an exhausted system check healing, and may not have seen all of it: they still reach new abstract
+    /// states, or it took the reduction to exhaust it.
     pub(super) fn may_fail_to_heal(&self, system: usize) -> bool {
-        self.systems.get(&system).is_some_and(|it| it.longest.1.healed.is_some() && it.longest.1.growing)
+        let is_open = |reach: &Reach| reach.healed.is_some() && (reach.growing || self.is_reduced(system));
+        self.systems.get(&system).is_some_and(|it| is_open(&it.longest.1))
     }
 
     /// Returns the objection to an option for crashes, if no system had any.

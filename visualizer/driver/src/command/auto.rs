@@ -84,7 +84,8 @@ fn draw<'a>(
     if variation.is_empty() {
         return Err(Unsearched::Absent);
     }
-    let mut request = Request { lab: variation.options.clone(), ..given.clone() };
+    // Symmetry must not keep a system with step invariants from being built.
+    let mut request = Request { lab: variation.options.clone(), symmetry: false, ..given.clone() };
     request.lab.seed = request.lab.seed.wrapping_add(turn.round);
     for option in &variation.of_search {
         apply(lab, option, &mut request).map_err(invalid)?;
@@ -97,6 +98,10 @@ fn draw<'a>(
             Unsearched::Error(Stop::Lab(NoScenario::Panicked { lab, text }))
         }),
     })?;
+    job.query.settings.symmetry = given.symmetry;
+    let mut applied = job.query.clone();
+    turn.apply(&mut applied);
+    job.request.symmetry = applied.settings.symmetry;
     let system = &job.scenario.system;
     let is_any_down = system.nodes().any(|(node, _)| system.is_down(node));
     job.request.command = command_line(lab, &job.request, &variation, turn, is_any_down);
@@ -151,7 +156,7 @@ fn command_line(
         _ => false,
     };
     let given = given.filter(|option| request.switches.crashes > 0 || !is_idle(option));
-    let given = given.filter(|(name, _)| *name != "symmetry" || !turn.strategy.samples());
+    let given = given.filter(|(name, _)| *name != "symmetry" || request.symmetry);
     let of_turn = [
         ("strategy", Some(turn.strategy.to_string())),
         ("seed", Some(request.lab.seed.to_string())),
@@ -168,25 +173,56 @@ fn command_line(
 
 #[cfg(test)]
 mod tests {
+    use framework::testing::{LabOption, LabOptions, Scenario, StepPredicate};
     use models::register::Register;
-    use search::{Allocation, Strategy};
+    use search::{Allocation, CancelToken, Strategy};
+    use supervisor::Supervision;
 
     use super::*;
 
+    /// The register, which has a step invariant with two clients.
+    struct Stepped;
+
+    impl Lab for Stepped {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn vary(
+            &self,
+            _: &LabOptions,
+            system: usize,
+            _: &mut dyn FnMut(usize) -> usize,
+        ) -> Vec<(&'static str, String)> {
+            vec![("clients", (system + 1).to_string())]
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            let any = (options.clients == Some(2)).then(|| StepPredicate::new("any", |_| true.into()));
+            Ok(Scenario { step_invariants: Vec::from_iter(any), ..Register.scenario(options)? })
+        }
+    }
+
     #[test]
-    fn only_the_command_of_an_exhaustive_turn_reduces_and_uses_symmetry() {
+    fn a_turn_and_its_command_reduce_and_use_symmetry_where_those_apply() {
         let args = ["--strategy", "auto", "--symmetry"].map(Into::into);
-        let request = crate::options::parse(&Register, "search", &args).unwrap();
-        let variation = Variation::draw(&Register, &request.lab, &|_| false, 0).unwrap();
+        let request = crate::options::parse(&Stepped, "search", &args).unwrap();
+        let process = Process { cancel: CancelToken::default(), supervision: Supervision::none() };
         let mut turn = Allocation::new(10).next_turn().unwrap();
-        let lines = [Strategy::Guided, Strategy::Bfs].map(|strategy| {
-            turn.strategy = strategy;
-            command_line(&Register, &request, &variation, turn, false)
-        });
-        let expected = [
-            "cargo lab search register --strategy guided --seed 0 --max-states 10",
-            "cargo lab search register --symmetry --strategy bfs --seed 0 --max-states 10 --reduce",
-        ];
-        assert_eq!(lines, expected);
+        for (system, strategy, options) in [
+            (0, Strategy::Guided, "--clients 1 --strategy guided --seed 0 --max-states 10"),
+            (0, Strategy::Bfs, "--symmetry --clients 1 --strategy bfs --seed 0 --max-states 10 --reduce"),
+            (1, Strategy::Bfs, "--clients 2 --strategy bfs --seed 256 --max-states 10 --reduce"),
+        ] {
+            (turn.system, turn.strategy) = (system, strategy);
+            let mut job = draw(&Stepped, &request, turn, &process).unwrap();
+            assert_eq!(job.request.command, format!("cargo lab search register {options}"));
+            turn.apply(&mut job.query);
+            assert_eq!(job.query.settings.symmetry, options.contains("--symmetry"));
+        }
     }
 }

@@ -7,9 +7,10 @@ use std::time::Duration;
 use everyorder::foreign::Identity;
 use everyorder::linearizability::{Monitor, Specification};
 use everyorder::search::{Conclusion, Status};
+use everyorder::testing::Healing;
 use everyorder::trace::TraceFile;
 use everyorder::{
-    Action, Address, Check, Client, Context, HistoryVariable, Model, Node, Predicate, Workload,
+    Action, Address, Check, Client, Context, Guidance, HistoryVariable, Model, Node, Predicate, Workload,
 };
 use serde::{Deserialize, Serialize};
 
@@ -109,33 +110,12 @@ fn a_reduced_search_of_one_state_sees_a_vacuous_invariant() {
     assert_eq!([check(0), check(1)], [Conclusion::Vacuous, Conclusion::Passed]);
 }
 
-/// Passes a count to the next of three servers, and never sends it again.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct Relay(u8);
-
-impl Node for Relay {
-    type Message = u8;
-    type Timer = ();
-
-    fn init(&mut self, ctx: &mut Context<u8, ()>) {
-        if ctx.address() == FIRST {
-            ctx.send(FIRST, 1);
-        }
-    }
-
-    fn on_message(&mut self, _: Address, count: u8, ctx: &mut Context<u8, ()>) {
-        if count > self.0 && count < 60 {
-            self.0 = count;
-            ctx.send(Address::server(1 + u16::from(count) % 3), count + 1);
-        }
-    }
-}
-
 #[test]
 fn walks_are_long_in_a_protocol_without_retries() {
-    let model = (1..=3).fold(Model::new(), |model, number| model.node(Address::server(number), Relay(0)));
+    let node = Chatty { numbers: 2, count: 0, top: 3 };
+    let model = (1..=6).fold(Model::new(), |model, number| model.node(Address::server(number), node.clone()));
     let stats = Check::new(model).guided(0).max_states(20_000).run().results.stats;
-    assert!(stats.states >= 8 * stats.probes, "{stats}");
+    assert!(stats.states >= 9 * stats.probes, "{stats}");
 }
 
 /// Keeps the first value that arrives, and passes it to the second server. Only the first server is offered two.
@@ -190,6 +170,35 @@ fn auto_reduces_once_that_pays() {
         report.is_ok() && report.to_string().contains("a reduced search visited 1,501 states"),
         "{report}"
     );
+}
+
+#[test]
+fn walks_look_for_a_goal_that_turns_the_reduction_off() {
+    let of_network = |top| {
+        let has_counted = below(top).not();
+        Predicate::holds("counted", move |view| {
+            view.any_message::<u8>(|_, _, _| true) && has_counted.check(view).is_ok()
+        })
+    };
+    let check = |top| Check::new(chatty(30, 8).goal(of_network(top))).max_states(30_000);
+    let report = check(8).auto().run();
+    assert!(report.is_ok() && report.to_string().starts_with("exhausted"), "{report}");
+    for check in [check(8).reduce(), check(9).auto()] {
+        let report = check.accept_bound().run().to_string();
+        assert!(
+            report.contains("goal not found: no visited state") && !report.contains("every reachable"),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn healing_runs_go_on_after_a_reduced_search() {
+    let healing =
+        Healing::new("counts").until(|view, _| view.nodes::<Chatty>().all(|(_, it)| it.count <= 3).into());
+    let model = chatty(30, 3).guidance(Guidance::default().with_healing(healing));
+    let report = Check::new(model).auto().max_states(100_000).run().to_string();
+    assert!(report.starts_with("exhausted") && report.contains("in 100,000 steps"), "{report}");
 }
 
 #[test]
