@@ -14,7 +14,12 @@ pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
 pub(crate) fn profile(is_package: bool) -> String {
     let prefix = if is_package { PACKAGE_PREFIX } else { "" };
     format!(
-        "[profile.dev.package]\n\
+        "[profile.dev]\n\
+         opt-level = 2\n\
+         debug = \"line-tables-only\"\n\
+         lto = \"off\"\n\n\
+         [profile.dev.package]\n\
+         \"*\" = {{ opt-level = 0, debug = false }}\n\
          everyorder.opt-level = 1\n\
          {prefix}framework = {{ opt-level = 3, codegen-units = 1, incremental = false, debug-assertions = false }}\n\
          {prefix}search = {{ opt-level = 3, codegen-units = 4, incremental = false, debug-assertions = false }}\n"

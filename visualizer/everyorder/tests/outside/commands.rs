@@ -73,6 +73,18 @@ fn new_refuses_bad_input_and_overwrites_nothing() {
 }
 
 #[test]
+fn the_manual_recommends_the_profile_of_a_new_project() {
+    let dir = tempdir().unwrap();
+    run(&dir, "everyorder new mine", 0);
+    let manifest = fs::read_to_string(dir.path().join("mine/Cargo.toml")).unwrap();
+    let profile = &manifest[manifest.find("[profile.dev]").unwrap()..];
+    assert!(
+        fs::read_to_string("../../docs/library.md").unwrap().contains(&format!("{profile}```")),
+        "{profile}"
+    );
+}
+
+#[test]
 fn an_async_project_has_its_feature_flag_and_profile() {
     let dir = tempdir().unwrap();
     run(&dir, "everyorder new tokio --async", 64);
