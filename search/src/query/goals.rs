@@ -90,7 +90,11 @@ impl Run<'_> {
                 }
                 continue;
             }
-            if self.report.ledger.own().any(|(it, _, entry)| it == key && entry.is_unreachable()) {
+            // Walks cannot improve on what a breadth-first search has established.
+            let is_known = |entry: &Entry| {
+                entry.is_unreachable() || query.strategy.samples() && entry.status == Status::Reached
+            };
+            if self.report.ledger.own().any(|(it, _, entry)| it == key && is_known(entry)) {
                 continue;
             }
             for is_lazy in [false].into_iter().chain(has_lazy.then_some(true)) {
@@ -126,9 +130,12 @@ impl Run<'_> {
                     let omissions = Vec::from_iter(rest);
                     self.report.ledger.settle(key, Entry { omissions, ..Status::Missed.into() });
                 }
+                // Only a breadth-first search knows the nearest state.
+                let is_worse =
+                    is_lazy || self.query.strategy.samples() && self.report.misses.contains_key(&key.number);
                 self.report
                     .misses
-                    .extend(found.results.missed.map(|missed| (key.number, missed)).filter(|_| !is_lazy));
+                    .extend(found.results.missed.map(|missed| (key.number, missed)).filter(|_| !is_worse));
             } else {
                 self.give_up(found.results, is_lazy);
             }

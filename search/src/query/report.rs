@@ -137,7 +137,12 @@ impl Report {
             return self;
         }
         self.omissions = omissions;
-        for (key, name, _) in self.ledger.own().filter(|(.., entry)| entry.status == Status::Missed) {
+        for (key, name, entry) in self.ledger.own().filter(|(.., entry)| entry.status == Status::Missed) {
+            if !entry.is_unreachable() && self.results.verdict == Verdict::Exhausted {
+                self.notes.push(format!(
+                    "the search for `{name}` ended at its limit, so it may still be reachable"
+                ));
+            }
             self.missed_goals.push(name.to_owned());
             self.missed = self.missed.or(self.misses.remove(&key.number));
         }

@@ -88,7 +88,8 @@ impl Run<'_> {
         };
         let failures = Vec::from_iter(earlier.iter().chain([&results]).filter(|it| it.verdict.is_failure()));
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
-        let has_failed = !failures.is_empty() || !self.report.earlier.is_empty();
+        let skips_steps = self.query.ignored.as_ref().is_some_and(Ignored::has_panics);
+        let has_failed = !failures.is_empty() || !self.report.earlier.is_empty() || skips_steps;
         let safety = match seen.as_ref().filter(|_| !results.verdict.is_failure()) {
             // A search that ignores failures establishes nothing, but lazy clients may show further ones.
             Some(seen) if has_failed => self.repeats_lazily(seen).then(|| {

@@ -23,6 +23,8 @@ pub(super) struct Totals {
     /// The searches that visited every state of their system. They make the other searches of that system redundant.
     complete: Option<Results>,
     systems: BTreeMap<usize, Searched>,
+    /// The steps of all searches, at every pace of the clients.
+    steps: u64,
     healed: Option<u64>,
     /// The situations of all searches.
     met: Reach,
@@ -76,6 +78,7 @@ impl Totals {
             add(&mut self.complete, results);
         }
         add(&mut self.all, results);
+        self.steps += details.paces.iter().map(|pace| pace.states).sum::<u64>();
         if let Some(crashes) = crashes(report) {
             self.faults.entry(crashes).or_insert_with(|| results.coverage.faults.clone());
         }
@@ -141,7 +144,7 @@ impl Totals {
         });
         report.details.recovered.clone_from(&self.recovered);
         let systems = counted(systems, "system");
-        let steps = counted(self.all.as_ref().map_or(0, |all| all.stats.states), "step");
+        let steps = counted(self.steps, "step");
         let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
@@ -167,7 +170,9 @@ impl Totals {
     pub(super) fn complete_coverage(&self, report: &mut Report) {
         let faults = crashes(report).and_then(|crashes| self.faults.get(&crashes));
         let coverage = &mut report.results.coverage;
-        coverage.faults = faults.or(self.faults.values().last()).cloned().unwrap_or_default();
+        if let Some(faults) = faults.or(self.faults.values().last()) {
+            coverage.faults.clone_from(faults);
+        }
         coverage
             .vacuous_invariants
             .retain(|name| report.omissions.contains(&Omission::Vacuous(name.clone())));

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use everyorder::foreign::Identity;
 use everyorder::linearizability::{Monitor, Specification};
-use everyorder::search::{Conclusion, Status};
+use everyorder::search::{Conclusion, ObligationKind, Omission, Status};
 use everyorder::testing::Healing;
 use everyorder::trace::TraceFile;
 use everyorder::{
@@ -189,6 +189,50 @@ fn walks_look_for_a_goal_that_turns_the_reduction_off() {
             report.contains("goal not found: no visited state") && !report.contains("every reachable"),
             "{report}"
         );
+    }
+}
+
+#[test]
+fn a_goal_whose_search_was_cut_has_a_note_and_no_walks_follow_a_reached_one() {
+    let of_network = Predicate::holds("loud", |view| view.any_message::<u8>(|_, _, it| *it == u8::MAX));
+    let report = Check::new(chatty(30, 8).goal(of_network)).auto().max_states(30_000).accept_bound().run();
+    assert!(report.to_string().contains("`loud` ended at its limit") && report.traces.len() == 1, "{report}");
+
+    // Walks without a crash would look for this goal for an hour.
+    let down = Predicate::holds("down", |view| !view.is_up(FIRST));
+    let check = Check::new(chatty(30, 8).goal(down)).crashes(1).auto().max_time(Duration::from_secs(3600));
+    assert!(check.run().left_out().contains(&Omission::NeedsCrash("down".to_owned())));
+}
+
+#[test]
+fn a_turn_that_ignores_a_panic_establishes_nothing() {
+    let idler = Idler { idle: Chatty { numbers: 0, count: 0, top: 0 }, commands: 0, is_done: false };
+    let model = Model::new().client(Address::client(1), idler, Workload::commands([(), ()]));
+    let model = model.node(FIRST, Fragile).monitor(Monitor::linearizable(Nothing));
+    let report = Check::new(model).auto().keep_going().run();
+    assert_eq!(report.failures.len(), 1, "{report}");
+    let mut of_properties = report.obligations().iter().filter(|it| it.kind != ObligationKind::Systems);
+    assert!(
+        of_properties.all(|it| matches!(it.status, Status::Open | Status::Failed)),
+        "{:?}",
+        report.obligations()
+    );
+}
+
+/// Panics at its own message.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Fragile;
+
+impl Node for Fragile {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        ctx.send(ctx.address(), 0);
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, ()>) {
+        panic!("it broke");
     }
 }
 
