@@ -14,7 +14,7 @@ use crate::supervision::{Activity, FatalInput, Note};
 pub enum Cause {
     /// The stack was full.
     StackOverflow,
-    /// An allocation failed.
+    /// An allocation failed, or a thread could not start.
     OutOfMemory,
     /// It was killed, usually by the system because memory ran out.
     Killed,
@@ -33,12 +33,23 @@ pub enum Cause {
 impl Cause {
     /// Derives the cause from the exit status and from the messages that Rust's runtime prints before it aborts.
     pub(crate) fn of(status: ExitStatus, stderr: &Output) -> Self {
+        /// The panics of std and of the engine when there is no room for another thread.
+        const NO_THREAD: [&str; 4] = [
+            "failed to spawn thread",
+            "an alternative stack",
+            "alternative stack guard page",
+            "the system starts threads",
+        ];
+        const PANICKED: i32 = 101;
         const SIGILL: i32 = 4;
         const SIGABRT: i32 = 6;
         const SIGKILL: i32 = 9;
         const SIGSEGV: i32 = 11;
         let said = |text: &str| stderr.latest().any(|line| line.contains(text));
         match (status.code(), status.signal()) {
+            (Some(PANICKED), _) | (None, Some(SIGABRT)) if NO_THREAD.into_iter().any(said) => {
+                Self::OutOfMemory
+            }
             (Some(code), _) => Self::Exited(code),
             (None, Some(SIGABRT | SIGILL)) if said("has overflowed its stack") => Self::StackOverflow,
             (None, Some(SIGABRT | SIGILL)) if is_out_of_memory(stderr) => Self::OutOfMemory,
@@ -47,6 +58,11 @@ impl Cause {
             (None, Some(SIGKILL)) => Self::Killed,
             (None, signal) => Self::Signal(signal.unwrap_or_default()),
         }
+    }
+
+    /// Returns whether the process lacked memory or threads. That depends on the machine and on the number of threads, so it need not repeat.
+    pub fn is_shortage(&self) -> bool {
+        matches!(self, Self::OutOfMemory | Self::Killed)
     }
 
     /// Describes the problem of the handler or predicate that ran, with advice.
@@ -162,6 +178,8 @@ mod tests {
         let words = "panic in a destructor during cleanup".to_owned();
         assert_eq!(cause(6, in_drop), Cause::Aborted(words));
         assert_eq!(cause(6, ""), Cause::Aborted(String::new()));
+        assert_eq!(cause(101 << 8, "failed to spawn thread: Os { code: 11 }\n"), Cause::OutOfMemory);
+        assert_eq!(cause(6, "failed to allocate an alternative stack: os error 12\n"), Cause::OutOfMemory);
         assert_eq!(cause(11, ""), Cause::StackOverflow);
         assert_eq!(cause(9, ""), Cause::Killed);
         assert_eq!(cause(15, ""), Cause::Signal(15));

@@ -91,6 +91,12 @@ pub fn address_space(max_memory: Option<u64>, threads: usize) -> u64 {
     room.saturating_add(OF_PROGRAM).saturating_add(OF_THREAD.saturating_mul(threads as u64 + 4))
 }
 
+/// Returns the number of glibc's arenas that [`address_space`] allows for. Each reserves 64 MiB, and the threads of isolated nodes would open
+/// eight for each core.
+fn arenas() -> usize {
+    std::thread::available_parallelism().map_or(1, usize::from) + 4
+}
+
 /// The outcome of a supervised process.
 #[derive(Clone, Debug)]
 pub struct Supervised {
@@ -98,8 +104,8 @@ pub struct Supervised {
     pub result: Result<Vec<u8>, Death>,
     /// The deaths of the earlier runs.
     pub deaths: Vec<Death>,
-    /// A death that did not happen again when everything was repeated with one thread: the code is not deterministic,
-    /// and the result is not reliable.
+    /// A death that did not happen again when everything was repeated with one thread: unless its cause is
+    /// [a shortage](Cause::is_shortage), the code is not deterministic, and the result is not reliable.
     pub unrepeated: Option<Death>,
     /// The output of the last run.
     pub stdout: Output,
@@ -183,6 +189,9 @@ impl Supervisor {
             .process_group(0)
             .env(SUPERVISED, "1")
             .envs(portable::ALLOCATOR_VARIABLES)
+            // mimalloc's feature `no_thp` only keeps it from asking for huge pages, which some kernels give unasked.
+            .env("MIMALLOC_ALLOW_THP", "0")
+            .env("MALLOC_ARENA_MAX", arenas().to_string())
             .spawn()?;
         // The command would keep the other end open.
         command.stdin(Stdio::null());

@@ -104,7 +104,11 @@ pub(crate) fn run(
              fields and the event",
             death.cause
         );
-        answer.failure = Some(Failure::fail("nondeterministic", message));
+        answer.failure = Some(if death.cause.is_shortage() {
+            died(death, request.memory_mib)
+        } else {
+            Failure::fail("nondeterministic", message)
+        });
     }
     let output = lines(&supervised.stdout).into_iter().chain(lines(&supervised.stderr)).collect();
     Ok(ProcessResult { answer, output, elapsed: began.elapsed() })

@@ -97,7 +97,13 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
             shell::program()
         );
     }
-    if let Some(death) = &supervised.unrepeated {
+    if let Some(death) = supervised.unrepeated.as_ref().filter(|death| death.cause.is_shortage()) {
+        let _nobody_reads = writeln!(
+            console.err,
+            "note: the first attempt {}; this result is from a second one with one thread. Try fewer `--threads`, or another `--max-memory`",
+            death.cause
+        );
+    } else if let Some(death) = &supervised.unrepeated {
         let death = text::one_line(&death.to_string());
         console.error(format_args!(
             "{death} in one run, and not in another: the code is not deterministic, and the result above is not to be \
@@ -155,4 +161,35 @@ fn printed(output: &Output, stream: &str, console: &mut Console<'_>) {
 /// The note itself is never cut.
 fn line_width(line: &str) -> usize {
     if line.starts_with("note: ") { line.len() } else { 0 }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_shortage_that_does_not_repeat_is_no_nondeterminism() {
+        for (cause, code, text) in [
+            (Cause::OutOfMemory, ExitCode::Success, "the first attempt ran out of memory"),
+            (Cause::Exited(0), ExitCode::Nondeterministic, "not deterministic"),
+        ] {
+            let supervised = Supervised {
+                result: Ok(br#"{"code": 0, "out": "", "err": "", "found": []}"#.to_vec()),
+                deaths: Vec::new(),
+                unrepeated: Some(Death { cause, at: None }),
+                stdout: Output::default(),
+                stderr: Output::default(),
+            };
+            let (mut out, mut err) = (Vec::new(), Vec::new());
+            assert_eq!(
+                show(
+                    &supervised,
+                    &CancelToken::default(),
+                    &mut Console::buffered(&mut out, &mut err, ".".into())
+                ),
+                code
+            );
+            assert!(String::from_utf8(err).unwrap().contains(text));
+        }
+    }
 }
