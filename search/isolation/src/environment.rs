@@ -15,10 +15,35 @@ pub struct Environment {
     now: Duration,
 }
 
+/// The sources of time, other than the monotonic clock, that the code of a thread has read.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Reads {
+    /// The wall clock.
+    pub date: bool,
+    /// The processor's time-stamp counter, while it was [watched](crate::watch_counter).
+    pub counter: bool,
+}
+
+/// The waiting that a thread has done since it last [made progress](note_progress).
+#[derive(Clone, Copy)]
+#[cfg_attr(not(feature = "interpose"), expect(dead_code, reason = "only the C functions wait"))]
+pub(crate) struct Patience {
+    pub(crate) reads: u64,
+    pub(crate) waits: u64,
+    /// In real time.
+    pub(crate) waited: Duration,
+}
+
+const RESTED: Patience = Patience { reads: 0, waits: 0, waited: Duration::ZERO };
+
 // Constant and without destructors, so they can be read within an allocator and while the thread ends.
 thread_local! {
     static CURRENT: Cell<Option<Environment>> = const { Cell::new(None) };
     static DRAWN: [Cell<u64>; STREAMS] = const { [const { Cell::new(0) }; STREAMS] };
+    static READS: Cell<Reads> = const { Cell::new(Reads { date: false, counter: false }) };
+    static FOLLOWER: Cell<Option<fn(Duration)>> = const { Cell::new(None) };
+    pub(crate) static PATIENCE: Cell<Patience> = const { Cell::new(RESTED) };
 }
 
 impl Environment {
@@ -46,6 +71,7 @@ impl Environment {
     /// Isolates this thread for the rest of its life. It must not have created a `HashMap` or drawn a random number.
     pub fn enter(self) {
         CURRENT.set(Some(self));
+        note_progress();
         // Takes the thread's hash keys before anything else can use their stream.
         let _keys = RandomState::new();
     }
@@ -61,9 +87,46 @@ impl Environment {
 
 /// Advances the clock of this thread, if it is isolated. The clock never goes back.
 pub fn advance_to(time: Duration) {
-    if let Some(current) = CURRENT.get() {
-        CURRENT.set(Some(Environment { now: current.now.max(time), ..current }));
+    if let Some(current) = CURRENT.get().filter(|current| current.now < time) {
+        CURRENT.set(Some(Environment { now: time, ..current }));
+        note_progress();
     }
+}
+
+/// Advances the clock of this thread by a time for which its code has waited, and tells the [follower](set_follower).
+pub fn pass(time: Duration) {
+    if let Some(current) = CURRENT.get().filter(|_| !time.is_zero()) {
+        CURRENT.set(Some(Environment { now: current.now.saturating_add(time), ..current }));
+        FOLLOWER.get().inspect(|follow| follow(time));
+    }
+}
+
+/// Names a function that keeps another clock in step with this thread's. It may be called within a C function, so it must not panic.
+pub fn set_follower(follow: fn(Duration)) {
+    FOLLOWER.set(Some(follow));
+}
+
+/// Notes that the code of this thread has returned or yielded, so that its earlier reads of the clock were no busy wait.
+pub fn note_progress() {
+    PATIENCE.set(RESTED);
+}
+
+/// Returns the reads of this thread since the last call.
+pub fn take_reads() -> Reads {
+    READS.take()
+}
+
+/// Counts reads as this thread's.
+pub fn add_reads(reads: Reads) {
+    let Reads { date, counter } = READS.get();
+    READS.set(Reads { date: date || reads.date, counter: counter || reads.counter });
+}
+
+/// Calls a function that does not panic with the real clock.
+pub fn in_real_time<R>(run: impl FnOnce() -> R) -> R {
+    let (current, result) = (CURRENT.take(), run());
+    CURRENT.set(current);
+    result
 }
 
 /// Returns the output of SplitMix64 at an index. It is spelled out because saved traces depend on it.

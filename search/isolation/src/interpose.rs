@@ -1,7 +1,8 @@
-//! The C functions that this program defines in place of glibc's. All unsafe code of the project is here.
+//! The C functions that this program defines in place of glibc's. All unsafe code of the project is in this module.
 //!
 //! The linker prefers a program's own symbols to those of a shared library, so std and every crate call these. That is sound as long as
-//! each has the calling convention and the contract of the function that it hides. None of them allocates, locks or panics.
+//! each has the calling convention and the contract of the function that it hides. None of them panics. Each takes the loader's lock in its first call,
+//! and otherwise locks or allocates only in the follower of a thread that waits.
 #![expect(unsafe_code, reason = "it defines and calls C functions")]
 
 use std::ffi::{CStr, c_int, c_long, c_uint, c_void};
@@ -11,7 +12,16 @@ use std::{io, mem, process, ptr};
 
 use libc::{clockid_t, timespec};
 
-use crate::environment::{Environment, advance_to};
+use crate::environment::{Environment, Reads, add_reads, pass};
+use crate::waits::{before_read, real_length};
+
+#[cfg(target_arch = "x86_64")]
+mod counter;
+
+pub(crate) fn watch() {
+    #[cfg(target_arch = "x86_64")]
+    counter::watch();
+}
 
 /// The wall-clock time of an environment's zero: 2025-01-01T00:00:00Z.
 const EPOCH: Duration = Duration::from_secs(1_735_689_600);
@@ -19,6 +29,10 @@ const EPOCH: Duration = Duration::from_secs(1_735_689_600);
 /// The operation with which std waits until an absolute time of the monotonic clock.
 const TIMED_WAIT: c_int = libc::FUTEX_WAIT_BITSET | libc::FUTEX_PRIVATE_FLAG;
 
+/// The one with which `parking_lot` waits for a length of time.
+const RELATIVE_WAIT: c_int = libc::FUTEX_WAIT | libc::FUTEX_PRIVATE_FLAG;
+
+type ClockNanosleep = unsafe extern "C" fn(clockid_t, c_int, *const timespec, *mut timespec) -> c_int;
 type Syscall = unsafe extern "C" fn(c_long, ...) -> c_long;
 type ClockGettime = unsafe extern "C" fn(clockid_t, *mut timespec) -> c_int;
 
@@ -48,6 +62,12 @@ fn real_clock_gettime() -> ClockGettime {
     unsafe { mem::transmute::<*mut c_void, ClockGettime>(hidden(c"clock_gettime", &CACHE)) }
 }
 
+fn real_clock_nanosleep() -> ClockNanosleep {
+    static CACHE: AtomicPtr<c_void> = AtomicPtr::new(ptr::null_mut());
+    // SAFETY: The address is not null, and this is the signature in clock_nanosleep(2).
+    unsafe { mem::transmute::<*mut c_void, ClockNanosleep>(hidden(c"clock_nanosleep", &CACHE)) }
+}
+
 /// std calls this, and so does the crate `getrandom` from version 0.3 on.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint) -> isize {
@@ -62,23 +82,59 @@ unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint
     length.cast_signed()
 }
 
-/// `Instant` and `SystemTime` call this. The clocks of CPU time stay real.
+/// Returns the time of a clock, unless this thread has the real one. The clocks of CPU time stay real.
+fn time_of(clock: clockid_t) -> Option<Duration> {
+    let now = Environment::current()?.now();
+    match clock {
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => {
+            add_reads(Reads { date: true, counter: false });
+            Some(EPOCH.saturating_add(now))
+        }
+        libc::CLOCK_MONOTONIC
+        | libc::CLOCK_MONOTONIC_COARSE
+        | libc::CLOCK_MONOTONIC_RAW
+        | libc::CLOCK_BOOTTIME => Some(now),
+        _ => None,
+    }
+}
+
+/// `Instant` and `SystemTime` call this.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, result: *mut timespec) -> c_int {
-    let zero = match clock {
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => Some(EPOCH),
-        libc::CLOCK_MONOTONIC | libc::CLOCK_MONOTONIC_COARSE | libc::CLOCK_MONOTONIC_RAW | libc::CLOCK_BOOTTIME => {
-            Some(Duration::ZERO)
-        }
-        _ => None,
-    };
-    let (Some(environment), Some(zero)) = (Environment::current(), zero) else {
+    before_read();
+    let Some(time) = time_of(clock) else {
         // SAFETY: The arguments are passed on unchanged.
         return unsafe { real_clock_gettime()(clock, result) };
     };
     // SAFETY: The caller provides a writable `timespec`.
-    unsafe { result.write(to_timespec(zero.saturating_add(environment.now()))) };
+    unsafe { result.write(to_timespec(time)) };
     0
+}
+
+/// `thread::sleep` calls this.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn clock_nanosleep(
+    clock: clockid_t,
+    flags: c_int,
+    time: *const timespec,
+    left: *mut timespec,
+) -> c_int {
+    let Some(now) = time_of(clock).filter(|_| !time.is_null()) else {
+        // SAFETY: The arguments are passed on unchanged.
+        return unsafe { real_clock_nanosleep()(clock, flags, time, left) };
+    };
+    // SAFETY: The caller provides a `timespec`.
+    let time = to_duration(unsafe { time.read() });
+    let length = if flags & libc::TIMER_ABSTIME == 0 { time } else { time.saturating_sub(now) };
+    let error = match real_length(length, false) {
+        Duration::ZERO => 0,
+        // SAFETY: Only the time is replaced, by one that outlives the call.
+        real => unsafe { real_clock_nanosleep()(clock, 0, &to_timespec(real), left) },
+    };
+    if error == 0 {
+        pass(length);
+    }
+    error
 }
 
 /// Older versions of the crate `getrandom` make their system call by number, and so do std's locks.
@@ -86,22 +142,38 @@ unsafe extern "C" fn clock_gettime(clock: clockid_t, result: *mut timespec) -> c
 /// The hidden function is variadic, which stable Rust cannot define. On both supported architectures, variadic integers and pointers are passed
 /// like named ones. Those that a caller omits are whatever their registers or its stack frame hold, and only reach a kernel that ignores them.
 #[unsafe(no_mangle)]
-unsafe extern "C" fn syscall(number: c_long, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_long {
+unsafe extern "C" fn syscall(
+    number: c_long,
+    a: usize,
+    b: usize,
+    c: usize,
+    d: usize,
+    e: usize,
+    f: usize,
+) -> c_long {
     match Environment::current() {
         Some(_) if number == libc::SYS_getrandom => {
             // SAFETY: The system call and the function have the same arguments.
             unsafe { getrandom(ptr::with_exposed_provenance_mut(a), b, c as c_uint) as c_long }
         }
-        // The deadline is on the thread's clock, which the kernel does not know. The wait keeps its length, and the clock then shows that it is over.
-        Some(environment) if number == libc::SYS_futex && b as c_int == TIMED_WAIT && d != 0 => {
-            // SAFETY: For this operation, the fourth argument is null or points to a `timespec`.
-            let deadline = to_duration(unsafe { ptr::with_exposed_provenance::<timespec>(d).read() });
-            let real = to_timespec(real_time().saturating_add(deadline.saturating_sub(environment.now())));
+        // The deadline is on the thread's clock, which the kernel does not know. The wait is shortened, and the clock then shows that it is over.
+        Some(environment)
+            if number == libc::SYS_futex && matches!(b as c_int, TIMED_WAIT | RELATIVE_WAIT) && d != 0 =>
+        {
+            // SAFETY: For these operations, the fourth argument is null or points to a `timespec`.
+            let time = to_duration(unsafe { ptr::with_exposed_provenance::<timespec>(d).read() });
+            let (length, real_now) = match b as c_int {
+                TIMED_WAIT => (time.saturating_sub(environment.now()), real_time()),
+                _ => (time, Duration::ZERO),
+            };
+            let real = to_timespec(real_now.saturating_add(real_length(length, true)));
             // SAFETY: Only the deadline is replaced, by one that outlives the call.
             let result = unsafe { real_syscall()(number, a, b, c, &raw const real, e, f) };
             if result < 0 && io::Error::last_os_error().raw_os_error() == Some(libc::ETIMEDOUT) {
                 // std waits again unless the deadline has passed.
-                advance_to(deadline.saturating_add(Duration::from_nanos(1)));
+                pass(length.saturating_add(Duration::from_nanos(1)));
+                // SAFETY: This is the thread's `errno`, which the follower may have changed.
+                unsafe { libc::__errno_location().write(libc::ETIMEDOUT) };
             }
             result
         }
@@ -110,10 +182,11 @@ unsafe extern "C" fn syscall(number: c_long, a: usize, b: usize, c: usize, d: us
     }
 }
 
+/// glibc's function would read the time-stamp counter, and so end its watch.
 fn real_time() -> Duration {
     let mut time = to_timespec(Duration::ZERO);
     // SAFETY: The pointer is to a local `timespec`.
-    unsafe { real_clock_gettime()(libc::CLOCK_MONOTONIC, &raw mut time) };
+    unsafe { real_syscall()(libc::SYS_clock_gettime, libc::CLOCK_MONOTONIC, &raw mut time) };
     to_duration(time)
 }
 

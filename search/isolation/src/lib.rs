@@ -8,7 +8,9 @@
 mod environment;
 mod thread;
 
-pub use environment::{Environment, advance_to};
+pub use environment::{
+    Environment, Reads, add_reads, advance_to, in_real_time, note_progress, pass, set_follower, take_reads,
+};
 pub use thread::Thread;
 
 cfg_select! {
@@ -21,10 +23,22 @@ cfg_select! {
         not(target_feature = "crt-static"),
     ) => {
         mod interpose;
+        mod waits;
+        use interpose::watch;
         const IS_INTERPOSED: bool = true;
     }
     _ => {
+        fn watch() {}
         const IS_INTERPOSED: bool = false;
+    }
+}
+
+/// Notes in the [`Reads`] of this thread, if it is isolated, when it next reads the processor's time-stamp counter. This works on x86-64 only.
+///
+/// Reading the real clock ends the watch. The thread must not start a process, which would inherit it and crash.
+pub fn watch_counter() {
+    if Environment::current().is_some() {
+        watch();
     }
 }
 
