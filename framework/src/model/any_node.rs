@@ -135,6 +135,21 @@ pub trait AnyNode: Send + Sync {
     fn unmodeled(&self, _actions: &[Action]) -> Vec<String> {
         Vec::new()
     }
+    /// The node after a crash, if that differs from the node as it was first made.
+    #[doc(hidden)]
+    fn crashed(&self) -> Option<Box<dyn AnyNode>> {
+        None
+    }
+    /// The likely causes when two runs of a handler differ, unless they are those of ordinary nodes.
+    #[doc(hidden)]
+    fn causes_of_difference(&self) -> Option<&'static str> {
+        None
+    }
+    /// The same when a handler does not return.
+    #[doc(hidden)]
+    fn causes_of_hang(&self) -> Option<&'static str> {
+        None
+    }
     /// The bare node and its actions, if a system has given it any.
     #[doc(hidden)]
     fn split_actions(&self) -> Option<(&dyn AnyNode, &[Action])> {

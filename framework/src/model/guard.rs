@@ -16,6 +16,10 @@ pub struct Panic {
 /// The beginning of the text of a panic that is a limit of the checker, and no bug. A search is then refused.
 pub const UNSUPPORTED: &str = "the checker cannot run this code: ";
 
+/// The beginning of the text of a panic by which a node reports that it is not deterministic.
+#[doc(hidden)]
+pub const UNREPEATABLE: &str = "two runs on the same input differ: ";
+
 thread_local! {
     static GUARDED: Cell<bool> = const { Cell::new(false) };
     static CAUGHT: RefCell<Option<String>> = const { RefCell::new(None) };

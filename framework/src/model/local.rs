@@ -480,7 +480,7 @@ impl Local {
 
     /// Loses everything but the durable state and the spent budgets.
     fn crash(&mut self) -> Result<(), EncodeError> {
-        self.node = self.made.boxed();
+        self.node = self.node.crashed().unwrap_or_else(|| self.made.boxed());
         if self.timers.timed().next().is_some() {
             self.ended = u64::MAX;
         }

@@ -87,6 +87,15 @@ impl AnyNode for WithActions {
     fn unmodeled(&self, _: &[Action]) -> Vec<String> {
         self.node.unmodeled(&self.actions)
     }
+    fn crashed(&self) -> Option<Box<dyn AnyNode>> {
+        Some(Box::new(Self { node: self.node.crashed()?, actions: Arc::clone(&self.actions) }))
+    }
+    fn causes_of_difference(&self) -> Option<&'static str> {
+        self.node.causes_of_difference()
+    }
+    fn causes_of_hang(&self) -> Option<&'static str> {
+        self.node.causes_of_hang()
+    }
     fn init(&mut self, address: Address) -> Effects {
         self.node.init(address)
     }

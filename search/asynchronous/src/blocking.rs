@@ -9,12 +9,12 @@ use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 
 use framework::testing::guard::{self, Panic, UNSUPPORTED};
-use isolation::Environment;
+use isolation::{Environment, Reads};
 use tokio::runtime::{Builder, Handle};
 
 use crate::executor::lock;
 
-/// The real time that a closure may take. It is below the engine's default limit for a handler.
+/// The time that a closure may take, really and on its clock. It is below the engine's default limit for a handler.
 const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The same once a closure of the node has been stuck. The engine repeats a failed handler many times.
@@ -40,6 +40,9 @@ struct State {
     /// The environment of the next closure, if the node is isolated.
     environment: Option<Environment>,
     panic: Option<Panic>,
+    /// The time that the last closure has taken on its clock, and what else it has read.
+    taken: Duration,
+    reads: Reads,
 }
 
 #[derive(Default)]
@@ -78,17 +81,21 @@ impl Gate {
         state.environment = Environment::current().map(|own| own.child(state.closures));
         state.position = Position::Open;
         self.changed.notify_all();
-        let waited =
-            self.changed.wait_timeout_while(state, patience, |state| state.position == Position::Open);
+        let waited = isolation::in_real_time(|| {
+            self.changed.wait_timeout_while(state, patience, |state| state.position == Position::Open)
+        });
+        isolation::watch_counter();
         let (mut state, wait) = waited.unwrap_or_else(PoisonError::into_inner);
-        if wait.timed_out() {
-            was_stuck.store(true, Ordering::Relaxed);
+        isolation::add_reads(state.reads);
+        if wait.timed_out() || state.taken >= PATIENCE {
+            was_stuck.fetch_or(wait.timed_out(), Ordering::Relaxed);
             let text = format!(
                 "{UNSUPPORTED}a blocking closure has not returned for {PATIENCE:?}. No task and no other closure runs meanwhile; \
-                 if it waits for one, make it a task"
+                 if it waits for one or for the clock, make it a task"
             );
             return Some(Panic { text });
         }
+        isolation::pass(state.taken);
         state.panic.take()
     }
 
@@ -103,12 +110,18 @@ impl Gate {
         let waited = self.changed.wait_while(lock(&self.state), |state| state.position == Position::Closed);
         if let Some(environment) = waited.unwrap_or_else(PoisonError::into_inner).environment {
             environment.enter();
+            isolation::watch_counter();
         }
     }
 
     fn close(&self) {
         let mut state = lock(&self.state);
         state.panic = guard::take_swallowed();
+        let times = state.environment.zip(Environment::current());
+        let taken = times.map_or(Duration::ZERO, |(began, ended)| ended.now().saturating_sub(began.now()));
+        // tokio's own wait for more work takes a nanosecond.
+        (state.taken, state.reads) =
+            (Duration::from_micros(taken.as_micros() as u64), isolation::take_reads());
         if state.position == Position::Open {
             state.position = Position::Closed;
         }

@@ -42,7 +42,7 @@ const TICKS_MAX: u32 = 64;
 const LATENESS: u32 = 16;
 
 /// Parts of tokio's panics that only this runtime causes, in the words of each release, and their cures.
-const LIMITS: [(&[&str], &str); 2] = [
+const LIMITS: [(&[&str], &str); 3] = [
     (
         &["can call blocking only when running on the multi-threaded runtime", "call `block_in_place`"],
         "`block_in_place` needs a multi-threaded runtime; use `spawn_blocking`, or call the closure directly",
@@ -50,6 +50,10 @@ const LIMITS: [(&[&str], &str); 2] = [
     (
         &["but IO is disabled"],
         "a node has no real sockets, signals or processes; implement the transport on `Io` instead of `tokio::net`",
+    ),
+    (
+        &["OS can't spawn worker thread"],
+        "a blocking closure needs a thread, and the system has none left; search with fewer threads, or allow more memory",
     ),
 ];
 
@@ -66,6 +70,13 @@ pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) -> AbortHandle {
 fn advance(time: Duration) {
     let _yields = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
     synchronize();
+}
+
+/// Makes the current runtime, if any, catch up with `std::time`.
+fn follow(time: Duration) {
+    if Handle::try_current().is_ok() {
+        advance(time);
+    }
 }
 
 /// Makes `std::time` catch up with the current runtime.
@@ -140,9 +151,16 @@ impl Run {
             self.fail(panic);
         }
         self.polls += 1;
+        isolation::note_progress();
         if self.polls == POLLS_MAX {
-            let text =
-                format!("busy loop: a task is still ready after {POLLS_MAX} polls in one event, at {place}");
+            let clock = if self.options.is_clock_running {
+                format!("the clock advanced by {:?}", POLLS_MAX / 2 * MILLISECOND)
+            } else {
+                "the clock stood still (`Clock::Stopped`)".to_owned()
+            };
+            let text = format!(
+                "busy loop: a task is still ready after {POLLS_MAX} polls in one event, in which {clock}, at {place}"
+            );
             self.fail(Panic { text });
         } else if self.polls > POLLS_MAX / 2
             && self.polls.is_multiple_of(SPIN)
@@ -215,6 +233,7 @@ impl Executor {
             let _context = runtime.enter();
             Instant::now()
         };
+        isolation::set_follower(follow);
         Self { runtime: Some(runtime), options, run, gate, started }
     }
 
@@ -238,6 +257,8 @@ impl Executor {
 
     /// Runs the oldest of them, and resumes its panic.
     pub(crate) fn run_closure(&self, was_stuck: &AtomicBool) {
+        // The time that the closure takes passes for the runtime too.
+        let _context = self.enter();
         if self.closures() > 0
             && let Some(panic) =
                 self.gate.run_one(was_stuck).and_then(|panic| judged(panic, self.options.tolerates_panics))

@@ -16,6 +16,9 @@ pub(crate) enum Seen {
     /// The handler of a peer's RPC waited.
     Handler(Address),
     Closure,
+    Restart {
+        is_timed: bool,
+    },
 }
 
 impl<S: Service> Async<S> {
@@ -41,6 +44,8 @@ impl<S: Service> Async<S> {
                 (!disconnects(peer)).then_some("handlers that are dropped when their caller leaves")
             }
             Seen::Closure => Some("blocking closures that overlap with other work"),
+            Seen::Restart { is_timed: true } => Some("restarts after other downtimes than a moment or a day"),
+            Seen::Restart { is_timed: false } => Some("quick restarts of a node that has not read the date"),
         }));
         gaps.into_iter().map(str::to_owned).collect()
     }

@@ -24,7 +24,7 @@ use crate::wire::{Event, RpcId, Wire};
 const PAUSE: RangeInclusive<Duration> = millis(1, 150);
 const BACKLOG: RangeInclusive<Duration> = millis(1, 5);
 
-/// The time from one start of a node to the next. The time of a crash is not saved, and the wall clock should not go back.
+/// The time from one start of a node to the next, as long as the node cannot tell the time of its crash.
 const LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
 /// The durable state of an async node.
@@ -42,6 +42,8 @@ pub struct Live<S: Service> {
     backlog: Option<Vec<Box<dyn FnOnce()>>>,
     io: Io<S>,
     executor: Executor,
+    /// The time of its start.
+    began: Duration,
     /// Whether the events of the clock are pending, unless it has come to rest since.
     is_ticking: bool,
     /// Whether [`Event::Blocking`] is pending.
@@ -109,7 +111,7 @@ impl<S: Service> Async<S> {
             }
         }
         if self.has_clock() && !is_replay {
-            out.set_clock(LIFETIME * port.restarts + live.executor.uptime());
+            out.set_clock(live.began + live.executor.uptime());
         }
     }
 
@@ -188,7 +190,11 @@ impl<S: Service> Foreign for Async<S> {
             None => Stored { restarts: 0, disk: None },
         };
         out.persist(&stored);
-        isolation::advance_to(LIFETIME * stored.restarts);
+        let began = out.restart_time().unwrap_or(LIFETIME * stored.restarts);
+        isolation::advance_to(began);
+        if stored.restarts > 0 && self.is_isolated() && !out.is_replay() {
+            lock(&self.seen).insert(Seen::Restart { is_timed: out.restart_time().is_some() });
+        }
         let io = Io::<S>::new(stored.restarts, out.seed());
         io.port().is_replay = out.is_replay();
         let options = Options { is_clock_running: self.has_clock(), tolerates_panics: self.tolerates_panics };
@@ -197,6 +203,7 @@ impl<S: Service> Foreign for Async<S> {
             backlog: self.queues(out.seed()).then(Vec::new),
             executor: Executor::new(out.seed(), options, io.has_output()),
             io: io.clone(),
+            began,
             is_ticking: false,
             is_blocking: false,
         };
@@ -287,6 +294,10 @@ impl<S: Service> Foreign for Async<S> {
 
     fn has_clock(&self) -> bool {
         self.clock != Clock::Stopped
+    }
+
+    fn is_async(&self) -> bool {
+        true
     }
 
     fn unmodeled(&self, actions: &[Action]) -> Vec<String> {

@@ -70,6 +70,12 @@ pub trait Foreign: Debug + Send + Sync + Sized + 'static {
         false
     }
 
+    /// Returns whether this is the adapter of async nodes, which heeds [`Outputs::restart_time`].
+    #[doc(hidden)]
+    fn is_async(&self) -> bool {
+        false
+    }
+
     /// Names the behaviors of the real code that a node with these actions lacks. A pass lists them as left out.
     ///
     /// The default names what isolation fixes, if that applies.
@@ -94,8 +100,9 @@ pub enum Void {
 #[derive(Debug)]
 pub struct Outputs<F> {
     /// `None` during a replay, whose outputs have already happened.
-    effects: Option<Vec<AnyEffect>>,
+    pub(crate) effects: Option<Vec<AnyEffect>>,
     pub(crate) seed: u32,
+    pub(crate) restart_time: Option<Duration>,
     is_unchanged: bool,
     pub(crate) clock: Option<Duration>,
     pub(crate) void: Option<Void>,
@@ -117,6 +124,7 @@ impl<F: Foreign> Outputs<F> {
         Self {
             effects: None,
             seed: 0,
+            restart_time: None,
             is_unchanged: false,
             clock: None,
             void: None,
@@ -156,10 +164,16 @@ impl<F: Foreign> Outputs<F> {
     }
 
     /// Sets the node's clock, which begins at zero and must not go back. With [isolation](Foreign::wants_isolation), `std::time` follows it
-    /// at once.
+    /// at once. It begins at zero after a restart too, so persist the time if the date must go on.
     pub fn set_clock(&mut self, time: Duration) {
         isolation::advance_to(time);
         self.clock = Some(time);
+    }
+
+    /// Returns the time that was chosen for this start. Without one, any time on a later day than the last start will do.
+    #[doc(hidden)]
+    pub fn restart_time(&self) -> Option<Duration> {
+        self.restart_time
     }
 
     /// Takes the call back.

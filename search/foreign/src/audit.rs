@@ -9,7 +9,7 @@ use framework::testing::{AnyEffect, HandlerFault, Payload, guard};
 use crate::adapter::Foreign;
 use crate::history::{History, Input};
 use crate::object;
-use crate::point::Shared;
+use crate::shared::Shared;
 
 /// The outcome of the audit of all views. It looks one input ahead, so it is a test and not a proof.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

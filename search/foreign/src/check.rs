@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::num::NonZero;
+use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use framework::testing::{Event, HandlerFault, Pace, System, SystemError};
@@ -105,12 +106,13 @@ pub fn check(
 
     // Running such a handler again would hang or end this process.
     let is_fatal = matches!(results.verdict, Verdict::HandlerHung(_) | Verdict::HandlerDied(_));
-    let mut confirmed = false;
+    let (mut confirmed, exact_host) = (false, Host::default());
+    let shortages = [&host, &exact_host].map(|host| Arc::clone(&host.shortage));
     if !is_fatal
-        && !matches!(results.verdict, Verdict::Nondeterministic(_))
+        && !matches!(results.verdict, Verdict::Nondeterministic(_) | Verdict::Refused { .. })
         && let Some(trace) = results.trace.take()
     {
-        let mut system = build(&Host::default())?;
+        let mut system = build(&exact_host)?;
         // A query may have searched with lazy clients.
         let mut workers = (0..system.len()).filter_map(|node| trace.start.local(node).node.as_worker());
         if workers.all(|worker| worker.pace() == Pace::Lazy) {
@@ -137,6 +139,11 @@ pub fn check(
     results.stats.bytes = objects.saturating_add(results.stats.bytes + bytes);
     if let Some(fault) = audit.difference.clone().filter(|_| !confirmed) {
         retract(&mut results, fault);
+    }
+    if let Verdict::Nondeterministic(_) = results.verdict
+        && let Some(reason) = shortages.iter().find_map(|shortage| shortage.get().cloned())
+    {
+        results.verdict = Verdict::Refused { reason };
     }
     Ok(Checked { results, audit: (identity == Identity::View).then_some(audit), confirmed })
 }

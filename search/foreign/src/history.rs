@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use framework::Address;
 use framework::testing::{DecodeError, EncodeError, Payload, decode, encode_into};
@@ -20,6 +21,8 @@ pub(crate) enum Input<P = Payload> {
     Timer(P),
     /// A start with a seed other than 0.
     SeededStart(u32, Option<P>),
+    /// A start with any seed at a chosen time.
+    Restart(u32, Option<P>, Duration),
 }
 
 impl Input {
@@ -31,11 +34,14 @@ impl Input {
         out: &mut Outputs<F>,
     ) -> Box<F::Live> {
         const TYPED: &str = "the nodes of a system share one message and one timer type";
-        if let Self::SeededStart(seed, _) = self {
-            out.seed = *seed;
+        match *self {
+            Self::SeededStart(seed, _) => out.seed = seed,
+            Self::Restart(seed, _, time) => (out.seed, out.restart_time) = (seed, Some(time)),
+            _ => {}
         }
+        isolation::note_progress();
         match (self, live) {
-            (Self::Start(disk) | Self::SeededStart(_, disk), _) => {
+            (Self::Start(disk) | Self::SeededStart(_, disk) | Self::Restart(_, disk, _), _) => {
                 let disk = disk.as_ref().map(|disk| {
                     // A clone would keep the hash keys of the thread that decoded it.
                     let decoded = Environment::current().and_then(|_| decode(disk.bytes()).ok());
@@ -61,6 +67,9 @@ impl Input {
             Self::Message(from, message) => Input::Message(*from, message.bytes()),
             Self::Timer(timer) => Input::Timer(timer.bytes()),
             Self::SeededStart(seed, disk) => Input::SeededStart(*seed, disk.as_ref().map(Payload::bytes)),
+            Self::Restart(seed, disk, time) => {
+                Input::Restart(*seed, disk.as_ref().map(Payload::bytes), *time)
+            }
         };
         encode_into(&bytes, out)
     }
@@ -70,6 +79,7 @@ impl Input {
         Ok(match input {
             Input::Start(disk) => Self::Start(decoded(disk)?),
             Input::SeededStart(seed, disk) => Self::SeededStart(seed, decoded(disk)?),
+            Input::Restart(seed, disk, time) => Self::Restart(seed, decoded(disk)?, time),
             Input::Message(from, message) => Self::Message(from, payload::<F::Message>(&message)?),
             Input::Timer(timer) => Self::Timer(payload::<F::Timer>(&timer)?),
         })
@@ -78,7 +88,9 @@ impl Input {
     /// Returns the bytes of the disk, the message or the timer.
     pub(crate) fn content(&self) -> &[u8] {
         match self {
-            Self::Start(disk) | Self::SeededStart(_, disk) => disk.as_ref().map_or(&[], Payload::bytes),
+            Self::Start(disk) | Self::SeededStart(_, disk) | Self::Restart(_, disk, _) => {
+                disk.as_ref().map_or(&[], Payload::bytes)
+            }
             Self::Message(_, payload) | Self::Timer(payload) => payload.bytes(),
         }
     }
@@ -96,6 +108,9 @@ impl fmt::Display for Input {
             Self::Start(None) => f.write_str("start"),
             Self::Start(Some(disk)) => write!(f, "start from {disk:?}"),
             Self::SeededStart(seed, disk) => write!(f, "{} with seed {seed}", Self::Start(disk.clone())),
+            Self::Restart(seed, disk, time) => {
+                write!(f, "{} at {time:?}", Self::SeededStart(*seed, disk.clone()))
+            }
             Self::Message(from, message) => write!(f, "{message:?} from {from}"),
             Self::Timer(timer) => write!(f, "{timer:?}"),
         }

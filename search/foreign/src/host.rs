@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use framework::Address;
 use framework::testing::{HandlerFault, System, SystemError};
@@ -12,7 +12,7 @@ use crate::audit::{Audit, Ledger};
 use crate::cache::OBJECTS_MAX;
 use crate::history::Input;
 use crate::node::{Hosted, short_name};
-use crate::point::Shared;
+use crate::shared::Shared;
 
 /// Audits one node within a budget of replayed inputs, and returns the bytes that its ledger had.
 type Auditor = Box<dyn FnOnce(u64, &mut Audit) -> u64>;
@@ -30,6 +30,8 @@ pub struct Host {
     cache_bytes: Option<u64>,
     /// The part of that which its nodes can use.
     cache_used: Cell<u64>,
+    /// The first refusal of a node for lack of threads.
+    pub(crate) shortage: Arc<OnceLock<String>>,
 }
 
 impl Host {
@@ -51,7 +53,13 @@ impl Host {
         let (each, most) = (adapter.object_bytes().max(1) as u64, OBJECTS_MAX as u64);
         let capacity = self.cache_bytes.map_or(most, |bytes| (bytes / each).clamp(1, most));
         self.cache_used.set(self.cache_used.get().max(capacity * each));
-        let shared = Shared::new(address, adapter, self.ledger_bytes.map(Ledger::new), capacity as usize);
+        let shared = Shared::new(
+            address,
+            adapter,
+            self.ledger_bytes.map(Ledger::new),
+            capacity as usize,
+            Arc::clone(&self.shortage),
+        );
         system.add_any(address, Box::new(Hosted::new(Arc::clone(&shared))))?;
         self.auditors.borrow_mut().push(Box::new(move |budget, audit| {
             let Some(ledger) = &shared.ledger else { return 0 };
@@ -60,7 +68,7 @@ impl Host {
                 && let Some((input, problem)) = ledger.audit(&shared, budget, audit)
             {
                 let handler = match input {
-                    Input::Start(_) | Input::SeededStart(..) => "start".to_owned(),
+                    Input::Start(_) | Input::SeededStart(..) | Input::Restart(..) => "start".to_owned(),
                     Input::Message(_, message) => format!("on_message({})", message.kind()),
                     Input::Timer(timer) => format!("on_timer({})", timer.kind()),
                 };

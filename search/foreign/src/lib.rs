@@ -52,7 +52,9 @@
 mod adapter;
 mod audit;
 mod cache;
+mod calendar;
 mod check;
+mod configuration;
 mod history;
 mod host;
 mod node;
@@ -60,10 +62,13 @@ mod object;
 mod opaque;
 mod packed;
 mod point;
+mod rehearsal;
+mod shared;
 
 pub use adapter::{Foreign, Outputs, Void};
 pub use audit::Audit;
 pub use check::{CheckError, Checked, Identity, check};
+pub use configuration::build_isolated;
 pub use host::Host;
 pub use opaque::{Codec, Opaque};
 pub use packed::{Body, Packed};

@@ -5,6 +5,7 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
+use framework::testing::guard::UNSUPPORTED;
 use framework::testing::{
     Action, AnyEffect, AnyNode, AnyWorker, DecodeError, Effects, EncodeError, Payload, Value, decode, guard,
     variants,
@@ -14,8 +15,14 @@ use search::record::{is_recording, unrecorded};
 use serde::{Deserialize, Serialize};
 
 use crate::adapter::Foreign;
+use crate::calendar::Downtime;
 use crate::history::{Input, not_a_history, payload};
-use crate::point::{Point, Shared};
+use crate::object::fail;
+use crate::point::Point;
+use crate::shared::Shared;
+
+/// The usual causes of an event of an async node that does not end.
+const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs and `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`";
 
 /// An option of the choice at a start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -42,13 +49,21 @@ pub(crate) struct Hosted<F: Foreign> {
 
 impl<F: Foreign> Hosted<F> {
     pub(crate) fn new(shared: Arc<Shared<F>>) -> Self {
-        Self { point: Point::unstarted(shared), is_rebuilt: false }
+        Self { point: Point::unstarted(shared, None), is_rebuilt: false }
     }
 
     fn start(&mut self, address: Address, disk: Option<Durable>) -> Effects {
-        let seeds = (0..self.point.shared.adapter.seeds()).map(Seed);
-        let seed = if self.may_choose() { Context::<(), ()>::new(address).choose(seeds).0 } else { 0 };
-        self.handle(if seed == 0 { Input::Start(disk) } else { Input::SeededStart(seed, disk) })
+        let Point { shared, calendar, .. } = &*self.point;
+        if let Some(refusal) = &shared.configuration.refusal {
+            fail(format!("{UNSUPPORTED}{refusal}"));
+        }
+        let (mut context, seeds) = (Context::<(), ()>::new(address), shared.adapter.seeds());
+        let seed = if seeds > 1 { context.choose((0..seeds).map(Seed)).0 } else { 0 };
+        self.handle(match (calendar.crash(), seed) {
+            (Some(crash), _) => Input::Restart(seed, disk, crash + context.choose(Downtime::ALL).length()),
+            (None, 0) => Input::Start(disk),
+            (None, _) => Input::SeededStart(seed, disk),
+        })
     }
 
     fn handle(&mut self, input: Input) -> Effects {
@@ -70,19 +85,22 @@ impl<F: Foreign> Hosted<F> {
     }
 
     /// Returns the first bytes of the node's identity.
-    fn prefix(&self, is_resting: bool) -> [u8; 8] {
-        (self.point.shared.config ^ u64::from(is_resting)).to_le_bytes()
+    fn prefix(&self, is_resting: bool, has_crashed: bool) -> [u8; 8] {
+        (self.point.shared.config ^ u64::from(is_resting) ^ u64::from(has_crashed) << 1).to_le_bytes()
     }
 
     /// Returns the state with these bytes. Other states than the present one need history identity.
     fn decoded(&self, bytes: &[u8]) -> Result<Arc<Point<F>>, DecodeError> {
         let error = || not_a_history(bytes);
-        let is_resting = bytes.starts_with(&self.prefix(true));
-        let identity = bytes.strip_prefix(&self.prefix(is_resting)).ok_or_else(error)?;
+        if let Some(crash) = bytes.strip_prefix(&self.prefix(false, true)) {
+            return Ok(Point::unstarted(Arc::clone(&self.point.shared), Some(decode(crash)?)));
+        }
+        let is_resting = bytes.starts_with(&self.prefix(true, false));
+        let identity = bytes.strip_prefix(&self.prefix(is_resting, false)).ok_or_else(error)?;
         if identity == self.point.bytes && is_resting == self.point.is_resting {
             return Ok(Arc::clone(&self.point));
         }
-        let mut point = Point::unstarted(Arc::clone(&self.point.shared));
+        let mut point = Point::unstarted(Arc::clone(&self.point.shared), None);
         if !identity.is_empty() {
             for input in decode::<(F::View, Vec<Input<Vec<u8>>>)>(identity)?.1 {
                 let input = Input::decode::<F>(input)?;
@@ -108,7 +126,7 @@ impl<F: Foreign> AnyNode for Hosted<F> {
         Ok(Box::new(Self { point: self.decoded(bytes)?, is_rebuilt: true }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        out.extend_from_slice(&self.prefix(self.point.is_resting));
+        out.extend_from_slice(&self.prefix(self.point.is_resting, self.point.has_crashed()));
         out.extend_from_slice(&self.point.bytes);
         Ok(())
     }
@@ -149,10 +167,20 @@ impl<F: Foreign> AnyNode for Hosted<F> {
         self.point.clock
     }
     fn unmodeled(&self, actions: &[Action]) -> Vec<String> {
-        self.point.shared.adapter.unmodeled(actions)
+        self.point.shared.unmodeled(actions)
+    }
+    fn crashed(&self) -> Option<Box<dyn AnyNode>> {
+        let point = Point::unstarted(Arc::clone(&self.point.shared), Some(self.point.calendar.crash()?));
+        Some(Box::new(Self { point, is_rebuilt: false }))
+    }
+    fn causes_of_difference(&self) -> Option<&'static str> {
+        Some(self.point.shared.causes_of_difference())
+    }
+    fn causes_of_hang(&self) -> Option<&'static str> {
+        self.point.shared.adapter.is_async().then_some(ASYNC_HANG)
     }
     fn may_choose(&self) -> bool {
-        self.point.shared.adapter.seeds() > 1
+        self.point.shared.adapter.seeds() > 1 || self.point.shared.has_calendar()
     }
     fn init(&mut self, address: Address) -> Effects {
         self.start(address, None)

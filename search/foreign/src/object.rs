@@ -1,14 +1,19 @@
 //! A library's object, on this thread or on an isolated one, and the calls that bring it up to date.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use framework::testing::guard::{self, UNSUPPORTED};
 use isolation::{Environment, Thread};
 use search::record::{Recording, unrecorded};
 
 use crate::adapter::{Foreign, Outputs};
+use crate::cache;
 use crate::history::{History, Input};
-use crate::point::{Shared, fail};
+use crate::shared::Shared;
+
+const COUNTER: &str = "it reads the processor's time-stamp counter, which does not follow the node's clock. The crate `quanta` does that, for example \
+                       in `governor`; switch that feature off, or give the library a clock that is based on `std::time`";
 
 /// The place of an object, which is empty before its start.
 pub(crate) enum Object<F: Foreign> {
@@ -25,6 +30,8 @@ pub(crate) struct Work<F: Foreign> {
     pub(crate) out: Outputs<F>,
     /// Whether the object is dropped afterwards.
     pub(crate) is_last: bool,
+    /// Unless it is 0, a new isolated object gets other random numbers than the node's.
+    pub(crate) variation: u64,
 }
 
 /// The results of [`Work`].
@@ -33,6 +40,9 @@ pub(crate) struct Done<F: Foreign> {
     pub(crate) replayed: Option<F::View>,
     /// The outputs, and the view after them. An isolated object has none after an ignored input.
     pub(crate) reaction: Result<(Outputs<F>, Option<F::View>), guard::Panic>,
+    /// The time of an isolated object afterwards, and whether it has read the wall clock for this input.
+    pub(crate) now: Duration,
+    pub(crate) has_read_date: bool,
 }
 
 impl<F: Foreign> Work<F> {
@@ -45,6 +55,7 @@ impl<F: Foreign> Work<F> {
             input: input.clone(),
             out: Outputs::default(),
             is_last: true,
+            variation: 0,
         }
     }
 
@@ -65,6 +76,8 @@ impl<F: Foreign> Work<F> {
                 *place = Some(live);
             }
         });
+        isolation::take_reads();
+        isolation::watch_counter();
         let reaction = guard::catch(|| {
             let live = self.input.apply(adapter, place.take(), &mut self.out);
             let is_ignored = self.out.is_unchanged() && self.before.is_some();
@@ -73,7 +86,15 @@ impl<F: Foreign> Work<F> {
             *place = Some(live);
             (self.out, view)
         });
-        Done { replayed, reaction }
+        let reads = isolation::take_reads();
+        if reads.counter && *is_isolated {
+            fail(format!("{UNSUPPORTED}{COUNTER}"));
+        }
+        if let Some(refusal) = reaction.as_ref().err().filter(|panic| panic.text.starts_with(UNSUPPORTED)) {
+            guard::resume(refusal.clone());
+        }
+        let now = Environment::current().map_or(Duration::ZERO, Environment::now);
+        Done { replayed, reaction, now, has_read_date: reads.date }
     }
 }
 
@@ -84,12 +105,15 @@ impl<F: Foreign> Object<F> {
             return Self::Here(None);
         }
         let start = work.earlier().last().unwrap_or(&work.input);
-        match Thread::spawn(Environment::new(start.digest(shared.salt))) {
-            Ok(thread) => Self::Isolated(thread),
-            Err(error) => {
-                fail(format!("{UNSUPPORTED}a node needs a thread ({error}); search with fewer threads"))
-            }
-        }
+        let spawn = || Thread::spawn(Environment::new(start.digest(shared.salt ^ work.variation)));
+        let thread = spawn().or_else(|_| {
+            cache::clear();
+            spawn()
+        });
+        Self::Isolated(thread.unwrap_or_else(|error| {
+            let refusal = format!("{UNSUPPORTED}a node needs a thread ({error}); search with fewer threads, or allow more memory");
+            fail(shared.shortage.get_or_init(|| refusal).clone())
+        }))
     }
 
     pub(crate) fn perform(&mut self, shared: &Arc<Shared<F>>, work: Work<F>) -> Done<F> {
@@ -98,11 +122,12 @@ impl<F: Foreign> Object<F> {
             Self::Isolated(thread) => thread,
         };
         let (shared, recording) = (Arc::clone(shared), Recording::current());
+        let is_traced = work.out.calls.is_some();
         let done = thread.call(move |place| {
             let run = || guard::catch(|| work.run(&shared, place));
             match recording {
-                Some(recording) => recording.extend_to(run),
-                None => run(),
+                Some(recording) if is_traced => recording.extend_to(run),
+                _ => run(),
             }
         });
         done.unwrap_or_else(|panic| guard::resume(panic))
@@ -117,4 +142,9 @@ pub(crate) fn react<F: Foreign>(
 ) -> (Outputs<F>, Option<F::View>) {
     let work = Work::fresh(before, input);
     Object::new(shared, &work).perform(shared, work).reaction.unwrap_or_else(|panic| guard::resume(panic))
+}
+
+/// Panics without a location, which would be of no use in this file.
+pub(crate) fn fail(text: String) -> ! {
+    guard::resume(guard::Panic { text })
 }

@@ -1,74 +1,29 @@
 //! One state of a foreign node: an immutable view and history, from which an input leads to the next.
 
-use std::io::{self, Write};
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Once};
+use std::any::Any;
+use std::sync::Arc;
 use std::time::Duration;
 
-use framework::Address;
+use framework::testing::guard::UNSUPPORTED;
 use framework::testing::{AnyEffect, EncodeError, Value, encode, encode_into, guard, note_calls};
 use search::record::{is_recording, unrecorded};
-use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed, xxh3_128};
+use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
 use crate::adapter::{Foreign, Outputs, Void};
-use crate::audit::Ledger;
 use crate::cache;
+use crate::calendar::Calendar;
 use crate::history::{History, Input};
-use crate::object::{self, Done, Object, Work};
-
-/// The number of an isolated node's first calls that are made on a spare object first. A lazy static that creates a `HashMap` shifts the hash
-/// keys of the one thread that initializes it, which no replay would repeat.
-const REHEARSALS: u32 = 32;
-
-/// The parts of a node that all its states share.
-pub(crate) struct Shared<F> {
-    pub(crate) adapter: F,
-    /// Present exactly if the view is the identity, so that no view merges states unaudited.
-    pub(crate) ledger: Option<Ledger>,
-    /// A hash of the address and the configuration. It also keeps symmetry reduction from swapping nodes, whose objects
-    /// cannot be renamed.
-    pub(crate) config: u64,
-    pub(crate) is_isolated: bool,
-    /// A hash of the address, so that nodes with equal seeds draw different numbers.
-    pub(crate) salt: u64,
-    rehearsed: AtomicU32,
-    /// Unique in the process; a key of caches only.
-    owner: u64,
-    /// The number of live objects that fit into the memory of a thread.
-    capacity: usize,
-}
-
-impl<F: Foreign> Shared<F> {
-    pub(crate) fn new(address: Address, adapter: F, ledger: Option<Ledger>, capacity: usize) -> Arc<Self> {
-        static OWNERS: AtomicU64 = AtomicU64::new(0);
-        static WARNING: Once = Once::new();
-        if isolation::IS_UNSUPPORTED && adapter.wants_isolation() {
-            WARNING.call_once(|| {
-                let _closed = writeln!(
-                    io::stderr(),
-                    "warning: the feature `isolation` needs Linux on x86-64 or AArch64 with a shared glibc; \
-                     here, hash order, random numbers and `std::time` are not deterministic"
-                );
-            });
-        }
-        Arc::new(Self {
-            config: xxh3_64(format!("{address} {adapter:?}").as_bytes()),
-            is_isolated: isolation::IS_ACTIVE && adapter.wants_isolation(),
-            salt: xxh3_64(address.to_string().as_bytes()),
-            rehearsed: AtomicU32::new(0),
-            owner: OWNERS.fetch_add(1, Ordering::Relaxed),
-            adapter,
-            ledger,
-            capacity,
-        })
-    }
-}
+use crate::object::{Done, Object, Work, fail};
+use crate::rehearsal::outcome;
+use crate::shared::Shared;
 
 /// One state of a node.
 pub(crate) struct Point<F: Foreign> {
     pub(crate) shared: Arc<Shared<F>>,
     pub(crate) view: F::View,
     pub(crate) clock: Option<Duration>,
+    /// It follows from the history. Before a start, it is part of the identity.
+    pub(crate) calendar: Calendar,
     /// Whether its last call ended with [`Void::Rest`]. This is part of the identity too.
     pub(crate) is_resting: bool,
     /// `None` before the start.
@@ -81,23 +36,37 @@ pub(crate) struct Point<F: Foreign> {
     inputs_at: usize,
 }
 
-/// An object after a call, with its outputs and its view.
-type Called<F> = (Box<Object<F>>, Outputs<F>, <F as Foreign>::View);
+/// The results of a call.
+struct Called<F: Foreign> {
+    live: Box<Object<F>>,
+    /// The object of a rehearsal that had the same results.
+    spare: Option<Box<Object<F>>>,
+    out: Outputs<F>,
+    view: F::View,
+    calendar: Calendar,
+}
 
 impl<F: Foreign> Point<F> {
-    pub(crate) fn unstarted(shared: Arc<Shared<F>>) -> Arc<Self> {
+    /// Returns the state before a start, with the time of the last crash if that matters.
+    pub(crate) fn unstarted(shared: Arc<Shared<F>>, crash: Option<Duration>) -> Arc<Self> {
         let view = F::View::default();
         let clock = (shared.adapter.has_clock() && shared.ledger.is_none()).then_some(Duration::ZERO);
         Arc::new(Self {
             shared,
             view,
             clock,
+            calendar: Calendar { now: crash.unwrap_or_default(), matters: crash.is_some() },
             is_resting: false,
             history: None,
-            bytes: Vec::new(),
+            bytes: crash.and_then(|time| encode(&time).ok()).unwrap_or_default(),
             view_len: 0,
             inputs_at: 0,
         })
+    }
+
+    /// Returns whether its bytes are the time of a crash.
+    pub(crate) fn has_crashed(&self) -> bool {
+        self.history.is_none() && self.calendar.matters
     }
 
     pub(crate) fn resting(&self) -> Arc<Self> {
@@ -111,25 +80,51 @@ impl<F: Foreign> Point<F> {
         })
     }
 
+    /// Gives an input to a cached object, with the number of earlier inputs that it lacks, or else to a new one.
+    fn perform(&self, mut work: Work<F>, cached: Option<(Box<dyn Any>, usize)>) -> (Box<Object<F>>, Done<F>) {
+        work.out.was_resting = self.is_resting;
+        let mut object = match cached {
+            Some((object, missing)) => {
+                work.missing = missing;
+                object.downcast().expect("an owner has one type of objects")
+            }
+            None => Box::new(Object::new(&self.shared, &work)),
+        };
+        let done = object.perform(&self.shared, work);
+        (object, done)
+    }
+
     /// Gives an input to an object in this state: a cached one if possible, unless it must be `fresh`.
     fn call(&self, input: &Input, fresh: bool) -> Result<Called<F>, EncodeError> {
         let (shared, before) = (&self.shared, self.history.as_ref());
-        if shared.is_isolated && shared.rehearsed.load(Ordering::Relaxed) < REHEARSALS && !is_recording() {
-            object::react(shared, before, input);
-            shared.rehearsed.fetch_add(1, Ordering::Relaxed);
+        let work = || Work { is_last: fresh, ..Work::fresh(before, input) };
+        let (cacheable, may_rehearse) = (before.filter(|_| !fresh), shared.is_isolated && !is_recording());
+        // A spare object is followed further, since what it has read from a static may show only later.
+        let spare =
+            cacheable.filter(|_| may_rehearse).and_then(|history| cache::take(!shared.owner, history, 0));
+        let is_due = spare.is_some() || may_rehearse && !shared.rehearsals.are_over();
+        let rehearsal = is_due.then(|| self.perform(work(), spare));
+
+        let mut real = work();
+        real.out.calls = is_recording().then(Vec::new);
+        let (live, done) =
+            self.perform(real, cacheable.and_then(|history| cache::take(shared.owner, history, usize::MAX)));
+        let digest = || input.digest(before.map_or(0, |history| history.digest));
+        let with_seed = |variation| match guard::catch(|| self.perform(Work { variation, ..work() }, None).1)
+        {
+            Err(panic) if panic.text.starts_with(UNSUPPORTED) => guard::resume(panic),
+            done => done.ok().as_ref().map(outcome),
+        };
+        let spare = rehearsal
+            .filter(|(_, rehearsed)| {
+                shared.rehearsals.compare(digest(), [rehearsed, &done].map(outcome), &with_seed)
+            })
+            .map(|(spare, _)| spare);
+        if let Some(fault) = shared.rehearsals.fault(digest) {
+            fail(format!("{fault}; {}", shared.causes_of_difference()));
         }
-        let mut work = Work { is_last: fresh, ..Work::fresh(before, input) };
-        work.out.was_resting = self.is_resting;
-        work.out.calls = is_recording().then(Vec::new);
-        let mut object =
-            match before.filter(|_| !fresh).and_then(|history| cache::take(shared.owner, history)) {
-                Some((object, missing)) => {
-                    work.missing = missing;
-                    object.downcast().expect("an owner has one type of objects")
-                }
-                None => Box::new(Object::new(shared, &work)),
-            };
-        let Done { replayed, reaction } = object.perform(shared, work);
+
+        let Done { replayed, reaction, now, has_read_date } = done;
         if let Some(view) = replayed.filter(|_| !fresh)
             && encode(&view)? != self.bytes[..self.view_len]
         {
@@ -139,7 +134,20 @@ impl<F: Foreign> Point<F> {
         }
         let (mut out, view) = reaction.unwrap_or_else(|panic| guard::resume(panic));
         note_calls(out.calls.take().unwrap_or_default());
-        Ok((object, out, view.unwrap_or_else(|| self.view.clone())))
+        let matters = shared.has_calendar()
+            && (self.calendar.matters
+                || shared.configuration.has_instant
+                || matches!(input, Input::Restart(..))
+                || before.is_some() && self.calendar.is_later_day(now)
+                // A lazy static, or a line that is logged only for a trace, does not read the date again.
+                || has_read_date && unrecorded(|| self.perform(work(), None).1.has_read_date));
+        Ok(Called {
+            live,
+            spare,
+            out,
+            view: view.unwrap_or_else(|| self.view.clone()),
+            calendar: Calendar { now, matters },
+        })
     }
 
     /// Describes the first difference from another view.
@@ -159,7 +167,7 @@ impl<F: Foreign> Point<F> {
         if let Some((ledger, before)) = ledger.as_ref().zip(before) {
             ledger.tried(before, input);
         }
-        let (live, mut out, view) = self.call(input, fresh)?;
+        let Called { live, spare, mut out, view, calendar } = self.call(input, fresh)?;
         if let Some(void) = out.void.take() {
             unrecorded(|| drop(live));
             let (after, more) = match void {
@@ -179,7 +187,7 @@ impl<F: Foreign> Point<F> {
         if ledger.is_none() && !is_ignored {
             encode_into(&before.map_or(1, |before| before.len + 1), &mut bytes)?;
             inputs_at = bytes.len();
-            bytes.extend_from_slice(&self.bytes[self.inputs_at..]);
+            bytes.extend_from_slice(before.map_or(&[], |_| &self.bytes[self.inputs_at..]));
             input.encode_into(&mut bytes)?;
         }
         let unchanged = before.filter(|_| is_ignored || bytes == self.bytes);
@@ -191,6 +199,7 @@ impl<F: Foreign> Point<F> {
         if fresh {
             unrecorded(|| drop(live));
         } else {
+            spare.into_iter().for_each(|spare| cache::put(!owner, identity, spare, self.shared.capacity));
             cache::put(*owner, identity, live, self.shared.capacity);
         }
         let after = if unchanged.is_some() {
@@ -198,7 +207,17 @@ impl<F: Foreign> Point<F> {
         } else {
             let (shared, history) = (Arc::clone(&self.shared), Some(extended()));
             let clock = self.clock.map(|before| out.clock.unwrap_or(before));
-            Arc::new(Self { shared, view, clock, is_resting: false, history, bytes, view_len, inputs_at })
+            Arc::new(Self {
+                shared,
+                view,
+                clock,
+                calendar,
+                is_resting: false,
+                history,
+                bytes,
+                view_len,
+                inputs_at,
+            })
         };
         Ok((after, out.into_effects()))
     }
@@ -211,9 +230,4 @@ impl<F: Foreign> Point<F> {
             xxh3_64_with_seed(input.content(), history.digest).is_multiple_of(one_in)
         })
     }
-}
-
-/// Panics without a location, which would be of no use in this file.
-pub(crate) fn fail(text: String) -> ! {
-    guard::resume(guard::Panic { text })
 }

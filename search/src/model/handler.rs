@@ -9,7 +9,7 @@ use supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
 use crate::model::unserialized::undecodable_node;
-use framework::testing::guard::{self, Panic};
+use framework::testing::guard::{self, Panic, UNSUPPORTED};
 
 /// The effect of an event on a node.
 #[derive(Clone, Debug)]
@@ -24,7 +24,7 @@ pub(crate) enum Effect {
         sent: Vec<(Address, Payload)>,
         /// The number of calls of persist, from the first, before which a crash has to be considered.
         interruptions: usize,
-        /// Whether it has [idle writes](Applied::sent_before_idle_writes).
+        /// Whether it has [idle writes](framework::model::Applied::sent_before_idle_writes).
         writes_idly: bool,
     },
     /// The handler panicked.
@@ -43,6 +43,8 @@ impl Effect {
         let bytes =
             |local: &Option<(Arc<Local>, Arc<[u8]>)>| local.as_ref().map(|(_, bytes)| Arc::clone(bytes));
         let is_same = match (&self, &again) {
+            (Self::Panicked(text), _) if text.starts_with(UNSUPPORTED) => true,
+            (_, Self::Panicked(text)) if text.starts_with(UNSUPPORTED) => return again,
             (Self::Unsound(_), _) | (Self::None, Self::None) | (Self::Panicked(_), Self::Panicked(_)) => true,
             (_, Self::Unsound(_)) => return again,
             (Self::Change { local: a, sent: sent_a, .. }, Self::Change { local: b, sent: sent_b, .. }) => {
@@ -227,6 +229,10 @@ impl Subject {
                     writes_idly,
                 })
             }
+            // A limit of the machine need not show in both runs.
+            (Err(panic), _) | (_, Err(panic)) if panic.text.starts_with(UNSUPPORTED) => {
+                Ok(Effect::Panicked(panic.text))
+            }
             (Err(first), Err(second)) if first == second => Ok(Effect::Panicked(first.text)),
             (Err(first), Err(second)) => Err(format!(
                 "it panicked in two ways on the same input: `{}`, then `{}`; {}",
@@ -303,11 +309,8 @@ pub(crate) fn try_debug(local: &Local, sent: &[(Address, Payload)]) {
 /// The usual causes of a difference between two runs of a handler.
 pub(crate) const CAUSES: &str = "look for a static or shared variable, a field that is not serialized, HashMap or HashSet order, the clock, or randomness";
 
-/// The same for a node that is [replayed](framework::testing::AnyNode::is_replayed).
-const REPLAY_CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
-
 pub(crate) fn causes(local: &Local) -> &'static str {
-    if local.node.is_replayed() { REPLAY_CAUSES } else { CAUSES }
+    local.node.causes_of_difference().unwrap_or(CAUSES)
 }
 
 /// Describes the difference between two runs of a handler on the same input.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam::channel;
 use crossbeam::utils::CachePadded;
-use framework::testing::Event;
+use framework::testing::{Event, Local};
 use rayon::{ThreadPool, ThreadPoolBuilder};
 use supervisor::{Stopwatch, Supervision};
 
@@ -30,10 +30,11 @@ const LOOKS: u32 = 10;
 const LOOK: Duration = Duration::from_millis(20);
 
 /// Returns the problem of a handler that has not returned.
-pub(crate) fn not_returned(handler_time: Duration) -> String {
-    format!(
-        "it has not returned for {handler_time:?}; look for an infinite loop, or a call that blocks until another handler has run"
-    )
+pub(crate) fn not_returned(handler_time: Duration, local: Option<&Local>) -> String {
+    let causes = local.and_then(|local| local.node.causes_of_hang());
+    let causes =
+        causes.unwrap_or("look for an infinite loop, or a call that blocks until another handler has run");
+    format!("it has not returned for {handler_time:?}; {causes}")
 }
 
 /// The threads of one search. Starting them takes as long as a small search, so they are kept for the next one.

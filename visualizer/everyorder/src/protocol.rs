@@ -17,7 +17,8 @@ pub struct Protocol {
 }
 
 impl Protocol {
-    /// Creates a protocol. An error of `build` tells the user which options are invalid.
+    /// Creates a protocol. An error of `build` tells the user which options are invalid. With the feature `isolation`, `build` runs on an isolated
+    /// thread.
     ///
     /// # Panics
     ///
@@ -60,7 +61,8 @@ impl Protocol {
 
     fn model(&self, options: &LabOptions) -> Result<Model, String> {
         let workload = options.workload.as_deref().or(self.workload).map(str::to_owned);
-        (self.build)(&LabOptions { workload, ..options.clone() })
+        let options = LabOptions { workload, ..options.clone() };
+        foreign::build_isolated(|| (self.build)(&options))
     }
 }
 

@@ -37,3 +37,10 @@ fn the_project_is_strict_and_its_clock_runs() {
         Check::of(&protocol::PROTOCOL, Options { clients: Some(1), ..Options::default() }).run().to_string();
     assert!(text.contains("inputs at other times than the clock's steps"), "{text}");
 }
+
+#[test]
+#[cfg(feature = "isolation")]
+fn a_protocol_builds_its_model_under_isolation() {
+    let dated = everyorder::Protocol::new("dated", |_| Err(format!("{:?}", std::time::UNIX_EPOCH.elapsed())));
+    assert_eq!(everyorder::Lab::scenario(&dated, &Options::default()).unwrap_err(), "Ok(1735689600s)");
+}

@@ -91,7 +91,7 @@ fn std_time_follows_the_clock() {
 #[test]
 fn the_date_is_later_after_a_restart() {
     let calendar = node(async |stage| {
-        let now = UNIX_EPOCH.elapsed().unwrap().as_secs();
+        let now = UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
         stage.disk.inspect(|before| stage.notes.add(now > *before));
         stage.io.persist(&now);
     });

@@ -1,10 +1,13 @@
 //! A limit of the checker is a refusal that says what to do, and no finding.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+
 use asynchronous::Async;
 use search::{Settings, Strategy};
 use tokio::task::{block_in_place, spawn_blocking};
 
-use crate::script::{Script, Stage, alone, node, noted};
+use crate::script::{Script, Stage, alone, ms, node, noted};
 use crate::search;
 
 #[track_caller]
@@ -32,6 +35,42 @@ fn a_real_socket_is_refused() {
 fn a_closure_that_waits_for_a_task_is_refused() {
     let worker = node(async |mut stage| drop(spawn_blocking(move || stage.calls.blocking_recv())));
     assert_refused(worker, Strategy::Bfs, "make it a task");
+}
+
+#[test]
+fn a_closure_that_waits_long_for_the_clock_is_refused() {
+    let sleeper = node(async |_| drop(spawn_blocking(|| std::thread::sleep(ms(60_000)))));
+    assert_refused(sleeper, Strategy::Bfs, "for the clock");
+}
+
+/// `quanta` calibrates the counter against a clock on which it spins, once in a process.
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn the_time_stamp_counter_is_refused() {
+    use safe_arch::read_timestamp_counter as counter;
+    let calibrating = node(async |_| {
+        let (began, _) = (std::time::Instant::now(), counter());
+        while began.elapsed() < ms(200) {}
+    });
+    let later = node(async |_| _ = (spawn_blocking(|| ()).await, counter()));
+    for reader in [calibrating, later, node(async |_| drop(spawn_blocking(counter)))] {
+        assert_refused(reader, Strategy::Bfs, "`quanta`");
+    }
+}
+
+#[test]
+fn a_lack_of_threads_is_refused_in_whichever_run_it_shows() {
+    for (strategy, failing) in Strategy::ALL.iter().flat_map(|it| (0..8).map(move |run| (*it, run))) {
+        let runs = Arc::new(AtomicU32::new(0));
+        let unlucky = node(move |mut stage| {
+            let runs = Arc::clone(&runs);
+            async move {
+                stage.calls.recv().await;
+                assert!(runs.fetch_add(1, Relaxed) != failing, "OS can't spawn worker thread");
+            }
+        });
+        assert_refused(unlucky, strategy, "fewer threads");
+    }
 }
 
 #[test]

@@ -6,7 +6,10 @@ mod clocks;
 mod isolated;
 mod limits;
 mod orders;
+mod restarts;
 mod script;
+mod statics;
+mod waits;
 
 use std::cell::RefCell;
 use std::collections::HashSet;

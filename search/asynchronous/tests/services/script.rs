@@ -41,11 +41,11 @@ pub(crate) struct Stage {
 
 type Task = Pin<Box<dyn Future<Output = ()>>>;
 
-pub(crate) struct Script(Arc<dyn Fn(Stage) -> Task + Send + Sync>);
+pub(crate) struct Script(Arc<dyn Fn(Stage) -> Task + Send + Sync>, Box<dyn fmt::Debug + Send + Sync>);
 
 impl fmt::Debug for Script {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Script")
+        self.1.fmt(f)
     }
 }
 
@@ -96,7 +96,15 @@ impl Service for Script {
 pub(crate) fn node<F: Future<Output = ()> + 'static>(
     script: impl Fn(Stage) -> F + Send + Sync + 'static,
 ) -> Async<Script> {
-    Async::new(Script(Arc::new(move |stage| Box::pin(script(stage))))).with_seeds(1)
+    configured((), script)
+}
+
+/// The same, with a configuration that its `Debug` shows.
+pub(crate) fn configured<F: Future<Output = ()> + 'static>(
+    configuration: impl fmt::Debug + Send + Sync + 'static,
+    script: impl Fn(Stage) -> F + Send + Sync + 'static,
+) -> Async<Script> {
+    Async::new(Script(Arc::new(move |stage| Box::pin(script(stage))), Box::new(configuration))).with_seeds(1)
 }
 
 /// Returns a system of one node, which gets the calls from 1 to `calls` in any order.

@@ -27,7 +27,7 @@ use supervisor::{Activity, FatalInput, Noted, Stopwatch, Supervision};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::model::digest::{self, HandlerName};
-use crate::model::handler::{CAUSES, REPEATS, try_debug};
+use crate::model::handler::{REPEATS, causes, try_debug};
 use crate::model::zone::{TIMED, Zone};
 use events::FaultLimits;
 use framework::testing::guard::{self, Panic};
@@ -260,7 +260,10 @@ impl State {
                 address,
                 node.type_name(),
                 "init",
-                format!("it has not returned for {INIT_TIME:?}; look for an infinite loop"),
+                format!(
+                    "it has not returned for {INIT_TIME:?}; {}",
+                    node.causes_of_hang().unwrap_or("look for an infinite loop")
+                ),
             )))
         })
     }
@@ -303,7 +306,8 @@ impl State {
                 let change = local.node.value().changes(&other.node.value()).into_iter().next();
                 let field = change.map_or_else(String::new, |change| format!(": `{change}`"));
                 return Err(StepError::Nondeterministic(fault(format!(
-                    "two runs on the same node differ{field}; {CAUSES}"
+                    "two runs on the same node differ{field}; {}",
+                    causes(local)
                 ))));
             }
         }

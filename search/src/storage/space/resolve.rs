@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use framework::testing::guard::UNSUPPORTED;
+use framework::testing::guard::{UNREPEATABLE, UNSUPPORTED};
 use serde::{Deserialize, Serialize};
 use supervisor::Supervision;
 
@@ -47,9 +47,12 @@ impl FaultKind {
         match self {
             Self::Hung => Verdict::HandlerHung(fault),
             Self::Died => Verdict::HandlerDied(fault),
-            Self::Unsound => Verdict::Nondeterministic(fault),
-            Self::Panicked if !fault.problem.starts_with(UNSUPPORTED) => Verdict::HandlerPanicked(fault),
-            Self::Panicked | Self::Refused => Verdict::Refused { reason: fault.to_string() },
+            // A refusal may also have spoiled a check, whose text then quotes it.
+            _ if self == Self::Refused || fault.problem.contains(UNSUPPORTED) => {
+                Verdict::Refused { reason: fault.to_string() }
+            }
+            Self::Panicked if !fault.problem.starts_with(UNREPEATABLE) => Verdict::HandlerPanicked(fault),
+            _ => Verdict::Nondeterministic(fault),
         }
     }
 
@@ -191,7 +194,8 @@ impl Space {
                     && self.local_of(node as usize, miss.component) == local
             };
             let miss = *misses.iter().find(same).expect("handlers run for misses only");
-            Fault { miss, kind: FaultKind::Hung, problem: not_returned(handler_time) }
+            let local = &self.nodes[node as usize].locals[local as usize].local;
+            Fault { miss, kind: FaultKind::Hung, problem: not_returned(handler_time, Some(local)) }
         })?;
         worked_out.extend(tried);
         // The handlers that were passed over come before the others.

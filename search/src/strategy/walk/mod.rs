@@ -207,11 +207,13 @@ impl Search {
         done.map_err(|hung| {
             plan.blocks.store(0, Ordering::Relaxed);
             let events = lock(&ways[hung.task]).events();
+            let is_last = |node: &_| events.last().is_some_and(|event| event.node() == *node);
+            let local = plan.start.addresses().iter().position(is_last).map(|node| plan.start.local(node));
             End::Found(Box::new(Found::fault(
                 &plan.start,
                 events,
                 FaultKind::Hung,
-                not_returned(handler_time),
+                not_returned(handler_time, local),
             )))
         })?;
         interrupted.map_or(Ok(()), |verdict| Err(End::Verdict(verdict)))

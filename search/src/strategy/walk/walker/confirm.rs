@@ -4,7 +4,7 @@
 use framework::testing::{Event, guard};
 
 use super::{Stop, Walker};
-use crate::model::handler::{CAUSES, causes};
+use crate::model::handler::CAUSES;
 use crate::results::Verdict;
 use crate::storage::space::FaultKind;
 use crate::strategy::walk::sampler::Care;
@@ -33,8 +33,8 @@ impl Walker<'_> {
     fn confirmed(&mut self, found: Box<Found>) -> End {
         let replayed = self.guarded(&|walker| walker.replay(&found.events));
         match (&found.verdict, replayed) {
-            // An audit has seen the difference, which need not show again.
-            (Verdict::Nondeterministic(_), _) => End::Found(found),
+            // An audit has seen the difference, which need not show again. Nor need a limit of the machine.
+            (Verdict::Nondeterministic(_) | Verdict::Refused { .. }, _) => End::Found(found),
             (verdict, Err(mut end)) => {
                 if let End::Found(other) = &mut end
                     && let Verdict::Nondeterministic(fault) = &mut other.verdict
@@ -80,8 +80,13 @@ impl Walker<'_> {
 
     /// Returns the end of a replay that differs from its walk although no audit has failed.
     fn unrepeatable(&self, events: &[Event], what: &str) -> End {
-        let replayed = self.plan.start.locals.iter().find(|local| local.node.is_replayed());
-        let causes = replayed.map_or(CAUSES, |local| causes(local));
+        let causes = self
+            .plan
+            .start
+            .locals
+            .iter()
+            .find_map(|local| local.node.causes_of_difference())
+            .unwrap_or(CAUSES);
         let problem = format!(
             "in a replay of the walk, {what}, so this handler or an earlier one is at fault; {causes}"
         );

@@ -1,0 +1,134 @@
+//! What a node has from outside its isolation is reported, refused or named: statics and configurations.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::fmt::Debug;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, LazyLock, Mutex, OnceLock};
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+use asynchronous::{Async, Clock};
+use foreign::build_isolated;
+use search::{Settings, Strategy};
+use tokio_stream::{StreamExt, StreamMap};
+
+use crate::script::{Script, alone, configured, left_out, ms, node, noted};
+use crate::search;
+
+/// Each node that `make` returns has a "static" of its own.
+#[track_caller]
+fn assert_nondeterministic(make: impl Fn() -> Async<Script>, cause: &str) {
+    for strategy in Strategy::ALL {
+        let text = search(&alone(make(), 2), Settings::default(), *strategy).verdict.to_string();
+        assert!(text.starts_with("nondeterministic") && text.contains(cause), "{strategy}: {text}");
+        assert!(!text.contains("feature `isolation`"), "{text}");
+    }
+}
+
+/// Returns a node that notes a function of a shared value for each call.
+fn sharing<T: Default + Send + Sync + 'static>(function: fn(&T, u64) -> bool) -> Async<Script> {
+    let shared = Arc::<T>::default();
+    node(move |mut stage| {
+        let shared = Arc::clone(&shared);
+        async move {
+            while let Some(call) = stage.calls.recv().await {
+                stage.notes.add(function(&shared, call));
+                stage.io.persist(&rand::random());
+            }
+        }
+    })
+}
+
+#[test]
+fn a_static_that_changes_once_is_reported() {
+    assert_nondeterministic(|| sharing(|flag: &AtomicBool, _| flag.swap(true, Relaxed)), "static");
+}
+
+#[test]
+fn a_lazy_static_set_that_grows_is_reported() {
+    type Keys = LazyLock<Mutex<HashSet<u64>>>;
+    assert_nondeterministic(|| sharing(|keys: &Keys, key| keys.lock().unwrap().insert(key)), "static");
+}
+
+#[test]
+fn a_static_that_can_be_set_once_is_no_panic_of_the_node() {
+    let make = || {
+        let once = OnceLock::new();
+        node(move |_| {
+            once.set(()).unwrap();
+            async {}
+        })
+    };
+    assert_nondeterministic(make, "static");
+}
+
+#[test]
+fn a_static_is_reported_if_it_shows_in_the_next_event() {
+    static WARM: AtomicBool = AtomicBool::new(false);
+    let slow = node(async |mut stage| {
+        stage.calls.recv().await;
+        let was_warm = WARM.swap(true, Relaxed);
+        stage.io.pause().await;
+        stage.notes.add(was_warm);
+    });
+    let system = alone(slow.with_clock(Clock::Stopped), 1);
+    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "nondeterministic");
+}
+
+#[test]
+fn a_static_that_only_shifts_random_numbers_is_named() {
+    let salted = sharing(|salt: &OnceLock<u64>, _| *salt.get_or_init(rand::random) > 0);
+    assert!(left_out(&alone(salted, 1)).contains("static"));
+    assert!(!left_out(&alone(sharing(|(), _| true), 1)).contains("static"));
+}
+
+#[test]
+fn the_advice_names_a_stream_map() {
+    let make = || {
+        node(async |stage| {
+            let mut merged = StreamMap::from_iter((0..30_u8).map(|key| (key, tokio_stream::once(()))));
+            while let Some((key, ())) = merged.next().await {
+                stage.notes.add(key);
+            }
+        })
+    };
+    assert_nondeterministic(make, "StreamMap");
+}
+
+fn verdict_with(configuration: impl Debug + Send + Sync + 'static) -> String {
+    let system = alone(configured(configuration, async |_| ()), 0);
+    search(&system, Settings::default(), Strategy::Bfs).verdict.to_string()
+}
+
+#[test]
+fn a_configuration_that_differs_in_every_run_is_refused() {
+    for (verdict, cause) in [
+        (verdict_with(HashSet::from([1, 2, 3])), "HashSet"),
+        (verdict_with((BTreeSet::from([1]), Some(HashMap::<u8, u8>::new()))), "HashMap"),
+        (verdict_with(Instant::now()), "Instant"),
+        (verdict_with(UNIX_EPOCH + ms(1) / 3), "SystemTime"),
+    ] {
+        assert!(verdict.starts_with("refused") && verdict.contains(cause), "{verdict}");
+    }
+    HashSet::from([0]).into_iter().for_each(|_| {
+        let verdict = verdict_with((BTreeSet::from([1, 2]), "{", UNIX_EPOCH + ms(5)));
+        assert!(verdict.starts_with("exhausted"), "{verdict}");
+    });
+    assert!(left_out(&alone(node(async |_| ()), 0)).contains("outside isolation"));
+}
+
+#[test]
+fn a_configuration_that_is_built_under_isolation_repeats_and_ages() {
+    let build = || {
+        let (set, began, date) = (HashSet::<u64>::from_iter(100..200), Instant::now(), SystemTime::now());
+        let first = *set.iter().next().unwrap();
+        let aging = configured((set, began), move |mut stage| async move {
+            stage.calls.recv().await;
+            assert_eq!(date.elapsed().unwrap(), began.elapsed());
+            [first, began.elapsed().as_secs()].into_iter().for_each(|note| stage.notes.add(note));
+        });
+        alone(aging, 1)
+    };
+    let notes = noted(&build_isolated(build));
+    assert_eq!(notes[..2], [0, 10]);
+    (0..5).for_each(|_| assert_eq!(noted(&build_isolated(build)), notes));
+}

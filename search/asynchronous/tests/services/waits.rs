@@ -1,0 +1,68 @@
+//! Code that waits for the clock without an `.await` gets a clock that moves, or is told why not.
+
+use std::thread;
+use std::time::{Duration, Instant, UNIX_EPOCH};
+
+use search::{Settings, Strategy};
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+use crate::script::{alone, ms, node, noted};
+use crate::search;
+
+const PAUSES: [fn(); 3] = [|| (), || thread::sleep(ms(10)), || thread::park_timeout(ms(10))];
+
+fn wait(length: Duration, pause: fn()) {
+    let began = Instant::now();
+    while began.elapsed() < length {
+        pause();
+    }
+}
+
+#[test]
+fn a_generator_of_identifiers_gets_the_next_millisecond() {
+    let generator = node(async |mut stage| {
+        let millis = || u64::from(UNIX_EPOCH.elapsed().unwrap().subsec_millis());
+        while stage.calls.recv().await.is_some() {
+            let last = millis();
+            while millis() == last {}
+            stage.notes.add(millis());
+        }
+    });
+    assert_eq!(noted(&alone(generator.with_idle_times([]), 3)), [1, 2, 3]);
+}
+
+#[test]
+fn both_clocks_advance_while_a_task_or_a_closure_waits() {
+    for (pause, is_closure) in PAUSES.into_iter().flat_map(|pause| [(pause, false), (pause, true)]) {
+        let waiter = node(move |stage| async move {
+            let began = Instant::now();
+            if is_closure {
+                spawn_blocking(move || wait(ms(1_000), pause)).await.unwrap();
+            } else {
+                wait(ms(10_000), pause);
+            }
+            assert_eq!(Instant::now(), tokio::time::Instant::now().into_std());
+            sleep(ms(1_000)).await;
+            stage.notes.add(began.elapsed().as_secs());
+        });
+        assert_eq!(noted(&alone(waiter.with_idle_times([]), 0)), [if is_closure { 2 } else { 11 }]);
+    }
+}
+
+#[test]
+fn a_wait_for_the_clock_of_tokio_is_named() {
+    for strategy in [Strategy::Bfs, Strategy::Guided] {
+        let waiter = node(async |mut stage| {
+            stage.calls.recv().await;
+            let began = tokio::time::Instant::now();
+            // Unlike a spin, this leaves no busy thread behind.
+            while began.elapsed() < ms(1) {
+                thread::park();
+            }
+        });
+        let settings = Settings { handler_time: ms(500), ..Settings::default() };
+        let text = search(&alone(waiter, 1), settings, strategy).verdict.to_string();
+        assert!(text.contains("`tokio::time::Instant` stands still") && !text.contains("infinite"), "{text}");
+    }
+}

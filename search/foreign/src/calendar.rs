@@ -1,0 +1,47 @@
+//! The time of an isolated node, which goes on across a crash.
+//!
+//! Remembering the time of each crash multiplies the states, and so does a choice of downtimes. Both are therefore left out until a node could
+//! tell the difference. Before that, its adapter starts it on the next day.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+const DAY: Duration = Duration::from_secs(24 * 3_600);
+
+/// An option of the choice at a restart.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) enum Downtime {
+    QuickRestart,
+    RestartAfterADay,
+}
+
+impl Downtime {
+    pub(crate) const ALL: [Self; 2] = [Self::QuickRestart, Self::RestartAfterADay];
+
+    pub(crate) fn length(self) -> Duration {
+        match self {
+            Self::QuickRestart => Duration::from_millis(1),
+            Self::RestartAfterADay => DAY,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Calendar {
+    pub(crate) now: Duration,
+    /// Whether the time of a crash matters.
+    pub(crate) matters: bool,
+}
+
+impl Calendar {
+    /// Returns whether a running node has reached the day of its next start by this time.
+    pub(crate) fn is_later_day(self, time: Duration) -> bool {
+        time.as_secs() / DAY.as_secs() > self.now.as_secs() / DAY.as_secs()
+    }
+
+    /// Returns the time of a crash, in whole milliseconds, if it matters.
+    pub(crate) fn crash(self) -> Option<Duration> {
+        self.matters.then(|| Duration::new(self.now.as_secs(), self.now.subsec_millis() * 1_000_000))
+    }
+}

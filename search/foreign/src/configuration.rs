@@ -1,0 +1,97 @@
+//! The values that an adapter has before its node starts. Isolation covers them only if the model is built under it.
+
+use std::backtrace::Backtrace;
+use std::fmt::{self, Debug, Write};
+
+use framework::testing::guard;
+use isolation::Environment;
+
+/// The stack of a program's main thread, on which a builder would otherwise run.
+const STACK_BYTES: usize = 8 << 20;
+
+/// The most collections of one configuration whose type is looked up.
+const COLLECTIONS_MAX: usize = 256;
+
+/// Calls the builder of a model. With the feature `isolation`, it gets the same hash keys and random numbers each time, and the time at which nodes start.
+#[doc(hidden)]
+pub fn build_isolated<R: Send>(build: impl Fn() -> R + Sync) -> R {
+    if !isolation::IS_ACTIVE {
+        return build();
+    }
+    let once = || {
+        std::thread::scope(|scope| {
+            let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, || {
+                Environment::new(0).enter();
+                guard::catch(&build)
+            });
+            let built = thread.expect("the system starts a thread").join().expect("its panics are caught");
+            built.unwrap_or_else(|panic| guard::resume(panic))
+        })
+    };
+    // The first call initializes the lazy statics, which would shift its hash keys.
+    once();
+    once()
+}
+
+/// What the `Debug` of an isolated node's adapter shows.
+#[derive(Default)]
+pub(crate) struct Configuration {
+    is_isolated: bool,
+    /// Whether the node can measure the time since before a crash without reading the date.
+    pub(crate) has_instant: bool,
+    /// The reason why the verdict would differ from one run to the next.
+    pub(crate) refusal: Option<String>,
+}
+
+impl Configuration {
+    /// Examines an adapter that this thread has built.
+    pub(crate) fn of(adapter: &dyn Debug) -> Self {
+        let (text, is_isolated) = (format!("{adapter:?}"), Environment::current().is_some());
+        let has_instant = text.contains("Instant { tv_sec");
+        let varying = if is_isolated {
+            None
+        } else if has_instant || has_real_date(&text) {
+            Some("an `Instant` or a `SystemTime` of the real clock; read the clock in `start`")
+        } else {
+            has_hash_table(adapter)
+                .then_some("a `HashMap` or a `HashSet`, whose order differs in every run; use a `BTreeMap` or a `BTreeSet`")
+        };
+        let refusal = varying.map(|varying| {
+            format!("its configuration was built outside isolation, and has {varying}, or build the model in a `Protocol` and use `Check::of`")
+        });
+        Self { is_isolated, has_instant, refusal }
+    }
+
+    /// Names what a pass leaves out.
+    pub(crate) fn gap(&self) -> &'static str {
+        if self.is_isolated {
+            "other hash orders and random numbers in a configuration"
+        } else {
+            "any hash order, random number or `std::time` in a configuration, which was built outside isolation"
+        }
+    }
+}
+
+/// A constant date has whole milliseconds.
+fn has_real_date(text: &str) -> bool {
+    let nanos = |date: &str| date.split_once("tv_nsec: ")?.1.split_once(' ')?.0.parse::<u32>().ok();
+    text.split("SystemTime { ").skip(1).filter_map(nanos).any(|nanos| !nanos.is_multiple_of(1_000_000))
+}
+
+/// Hashed and ordered collections print alike, so only the stack shows which one is printing. An optimized program without line tables may hide that.
+fn has_hash_table(value: &dyn Debug) -> bool {
+    struct Stacks(Vec<Backtrace>);
+    impl Write for Stacks {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            self.0.extend((text == "{" && self.0.len() < COLLECTIONS_MAX).then(Backtrace::force_capture));
+            Ok(())
+        }
+    }
+    let mut stacks = Stacks(Vec::new());
+    let _partial = write!(stacks, "{value:?}");
+    stacks.0.iter().map(Backtrace::to_string).any(|stack| {
+        // The outer frames are those of the caller, which may be iterating over a table of its own.
+        let (printing, _) = stack.rsplit_once("core::fmt::write").unwrap_or_default();
+        ["std::collections::hash::", "std/src/collections/hash/"].iter().any(|name| printing.contains(name))
+    })
+}

@@ -1,0 +1,91 @@
+//! The parts of a foreign node that all its states share.
+
+use std::io::{self, Write};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Once, OnceLock};
+
+use framework::Address;
+use framework::testing::Action;
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::adapter::Foreign;
+use crate::audit::Ledger;
+use crate::configuration::Configuration;
+use crate::rehearsal::Rehearsals;
+
+/// The usual causes of a difference between two runs, with isolation and without it.
+const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
+const CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), StreamMap, or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
+
+pub(crate) struct Shared<F> {
+    pub(crate) adapter: F,
+    /// Present exactly if the view is the identity, so that no view merges states unaudited.
+    pub(crate) ledger: Option<Ledger>,
+    /// A hash of the address and the configuration. It also keeps symmetry reduction from swapping nodes, whose objects
+    /// cannot be renamed.
+    pub(crate) config: u64,
+    pub(crate) is_isolated: bool,
+    /// A hash of the address, so that nodes with equal seeds draw different numbers.
+    pub(crate) salt: u64,
+    pub(crate) configuration: Configuration,
+    pub(crate) rehearsals: Rehearsals,
+    /// The refusal of a call for which the system had no thread.
+    pub(crate) shortage: Arc<OnceLock<String>>,
+    /// Unique in the process; a key of caches only. Its complement is that of the spare objects.
+    pub(crate) owner: u64,
+    /// The number of live objects that fit into the memory of a thread.
+    pub(crate) capacity: usize,
+}
+
+impl<F: Foreign> Shared<F> {
+    pub(crate) fn new(
+        address: Address,
+        adapter: F,
+        ledger: Option<Ledger>,
+        capacity: usize,
+        shortage: Arc<OnceLock<String>>,
+    ) -> Arc<Self> {
+        static OWNERS: AtomicU64 = AtomicU64::new(0);
+        static WARNING: Once = Once::new();
+        if isolation::IS_UNSUPPORTED && adapter.wants_isolation() {
+            WARNING.call_once(|| {
+                let _closed = writeln!(
+                    io::stderr(),
+                    "warning: the feature `isolation` needs Linux on x86-64 or AArch64 with a shared glibc; \
+                     here, hash order, random numbers and `std::time` are not deterministic"
+                );
+            });
+        }
+        let is_isolated = isolation::IS_ACTIVE && adapter.wants_isolation();
+        Arc::new(Self {
+            config: xxh3_64(format!("{address} {adapter:?}").as_bytes()),
+            is_isolated,
+            salt: xxh3_64(address.to_string().as_bytes()),
+            configuration: if is_isolated { Configuration::of(&adapter) } else { Configuration::default() },
+            rehearsals: Rehearsals::default(),
+            owner: OWNERS.fetch_add(1, Ordering::Relaxed),
+            adapter,
+            ledger,
+            capacity,
+            shortage,
+        })
+    }
+
+    /// Returns whether the node's time goes on across a crash.
+    pub(crate) fn has_calendar(&self) -> bool {
+        self.is_isolated && self.adapter.is_async()
+    }
+
+    pub(crate) fn causes_of_difference(&self) -> &'static str {
+        if self.is_isolated { ISOLATED_CAUSES } else { CAUSES }
+    }
+
+    pub(crate) fn unmodeled(&self, actions: &[Action]) -> Vec<String> {
+        let own = [self.is_isolated.then(|| self.configuration.gap()), self.rehearsals.gap()];
+        self.adapter
+            .unmodeled(actions)
+            .into_iter()
+            .chain(own.into_iter().flatten().map(str::to_owned))
+            .collect()
+    }
+}
