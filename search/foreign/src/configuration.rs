@@ -78,18 +78,35 @@ fn has_real_date(text: &str) -> bool {
     text.split("SystemTime { ").skip(1).filter_map(nanos).any(|nanos| !nanos.is_multiple_of(1_000_000))
 }
 
-/// Hashed and ordered collections print alike, so only the stack shows which one is printing. An optimized program without line tables may hide that.
-fn has_hash_table(value: &dyn Debug) -> bool {
-    struct Stacks(Vec<Backtrace>);
-    impl Write for Stacks {
-        fn write_str(&mut self, text: &str) -> fmt::Result {
-            self.0.extend((text == "{" && self.0.len() < COLLECTIONS_MAX).then(Backtrace::force_capture));
-            Ok(())
+/// The call stacks that print the sets and maps of a value.
+#[derive(Default)]
+struct Stacks {
+    /// One for each open bracket, until its first comma.
+    open: Vec<Option<Backtrace>>,
+    of_several_entries: Vec<Backtrace>,
+}
+
+impl Write for Stacks {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        let is_wanted = text == "{" && self.of_several_entries.len() < COLLECTIONS_MAX;
+        for character in text.chars() {
+            match character {
+                '{' | '[' | '(' => self.open.push(is_wanted.then(Backtrace::force_capture)),
+                '}' | ']' | ')' => drop(self.open.pop()),
+                ',' => self.of_several_entries.extend(self.open.last_mut().and_then(Option::take)),
+                _ => {}
+            }
         }
+        Ok(())
     }
-    let mut stacks = Stacks(Vec::new());
+}
+
+/// Returns whether a value has a hash table with several entries. Hashed and ordered collections print alike, so only the stack shows which one
+/// is printing. An optimized program without line tables may hide that.
+fn has_hash_table(value: &dyn Debug) -> bool {
+    let mut stacks = Stacks::default();
     let _partial = write!(stacks, "{value:?}");
-    stacks.0.iter().map(Backtrace::to_string).any(|stack| {
+    stacks.of_several_entries.iter().map(Backtrace::to_string).any(|stack| {
         // The outer frames are those of the caller, which may be iterating over a table of its own.
         let (printing, _) = stack.rsplit_once("core::fmt::write").unwrap_or_default();
         ["std::collections::hash::", "std/src/collections/hash/"].iter().any(|name| printing.contains(name))

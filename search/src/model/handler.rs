@@ -9,7 +9,7 @@ use supervisor::{Activity, Supervision};
 
 use crate::model::digest::{self, HandlerName};
 use crate::model::unserialized::undecodable_node;
-use framework::testing::guard::{self, Panic, UNSUPPORTED};
+use framework::testing::guard::{self, Panic, UNREPEATABLE, UNSUPPORTED};
 
 /// The effect of an event on a node.
 #[derive(Clone, Debug)]
@@ -229,8 +229,10 @@ impl Subject {
                     writes_idly,
                 })
             }
-            // A limit of the machine need not show in both runs.
-            (Err(panic), _) | (_, Err(panic)) if panic.text.starts_with(UNSUPPORTED) => {
+            // A limit of the machine need not show in both runs, nor a node's own report of a difference.
+            (Err(panic), _) | (_, Err(panic))
+                if panic.text.starts_with(UNSUPPORTED) || panic.text.starts_with(UNREPEATABLE) =>
+            {
                 Ok(Effect::Panicked(panic.text))
             }
             (Err(first), Err(second)) if first == second => Ok(Effect::Panicked(first.text)),

@@ -103,14 +103,15 @@ fn verdict_with(configuration: impl Debug + Send + Sync + 'static) -> String {
 fn a_configuration_that_differs_in_every_run_is_refused() {
     for (verdict, cause) in [
         (verdict_with(HashSet::from([1, 2, 3])), "HashSet"),
-        (verdict_with((BTreeSet::from([1]), Some(HashMap::<u8, u8>::new()))), "HashMap"),
+        (verdict_with((BTreeSet::from([1]), Some(HashMap::from([(1, [2, 3]), (4, [5, 6])])))), "HashMap"),
         (verdict_with(Instant::now()), "Instant"),
         (verdict_with(UNIX_EPOCH + ms(1) / 3), "SystemTime"),
     ] {
         assert!(verdict.starts_with("refused") && verdict.contains(cause), "{verdict}");
     }
     HashSet::from([0]).into_iter().for_each(|_| {
-        let verdict = verdict_with((BTreeSet::from([1, 2]), "{", UNIX_EPOCH + ms(5)));
+        let verdict =
+            verdict_with((BTreeSet::from([1, 2]), HashSet::from([(3, 4)]), "{", UNIX_EPOCH + ms(5)));
         assert!(verdict.starts_with("exhausted"), "{verdict}");
     });
     assert!(left_out(&alone(node(async |_| ()), 0)).contains("outside isolation"));
