@@ -16,7 +16,7 @@ use crate::results::{Budget, Verdict};
 use crate::strategy::guided::Reach;
 
 /// The steps of a system's first search.
-const FIRST_STEPS: u64 = 2_000;
+pub(super) const FIRST_STEPS: u64 = 2_000;
 
 /// The share of the budget for each length of search, from the shortest. Most bugs fall in the first search of a system that has them.
 const SHARES: [u64; 4] = [4, 3, 2, 1];

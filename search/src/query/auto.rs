@@ -5,7 +5,7 @@ use tracefile::numbers::counted;
 use super::allocation::Turn;
 use super::ledger::{Key, Ledger, OWN};
 use super::obligation::{Conclusion, ObligationKind as Kind, Status};
-use super::refusal::QueryError;
+use super::refusal::{Feature, QueryError};
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
@@ -95,6 +95,11 @@ impl Query {
                 if second.results.verdict == Verdict::Canceled {
                     first.results.verdict = Verdict::Canceled;
                 }
+                // The reduction may have turned itself off beyond the states of the first search.
+                if sequel.reduces && second.details.reduction.is_some() && !second.is_reduced() {
+                    first.advice.retain(|feature| *feature != Feature::Reduce);
+                    first.details.reduction = second.details.reduction;
+                }
                 first.notes.extend([note].into_iter().chain(second.details.parts));
                 return Ok(first);
             }
@@ -158,12 +163,10 @@ impl Query {
             let settings = self.settings.clone().max_states(self.budget());
             Run { query, start, settings, report }.reach_goals()?;
         }
-        // The limit of one strategy does not matter if the other has reached the goal.
-        if report
-            .ledger
-            .own()
-            .all(|(key, _, entry)| key.kind != Kind::Goal || entry.status == Status::Reached)
-            && matches!(report.results.verdict, Verdict::BudgetSpent(_))
+        // The limit of one strategy does not matter if the other has decided the goal.
+        if report.ledger.own().all(|(key, _, entry)| {
+            key.kind != Kind::Goal || entry.status == Status::Reached || entry.is_unreachable()
+        }) && matches!(report.results.verdict, Verdict::BudgetSpent(_))
         {
             report.results = results;
         }

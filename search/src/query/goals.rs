@@ -12,7 +12,7 @@ use super::run::Run;
 use super::vacuity::{self, Usage};
 use crate::counterexample::replay::replay;
 use crate::model::state::State;
-use crate::results::{Results, Verdict};
+use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::strategy::exhaustive::Reduction;
 
@@ -28,6 +28,10 @@ struct Found {
 impl Found {
     fn is_reached(&self) -> bool {
         matches!(self.results.verdict, Verdict::GoalFound { .. })
+    }
+
+    fn is_cut(&self) -> bool {
+        matches!(self.results.verdict, Verdict::BudgetSpent(budget) if budget != Budget::Depth)
     }
 }
 
@@ -91,9 +95,9 @@ impl Run<'_> {
                 continue;
             }
             // Walks cannot improve on what a breadth-first search has established.
-            let is_known = |entry: &Entry| {
-                entry.is_unreachable() || query.strategy.samples() && entry.status == Status::Reached
-            };
+            let is_final = query.strategy.samples() && !self.report.cut_goals.contains(&number);
+            let is_known =
+                |entry: &Entry| entry.is_unreachable() || is_final && entry.status == Status::Reached;
             if self.report.ledger.own().any(|(it, _, entry)| it == key && is_known(entry)) {
                 continue;
             }
@@ -119,6 +123,7 @@ impl Run<'_> {
         let folder = format!("{}goal-{}", if is_lazy { "lazy-" } else { "" }, key.number + 1);
         let mut found = self.search_goal(goal, self.settings.clone(), is_lazy, &folder)?;
         if !found.is_reached() {
+            self.report.cut_goals.extend(found.is_cut().then_some(key.number));
             if self.query.is_enough(&found.results.verdict) {
                 // Lazy clients may still reach it.
                 if is_lazy || !has_lazy {
@@ -158,6 +163,8 @@ impl Run<'_> {
                 } else if !again.is_reached() && !self.query.is_enough(&again.results.verdict) {
                     self.give_up(again.results, is_lazy);
                     return Ok(());
+                } else if again.is_cut() {
+                    self.report.cut_goals.insert(key.number);
                 }
             }
             omission = match found.stricter {

@@ -1,6 +1,6 @@
 //! The answer to a query.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tracefile::TraceFile;
 use tracefile::file::{Finding, Origin};
@@ -55,6 +55,8 @@ pub struct Report {
     pub(super) ledger: Ledger,
     /// By the number of a goal, the reason why a search missed it.
     pub(super) misses: BTreeMap<usize, Missed>,
+    /// The numbers of the goals for which a search has ended at a limit, so that there may be a better way to them.
+    pub(super) cut_goals: BTreeSet<usize>,
     /// By the number of a property, its name and the worst answer to whether its goal stays reachable.
     finishes: BTreeMap<usize, (String, FinishAnswer)>,
 }
@@ -104,6 +106,7 @@ impl Report {
             advice: Vec::new(),
             ledger: Ledger::default(),
             misses: BTreeMap::new(),
+            cut_goals: BTreeSet::new(),
             finishes: BTreeMap::new(),
         }
     }

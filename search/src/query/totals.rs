@@ -107,6 +107,11 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.is_reduced))
     }
 
+    /// Returns whether the longest walks of a system still reached new abstract states at their end.
+    pub(super) fn is_growing(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| it.longest.1.growing)
+    }
+
     /// Returns whether the walks of an exhausted system check healing, and may not have seen all of it: they still reach new abstract
     /// states, or it took the reduction to exhaust it.
     pub(super) fn may_fail_to_heal(&self, system: usize) -> bool {

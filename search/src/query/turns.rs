@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::time::Instant;
 
-use super::allocation::{Allocation, Turn};
+use super::allocation::{Allocation, FIRST_STEPS, Turn};
 use super::auto::{SearchDrawn, Unsearched};
 use super::ledger::{Entry, Key, Ledger, OWN};
 use super::obligation::{ObligationKind as Kind, Status};
@@ -198,7 +198,8 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
         Continue(())
     }
 
-    /// Runs the long breadth-first search, with half of the budget that is left, and the other turns in its pauses.
+    /// Runs the long breadth-first search, and the other turns in its pauses. Those keep half of the budget that is left, or a third if the
+    /// walks reach nothing new.
     fn exhaust_own(&mut self, start: &dyn Start, turn: Turn) -> Flow<E> {
         self.allocation.defer(Turn { strategy: Strategy::Guided, ..turn });
         let memory = self.query.settings.max_memory.unwrap_or_else(supervisor::default_limit);
@@ -206,7 +207,10 @@ impl<'a, 'd, E: From<QueryError>> Turns<'a, 'd, E> {
         let own_memory = (memory - memory / 4).max(if memory >= MEASURED_MIN { MEASURED_MIN } else { 0 });
         let applies = self.sequel.is_none_or(|sequel| sequel.reduces);
         while applies && !self.totals.is_complete(OWN) && self.allocation.left() > 0 {
-            let turn = Turn { states: self.allocation.left().div_ceil(2), ..turn };
+            let left = self.allocation.left();
+            let of_walks =
+                if self.totals.is_growing(OWN) { left / 2 } else { left.saturating_sub(FIRST_STEPS) / 3 };
+            let turn = Turn { states: left - of_walks, ..turn };
             let mut query = self.query.clone();
             self.adapter(turn)(&mut query);
             (query.settings.max_memory, self.spare_memory) = (Some(own_memory), Some(memory / 4));

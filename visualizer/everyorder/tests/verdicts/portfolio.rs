@@ -204,6 +204,33 @@ fn a_goal_whose_search_was_cut_has_a_note_and_no_walks_follow_a_reached_one() {
     assert!(check.run().left_out().contains(&Omission::NeedsCrash("down".to_owned())));
 }
 
+/// Makes a predicate read the network, which turns the reduction off.
+fn unreduced(name: &'static str, predicate: Predicate) -> Predicate {
+    Predicate::holds(name, move |view| {
+        view.any_message::<u8>(|_, _, _| true) && predicate.check(view).is_ok()
+    })
+}
+
+#[test]
+fn walks_look_for_a_better_way_to_a_goal_whose_search_was_cut() {
+    let all = Predicate::holds("all", |view| view.nodes::<Chatty>().all(|(_, it)| it.count == 6));
+    let check = Check::new(chatty(30, 6).goal(unreduced("all", all))).crashes(1).strict();
+    check.auto().max_states(30_000).accept_bound().assert_ok();
+}
+
+#[test]
+fn a_missed_goal_keeps_its_report_beside_one_that_walks_reach() {
+    let model = chatty(40, 50).goal(below(51).not()).goal(unreduced("twelve", below(12).not()));
+    let report = Check::new(model).auto().max_states(30_000).run().to_string();
+    assert!(report.contains("every reachable state was visited"), "{report}");
+}
+
+#[test]
+fn walks_that_reach_nothing_new_leave_most_of_the_budget() {
+    // It has 25,600 states.
+    Check::new(chatty(8, 99).invariant(unreduced("below", below(100)))).auto().max_states(44_000).assert_ok();
+}
+
 #[test]
 fn a_turn_that_ignores_a_panic_establishes_nothing() {
     let idler = Idler { idle: Chatty { numbers: 0, count: 0, top: 0 }, commands: 0, is_done: false };
