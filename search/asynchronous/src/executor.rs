@@ -4,6 +4,7 @@
 //! precedes parking decides everything: if it wakes the future of `block_on`, the run ends with the clock where it is; otherwise
 //! time passes.
 
+use std::cell::OnceCell;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::sync::atomic::AtomicBool;
@@ -72,9 +73,17 @@ fn advance(time: Duration) {
     synchronize();
 }
 
-/// Makes the current runtime, if any, catch up with `std::time`.
+thread_local! {
+    /// The runtime of the node that has this isolated thread. Its code may enter another.
+    static OWN: OnceCell<Handle> = const { OnceCell::new() };
+}
+
+/// Makes that runtime catch up with `std::time`, unless the thread is ending.
 fn follow(time: Duration) {
-    if Handle::try_current().is_ok() {
+    if let Ok(Some(own)) = OWN.try_with(|own| own.get().cloned())
+        && Handle::try_current().is_ok()
+    {
+        let _context = own.enter();
         advance(time);
     }
 }
@@ -233,7 +242,9 @@ impl Executor {
             let _context = runtime.enter();
             Instant::now()
         };
-        isolation::set_follower(follow);
+        if Environment::current().is_some() && OWN.with(|own| own.set(runtime.handle().clone())).is_ok() {
+            isolation::set_follower(follow);
+        }
         Self { runtime: Some(runtime), options, run, gate, started }
     }
 

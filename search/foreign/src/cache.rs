@@ -21,18 +21,14 @@ thread_local! {
     static OBJECTS: RefCell<VecDeque<Entry>> = const { RefCell::new(VecDeque::new()) };
 }
 
-/// Removes the object of `owner` that is furthest along `history`, and returns it with the number of inputs that it lacks. It may lack
-/// at most `missing_max`.
-pub(crate) fn take(owner: u64, history: &History, missing_max: usize) -> Option<(Box<dyn Any>, usize)> {
+/// Removes the object of `owner` that is furthest along `history`, and returns it with the number of inputs that it lacks.
+pub(crate) fn take(owner: u64, history: &History) -> Option<(Box<dyn Any>, usize)> {
     OBJECTS.with_borrow_mut(|objects| {
-        history.prefixes().enumerate().take_while(|(missing, _)| *missing <= missing_max).find_map(
-            |(missing, prefix)| {
-                let at = objects
-                    .iter()
-                    .position(|entry| (entry.identity, entry.owner) == (prefix.identity, owner))?;
-                Some((objects.remove(at)?.live, missing))
-            },
-        )
+        history.prefixes().enumerate().find_map(|(missing, prefix)| {
+            let at =
+                objects.iter().position(|entry| (entry.identity, entry.owner) == (prefix.identity, owner))?;
+            Some((objects.remove(at)?.live, missing))
+        })
     })
 }
 

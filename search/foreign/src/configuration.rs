@@ -2,6 +2,7 @@
 
 use std::backtrace::Backtrace;
 use std::fmt::{self, Debug, Write};
+use std::time::SystemTime;
 
 use framework::testing::guard;
 use isolation::Environment;
@@ -11,6 +12,9 @@ const STACK_BYTES: usize = 8 << 20;
 
 /// The most collections of one configuration whose type is looked up.
 const COLLECTIONS_MAX: usize = 256;
+
+/// The beginning of the `Debug` of std's and tokio's instants.
+const INSTANT: &str = "Instant { tv_sec";
 
 /// Calls the builder of a model. With the feature `isolation`, it gets the same hash keys and random numbers each time, and the time at which nodes start.
 #[doc(hidden)]
@@ -33,7 +37,7 @@ pub fn build_isolated<R: Send>(build: impl Fn() -> R + Sync) -> R {
     once()
 }
 
-/// What the `Debug` of an isolated node's adapter shows.
+/// What the `Debug` of a node's adapter shows.
 #[derive(Default)]
 pub(crate) struct Configuration {
     is_isolated: bool,
@@ -44,10 +48,10 @@ pub(crate) struct Configuration {
 }
 
 impl Configuration {
-    /// Examines an adapter that this thread has built.
+    /// Examines the adapter of an isolated node, which this thread has built.
     pub(crate) fn of(adapter: &dyn Debug) -> Self {
         let (text, is_isolated) = (format!("{adapter:?}"), Environment::current().is_some());
-        let has_instant = text.contains("Instant { tv_sec");
+        let has_instant = text.contains(INSTANT);
         let varying = if is_isolated {
             None
         } else if has_instant || has_real_date(&text) {
@@ -60,6 +64,14 @@ impl Configuration {
             format!("its configuration was built outside isolation, and has {varying}, or build the model in a `Protocol` and use `Check::of`")
         });
         Self { is_isolated, has_instant, refusal }
+    }
+
+    /// The same for a node that reads the real clock.
+    pub(crate) fn of_exempt(adapter: &dyn Debug) -> Self {
+        let text = Environment::current().map(|_| format!("{adapter:?}")).unwrap_or_default();
+        let has_time = text.contains(INSTANT) || text.contains(&format!("{:?}", SystemTime::now()));
+        let refusal = "it is exempt from isolation, but its configuration has a time that was read under isolation; read the clock in `start`";
+        Self { refusal: has_time.then(|| refusal.to_owned()), ..Self::default() }
     }
 
     /// Names what a pass leaves out.

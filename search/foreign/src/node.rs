@@ -22,7 +22,7 @@ use crate::point::Point;
 use crate::shared::Shared;
 
 /// The usual causes of an event of an async node that does not end.
-const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs and `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`";
+const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs and `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`. Under isolation, `std::time` needs 1,000 reads for a millisecond";
 
 /// An option of the choice at a start.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -15,6 +15,9 @@ use crate::shared::Shared;
 const COUNTER: &str = "it reads the processor's time-stamp counter, which does not follow the node's clock. The crate `quanta` does that, for example \
                        in `governor`; switch that feature off, or give the library a clock that is based on `std::time`";
 
+const SLOW_WAIT: &str = "it has worked for a second in a loop that reads the clock. Work takes no time on a node's clock, which advances by a millisecond \
+                         in 1,000 reads; limit the loop by a count, or let it sleep";
+
 /// The place of an object, which is empty before its start.
 pub(crate) enum Object<F: Foreign> {
     Here(Option<Box<F::Live>>),
@@ -76,7 +79,8 @@ impl<F: Foreign> Work<F> {
                 *place = Some(live);
             }
         });
-        isolation::take_reads();
+        // The clock of a replay that was cut short is wrong from there on.
+        let was_slow = isolation::take_reads().slow_wait;
         isolation::watch_counter();
         let reaction = guard::catch(|| {
             let live = self.input.apply(adapter, place.take(), &mut self.out);
@@ -87,8 +91,8 @@ impl<F: Foreign> Work<F> {
             (self.out, view)
         });
         let reads = isolation::take_reads();
-        if reads.counter && *is_isolated {
-            fail(format!("{UNSUPPORTED}{COUNTER}"));
+        if *is_isolated && (reads.counter || reads.slow_wait || was_slow) {
+            fail(format!("{UNSUPPORTED}{}", if reads.counter { COUNTER } else { SLOW_WAIT }));
         }
         if let Some(refusal) = reaction.as_ref().err().filter(|panic| panic.text.starts_with(UNSUPPORTED)) {
             guard::resume(refusal.clone());

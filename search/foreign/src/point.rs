@@ -36,15 +36,8 @@ pub(crate) struct Point<F: Foreign> {
     inputs_at: usize,
 }
 
-/// The results of a call.
-struct Called<F: Foreign> {
-    live: Box<Object<F>>,
-    /// The object of a rehearsal that had the same results.
-    spare: Option<Box<Object<F>>>,
-    out: Outputs<F>,
-    view: F::View,
-    calendar: Calendar,
-}
+/// An object after a call, with its outputs, its view and its time.
+type Called<F> = (Box<Object<F>>, Outputs<F>, <F as Foreign>::View, Calendar);
 
 impl<F: Foreign> Point<F> {
     /// Returns the state before a start, with the time of the last crash if that matters.
@@ -98,28 +91,18 @@ impl<F: Foreign> Point<F> {
     fn call(&self, input: &Input, fresh: bool) -> Result<Called<F>, EncodeError> {
         let (shared, before) = (&self.shared, self.history.as_ref());
         let work = || Work { is_last: fresh, ..Work::fresh(before, input) };
-        let (cacheable, may_rehearse) = (before.filter(|_| !fresh), shared.is_isolated && !is_recording());
-        // A spare object is followed further, since what it has read from a static may show only later.
-        let spare =
-            cacheable.filter(|_| may_rehearse).and_then(|history| cache::take(!shared.owner, history, 0));
-        let is_due = spare.is_some() || may_rehearse && !shared.rehearsals.are_over();
-        let rehearsal = is_due.then(|| self.perform(work(), spare));
+        let digest = || input.digest(before.map_or(0, |history| history.digest));
+        let has_spares = shared.is_isolated && !is_recording() && shared.rehearsals.go_on();
+        let rehearsal =
+            has_spares.then(|| shared.rehearsals.rehearse(digest(), || self.perform(work(), None)));
 
         let mut real = work();
         real.out.calls = is_recording().then(Vec::new);
-        let (live, done) =
-            self.perform(real, cacheable.and_then(|history| cache::take(shared.owner, history, usize::MAX)));
-        let digest = || input.digest(before.map_or(0, |history| history.digest));
-        let with_seed = |variation| match guard::catch(|| self.perform(Work { variation, ..work() }, None).1)
-        {
-            Err(panic) if panic.text.starts_with(UNSUPPORTED) => guard::resume(panic),
-            done => done.ok().as_ref().map(outcome),
-        };
-        let spare = rehearsal
-            .filter(|(_, rehearsed)| {
-                shared.rehearsals.compare(digest(), [rehearsed, &done].map(outcome), &with_seed)
-            })
-            .map(|(spare, _)| spare);
+        let cached = before.filter(|_| !fresh).and_then(|history| cache::take(shared.owner, history));
+        let (live, done) = self.perform(real, cached);
+        if let Some(rehearsal) = rehearsal {
+            self.compare_spares(digest(), &work, rehearsal, &done);
+        }
         if let Some(fault) = shared.rehearsals.fault(digest) {
             fail(format!("{fault}; {}", shared.causes_of_difference()));
         }
@@ -141,13 +124,35 @@ impl<F: Foreign> Point<F> {
                 || before.is_some() && self.calendar.is_later_day(now)
                 // A lazy static, or a line that is logged only for a trace, does not read the date again.
                 || has_read_date && unrecorded(|| self.perform(work(), None).1.has_read_date));
-        Ok(Called {
-            live,
-            spare,
-            out,
-            view: view.unwrap_or_else(|| self.view.clone()),
-            calendar: Calendar { now, matters },
-        })
+        Ok((live, out, view.unwrap_or_else(|| self.view.clone()), Calendar { now, matters }))
+    }
+
+    /// Compares a call with its rehearsal. If it extends the history, the spare objects of this state follow it, and are compared too.
+    fn compare_spares(
+        &self,
+        digest: u64,
+        work: &dyn Fn() -> Work<F>,
+        rehearsal: Option<(Box<Object<F>>, Done<F>)>,
+        real: &Done<F>,
+    ) {
+        let rehearsals = &self.shared.rehearsals;
+        let with_seed = |variation| match guard::catch(|| self.perform(Work { variation, ..work() }, None).1)
+        {
+            Err(panic) if panic.text.starts_with(UNSUPPORTED) => guard::resume(panic),
+            done => done.ok().as_ref().map(outcome),
+        };
+        let extends = real.reaction.as_ref().is_ok_and(|(out, _)| out.void.is_none() && !out.is_unchanged());
+        // A panic may be due to a static too.
+        let follows = extends || real.reaction.is_err();
+        let earlier =
+            self.history.iter().filter(|_| follows).flat_map(|history| rehearsals.take(history.digest));
+        for (spare, done) in
+            earlier.map(|spare| self.perform(work(), Some((Box::new(spare), 0)))).chain(rehearsal)
+        {
+            if rehearsals.compare(digest, [&done, real].map(outcome), &with_seed) && extends {
+                rehearsals.keep(digest, *spare);
+            }
+        }
     }
 
     /// Describes the first difference from another view.
@@ -167,7 +172,7 @@ impl<F: Foreign> Point<F> {
         if let Some((ledger, before)) = ledger.as_ref().zip(before) {
             ledger.tried(before, input);
         }
-        let Called { live, spare, mut out, view, calendar } = self.call(input, fresh)?;
+        let (live, mut out, view, calendar) = self.call(input, fresh)?;
         if let Some(void) = out.void.take() {
             unrecorded(|| drop(live));
             let (after, more) = match void {
@@ -199,7 +204,6 @@ impl<F: Foreign> Point<F> {
         if fresh {
             unrecorded(|| drop(live));
         } else {
-            spare.into_iter().for_each(|spare| cache::put(!owner, identity, spare, self.shared.capacity));
             cache::put(*owner, identity, live, self.shared.capacity);
         }
         let after = if unchanged.is_some() {

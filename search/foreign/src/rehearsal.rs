@@ -2,7 +2,8 @@
 //!
 //! A lazy static that creates a `HashMap` or draws a number shifts the hash keys and the random numbers of the one thread that initializes it, which
 //! no replay would repeat. The spare object takes that shift. But it would also take the one result that shows a changing static. A shift can
-//! only change what other random numbers change too, so any further difference is reported.
+//! only change what other random numbers change too, so any further difference is reported. What a spare object has read from a static may
+//! show only later, so it also gets the next inputs that the search tries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
@@ -10,32 +11,73 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use framework::testing::guard::UNREPEATABLE;
 use framework::testing::{AnyEffect, Value};
+use isolation::Thread;
 
 use crate::adapter::Foreign;
-use crate::object::Done;
+use crate::object::{Done, Object};
 
-/// The number of a node's calls that are rehearsed.
-const CALLS: u32 = 32;
+/// The number of a node's different calls that are rehearsed.
+const CALLS: usize = 32;
+
+/// The number of its calls after which the spare objects are dropped.
+const FOLLOWED_CALLS: u32 = 1_000;
 
 /// The number of other seeds with which a difference is explained.
 const SEEDS: u64 = 32;
 
+type Spare<F> = Thread<Box<<F as Foreign>::Live>>;
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// The rehearsals of one node.
-#[derive(Default)]
-pub(crate) struct Rehearsals {
+pub(crate) struct Rehearsals<F: Foreign> {
     calls: AtomicU32,
+    /// The digests of the calls.
+    rehearsed: Mutex<BTreeSet<u64>>,
+    /// By the digest of their history.
+    spares: Mutex<BTreeMap<u64, Vec<Spare<F>>>>,
     has_differed: AtomicBool,
     /// The differences that randomness does not explain, by the digest of the call. The static may never change again, so they are kept.
     faults: Mutex<BTreeMap<u64, String>>,
 }
 
-impl Rehearsals {
-    pub(crate) fn are_over(&self) -> bool {
-        self.calls.load(Relaxed) >= CALLS
+impl<F: Foreign> Rehearsals<F> {
+    pub(crate) fn new() -> Self {
+        let (calls, rehearsed, spares, has_differed, faults) = Default::default();
+        Self { calls, rehearsed, spares, has_differed, faults }
     }
 
-    fn faults(&self) -> MutexGuard<'_, BTreeMap<u64, String>> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Counts a call, and returns whether spare objects still take part.
+    pub(crate) fn go_on(&self) -> bool {
+        if self.calls.load(Relaxed) < FOLLOWED_CALLS && self.calls.fetch_add(1, Relaxed) + 1 >= FOLLOWED_CALLS
+        {
+            lock(&self.spares).clear();
+        }
+        self.calls.load(Relaxed) < FOLLOWED_CALLS
+    }
+
+    /// Rehearses a call, if it is one of the first. It counts only afterwards, so that the real call of another thread cannot overtake it.
+    pub(crate) fn rehearse<R>(&self, call: u64, perform: impl FnOnce() -> R) -> Option<R> {
+        let is_due = |rehearsed: &BTreeSet<u64>| rehearsed.len() < CALLS && !rehearsed.contains(&call);
+        if !is_due(&lock(&self.rehearsed)) {
+            return None;
+        }
+        let result = perform();
+        lock(&self.rehearsed).insert(call);
+        Some(result)
+    }
+
+    /// Removes the spare objects that have a history.
+    pub(crate) fn take(&self, history: u64) -> Vec<Object<F>> {
+        lock(&self.spares).remove(&history).into_iter().flatten().map(Object::Isolated).collect()
+    }
+
+    pub(crate) fn keep(&self, history: u64, spare: Object<F>) {
+        if let Object::Isolated(thread) = spare {
+            lock(&self.spares).entry(history).or_default().push(thread);
+        }
     }
 
     /// Returns whether a rehearsal agrees with the real call. `with_seed` repeats that with other random numbers, if its history allows them.
@@ -45,7 +87,6 @@ impl Rehearsals {
         [rehearsed, real]: [Value; 2],
         with_seed: &dyn Fn(u64) -> Option<Value>,
     ) -> bool {
-        self.calls.fetch_add(1, Relaxed);
         if rehearsed == real {
             return true;
         }
@@ -59,21 +100,23 @@ impl Rehearsals {
         let random = BTreeSet::from_iter(others.flat_map(|other| changes(&other)).map(|it| field(&it.path)));
         if let Some(change) = changes(&rehearsed).iter().find(|change| !random.contains(&field(&change.path)))
         {
-            self.faults().insert(call, format!("{UNREPEATABLE}`{change}`"));
+            lock(&self.faults).insert(call, format!("{UNREPEATABLE}`{change}`"));
         }
         false
     }
 
     /// Returns the difference that a rehearsal of this call has shown.
     pub(crate) fn fault(&self, call: impl FnOnce() -> u64) -> Option<String> {
-        self.has_differed.load(Relaxed).then(|| self.faults().get(&call()).cloned())?
+        self.has_differed.load(Relaxed).then(|| lock(&self.faults).get(&call()).cloned())?
     }
 
     /// Names what a pass leaves out.
-    pub(crate) fn gap(&self) -> Option<&'static str> {
-        self.has_differed
-            .load(Relaxed)
-            .then_some("the first use of a static variable, which changed the result of a call")
+    pub(crate) fn gap(&self) -> &'static str {
+        if self.has_differed.load(Relaxed) {
+            "the first use of a static variable, which changed the result of a call"
+        } else {
+            "other values of static variables"
+        }
     }
 }
 

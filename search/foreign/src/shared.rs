@@ -17,7 +17,7 @@ use crate::rehearsal::Rehearsals;
 const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
 const CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), StreamMap, or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
 
-pub(crate) struct Shared<F> {
+pub(crate) struct Shared<F: Foreign> {
     pub(crate) adapter: F,
     /// Present exactly if the view is the identity, so that no view merges states unaudited.
     pub(crate) ledger: Option<Ledger>,
@@ -28,10 +28,10 @@ pub(crate) struct Shared<F> {
     /// A hash of the address, so that nodes with equal seeds draw different numbers.
     pub(crate) salt: u64,
     pub(crate) configuration: Configuration,
-    pub(crate) rehearsals: Rehearsals,
+    pub(crate) rehearsals: Rehearsals<F>,
     /// The refusal of a call for which the system had no thread.
     pub(crate) shortage: Arc<OnceLock<String>>,
-    /// Unique in the process; a key of caches only. Its complement is that of the spare objects.
+    /// Unique in the process; a key of caches only.
     pub(crate) owner: u64,
     /// The number of live objects that fit into the memory of a thread.
     pub(crate) capacity: usize,
@@ -61,8 +61,12 @@ impl<F: Foreign> Shared<F> {
             config: xxh3_64(format!("{address} {adapter:?}").as_bytes()),
             is_isolated,
             salt: xxh3_64(address.to_string().as_bytes()),
-            configuration: if is_isolated { Configuration::of(&adapter) } else { Configuration::default() },
-            rehearsals: Rehearsals::default(),
+            configuration: if is_isolated {
+                Configuration::of(&adapter)
+            } else {
+                Configuration::of_exempt(&adapter)
+            },
+            rehearsals: Rehearsals::new(),
             owner: OWNERS.fetch_add(1, Ordering::Relaxed),
             adapter,
             ledger,
@@ -81,11 +85,7 @@ impl<F: Foreign> Shared<F> {
     }
 
     pub(crate) fn unmodeled(&self, actions: &[Action]) -> Vec<String> {
-        let own = [self.is_isolated.then(|| self.configuration.gap()), self.rehearsals.gap()];
-        self.adapter
-            .unmodeled(actions)
-            .into_iter()
-            .chain(own.into_iter().flatten().map(str::to_owned))
-            .collect()
+        let own = [self.configuration.gap(), self.rehearsals.gap()].into_iter().filter(|_| self.is_isolated);
+        self.adapter.unmodeled(actions).into_iter().chain(own.map(str::to_owned)).collect()
     }
 }

@@ -15,7 +15,7 @@ pub struct Environment {
     now: Duration,
 }
 
-/// The sources of time, other than the monotonic clock, that the code of a thread has read.
+/// The ways in which the code of a thread has read the time, other than by an ordinary look at the monotonic clock.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Reads {
@@ -23,6 +23,8 @@ pub struct Reads {
     pub date: bool,
     /// The processor's time-stamp counter, while it was [watched](crate::watch_counter).
     pub counter: bool,
+    /// A busy wait that took so long that the clock has jumped ahead to end it.
+    pub slow_wait: bool,
 }
 
 /// The waiting that a thread has done since it last [made progress](note_progress).
@@ -30,18 +32,20 @@ pub struct Reads {
 #[cfg_attr(not(feature = "interpose"), expect(dead_code, reason = "only the C functions wait"))]
 pub(crate) struct Patience {
     pub(crate) reads: u64,
+    /// The CPU time of the thread early among those reads.
+    pub(crate) began: Option<Duration>,
     pub(crate) waits: u64,
     /// In real time.
     pub(crate) waited: Duration,
 }
 
-const RESTED: Patience = Patience { reads: 0, waits: 0, waited: Duration::ZERO };
+const RESTED: Patience = Patience { reads: 0, began: None, waits: 0, waited: Duration::ZERO };
 
 // Constant and without destructors, so they can be read within an allocator and while the thread ends.
 thread_local! {
     static CURRENT: Cell<Option<Environment>> = const { Cell::new(None) };
     static DRAWN: [Cell<u64>; STREAMS] = const { [const { Cell::new(0) }; STREAMS] };
-    static READS: Cell<Reads> = const { Cell::new(Reads { date: false, counter: false }) };
+    static READS: Cell<Reads> = const { Cell::new(Reads { date: false, counter: false, slow_wait: false }) };
     static FOLLOWER: Cell<Option<fn(Duration)>> = const { Cell::new(None) };
     pub(crate) static PATIENCE: Cell<Patience> = const { Cell::new(RESTED) };
 }
@@ -118,8 +122,12 @@ pub fn take_reads() -> Reads {
 
 /// Counts reads as this thread's.
 pub fn add_reads(reads: Reads) {
-    let Reads { date, counter } = READS.get();
-    READS.set(Reads { date: date || reads.date, counter: counter || reads.counter });
+    let Reads { date, counter, slow_wait } = READS.get();
+    READS.set(Reads {
+        date: date || reads.date,
+        counter: counter || reads.counter,
+        slow_wait: slow_wait || reads.slow_wait,
+    });
 }
 
 /// Calls a function that does not panic with the real clock.

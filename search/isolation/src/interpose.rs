@@ -87,7 +87,7 @@ fn time_of(clock: clockid_t) -> Option<Duration> {
     let now = Environment::current()?.now();
     match clock {
         libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE => {
-            add_reads(Reads { date: true, counter: false });
+            add_reads(Reads { date: true, ..Reads::default() });
             Some(EPOCH.saturating_add(now))
         }
         libc::CLOCK_MONOTONIC
@@ -101,7 +101,9 @@ fn time_of(clock: clockid_t) -> Option<Duration> {
 /// `Instant` and `SystemTime` call this.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn clock_gettime(clock: clockid_t, result: *mut timespec) -> c_int {
-    before_read();
+    if Environment::current().is_some() {
+        before_read(|| real_time(libc::CLOCK_THREAD_CPUTIME_ID));
+    }
     let Some(time) = time_of(clock) else {
         // SAFETY: The arguments are passed on unchanged.
         return unsafe { real_clock_gettime()(clock, result) };
@@ -163,7 +165,7 @@ unsafe extern "C" fn syscall(
             // SAFETY: For these operations, the fourth argument is null or points to a `timespec`.
             let time = to_duration(unsafe { ptr::with_exposed_provenance::<timespec>(d).read() });
             let (length, real_now) = match b as c_int {
-                TIMED_WAIT => (time.saturating_sub(environment.now()), real_time()),
+                TIMED_WAIT => (time.saturating_sub(environment.now()), real_time(libc::CLOCK_MONOTONIC)),
                 _ => (time, Duration::ZERO),
             };
             let real = to_timespec(real_now.saturating_add(real_length(length, true)));
@@ -183,10 +185,10 @@ unsafe extern "C" fn syscall(
 }
 
 /// glibc's function would read the time-stamp counter, and so end its watch.
-fn real_time() -> Duration {
+fn real_time(clock: clockid_t) -> Duration {
     let mut time = to_timespec(Duration::ZERO);
     // SAFETY: The pointer is to a local `timespec`.
-    unsafe { real_syscall()(libc::SYS_clock_gettime, libc::CLOCK_MONOTONIC, &raw mut time) };
+    unsafe { real_syscall()(libc::SYS_clock_gettime, clock, &raw mut time) };
     to_duration(time)
 }
 

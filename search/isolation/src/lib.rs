@@ -35,7 +35,7 @@ cfg_select! {
 
 /// Notes in the [`Reads`] of this thread, if it is isolated, when it next reads the processor's time-stamp counter. This works on x86-64 only.
 ///
-/// Reading the real clock ends the watch. The thread must not start a process, which would inherit it and crash.
+/// Reading the real clock or starting a process ends the watch.
 pub fn watch_counter() {
     if Environment::current().is_some() {
         watch();

@@ -114,3 +114,15 @@ fn a_trace_shows_the_set_of_a_message_in_one_order() {
     let message = foreign::Packed::new(&HashSet::<u8>::from_iter(0..30));
     assert_eq!(Value::of(&message), Value::of(&message));
 }
+
+#[test]
+fn a_child_process_may_read_the_time_stamp_counter() {
+    // With its own `PATH`, a command is started by `fork`.
+    for path in [None, std::env::var_os("PATH")] {
+        let status = Thread::<()>::spawn(Environment::new(1)).unwrap().call(|_| {
+            isolation::watch_counter();
+            std::process::Command::new("true").envs(path.map(|path| ("PATH", path))).status()
+        });
+        assert!(status.unwrap().success());
+    }
+}

@@ -43,6 +43,17 @@ fn a_closure_that_waits_long_for_the_clock_is_refused() {
     assert_refused(sleeper, Strategy::Bfs, "for the clock");
 }
 
+#[test]
+fn work_until_a_deadline_is_refused() {
+    let worker = node(async |_| {
+        let began = std::time::Instant::now();
+        while began.elapsed() < ms(1_000) {
+            (0..100_000).for_each(|step| _ = std::hint::black_box(step));
+        }
+    });
+    assert_refused(worker, Strategy::Bfs, "a loop that reads the clock");
+}
+
 /// `quanta` calibrates the counter against a clock on which it spins, once in a process.
 #[test]
 #[cfg(target_arch = "x86_64")]

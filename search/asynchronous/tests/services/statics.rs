@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock, Mutex, OnceLock};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use asynchronous::{Async, Clock};
+use asynchronous::Async;
 use foreign::build_isolated;
-use search::{Settings, Strategy};
+use search::{Query, Settings, Strategy};
 use tokio_stream::{StreamExt, StreamMap};
 
 use crate::script::{Script, alone, configured, left_out, ms, node, noted};
@@ -63,22 +63,29 @@ fn a_static_that_can_be_set_once_is_no_panic_of_the_node() {
 
 #[test]
 fn a_static_is_reported_if_it_shows_in_the_next_event() {
-    static WARM: AtomicBool = AtomicBool::new(false);
-    let slow = node(async |mut stage| {
-        stage.calls.recv().await;
-        let was_warm = WARM.swap(true, Relaxed);
-        stage.io.pause().await;
-        stage.notes.add(was_warm);
-    });
-    let system = alone(slow.with_clock(Clock::Stopped), 1);
-    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "nondeterministic");
+    for calls_before in [0, 1] {
+        let is_warm = Arc::<AtomicBool>::default();
+        let slow = node(move |mut stage| {
+            let is_warm = Arc::clone(&is_warm);
+            async move {
+                for _ in 0..calls_before {
+                    stage.calls.recv().await;
+                }
+                let was_warm = is_warm.swap(true, Relaxed);
+                stage.io.pause().await;
+                stage.notes.add(was_warm);
+            }
+        });
+        let report = Query::new(Settings::default().threads(4)).run(&alone(slow, 1)).unwrap();
+        assert_eq!(report.results.verdict.word(), "nondeterministic");
+    }
 }
 
 #[test]
 fn a_static_that_only_shifts_random_numbers_is_named() {
     let salted = sharing(|salt: &OnceLock<u64>, _| *salt.get_or_init(rand::random) > 0);
-    assert!(left_out(&alone(salted, 1)).contains("static"));
-    assert!(!left_out(&alone(sharing(|(), _| true), 1)).contains("static"));
+    assert!(left_out(&alone(salted, 1)).contains("first use of a static"));
+    assert!(!left_out(&alone(sharing(|(), _| true), 1)).contains("first use"));
 }
 
 #[test]
@@ -132,4 +139,10 @@ fn a_configuration_that_is_built_under_isolation_repeats_and_ages() {
     let notes = noted(&build_isolated(build));
     assert_eq!(notes[..2], [0, 10]);
     (0..5).for_each(|_| assert_eq!(noted(&build_isolated(build)), notes));
+}
+
+#[test]
+fn an_exempt_node_is_refused_a_time_of_the_isolated_clock() {
+    let system = build_isolated(|| alone(configured(Instant::now(), async |_| ()).without_isolation(), 0));
+    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
 }

@@ -38,15 +38,15 @@ fn both_clocks_advance_while_a_task_or_a_closure_waits() {
         let waiter = node(move |stage| async move {
             let began = Instant::now();
             if is_closure {
-                spawn_blocking(move || wait(ms(1_000), pause)).await.unwrap();
+                spawn_blocking(move || wait(ms(10), pause)).await.unwrap();
             } else {
-                wait(ms(10_000), pause);
+                wait(ms(100), pause);
             }
             assert_eq!(Instant::now(), tokio::time::Instant::now().into_std());
             sleep(ms(1_000)).await;
-            stage.notes.add(began.elapsed().as_secs());
+            stage.notes.add(began.elapsed().as_millis() as u64 / 10);
         });
-        assert_eq!(noted(&alone(waiter.with_idle_times([]), 0)), [if is_closure { 2 } else { 11 }]);
+        assert_eq!(noted(&alone(waiter.with_idle_times([]), 0)), [if is_closure { 101 } else { 110 }]);
     }
 }
 
@@ -65,4 +65,18 @@ fn a_wait_for_the_clock_of_tokio_is_named() {
         let text = search(&alone(waiter, 1), settings, strategy).verdict.to_string();
         assert!(text.contains("`tokio::time::Instant` stands still") && !text.contains("infinite"), "{text}");
     }
+}
+
+#[test]
+fn a_task_may_sleep_within_another_runtime() {
+    let visitor = node(async |stage| {
+        let began = tokio::time::Instant::now();
+        let other = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        let context = other.enter();
+        thread::sleep(ms(3_000));
+        drop(context);
+        other.shutdown_background();
+        stage.notes.add(began.elapsed().as_secs());
+    });
+    assert_eq!(noted(&alone(visitor, 0)), [3]);
 }

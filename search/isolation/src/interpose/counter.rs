@@ -5,10 +5,12 @@
 
 use std::ffi::{c_int, c_ulong, c_void};
 use std::sync::OnceLock;
+use std::sync::atomic::AtomicPtr;
 use std::{mem, ptr};
 
 use libc::{sigaction, siginfo_t};
 
+use super::hidden;
 use crate::environment::{Reads, add_reads};
 
 /// The action that this one has replaced.
@@ -23,6 +25,8 @@ unsafe extern "C" {
 /// Makes the next read of this thread fault. If the kernel refuses, reads go unnoticed.
 pub(crate) fn watch() {
     EARLIER.get_or_init(|| {
+        // SAFETY: The function only makes a system call, as one that runs after a `fork` may.
+        unsafe { libc::pthread_atfork(None, None, Some(end_watch)) };
         // SAFETY: Zeros are a valid `sigaction`, both pointers are to locals, and the handler has the signature that `SA_SIGINFO` demands.
         unsafe {
             let [mut own, mut earlier]: [sigaction; 2] = mem::zeroed();
@@ -33,6 +37,20 @@ pub(crate) fn watch() {
         }
     });
     set_mode(libc::PR_TSC_SIGSEGV);
+}
+
+extern "C" fn end_watch() {
+    set_mode(libc::PR_TSC_ENABLE);
+}
+
+/// std starts processes with this or with `fork`. They would inherit the watch without its handler, and die in the loader.
+#[unsafe(no_mangle)]
+unsafe extern "C" fn posix_spawnp(a: usize, b: usize, c: usize, d: usize, e: usize, f: usize) -> c_int {
+    type Spawn = unsafe extern "C" fn(usize, usize, usize, usize, usize, usize) -> c_int;
+    static CACHE: AtomicPtr<c_void> = AtomicPtr::new(ptr::null_mut());
+    end_watch();
+    // SAFETY: The function takes six pointers, which are passed on unchanged.
+    unsafe { mem::transmute::<*mut c_void, Spawn>(hidden(c"posix_spawnp", &CACHE))(a, b, c, d, e, f) }
 }
 
 fn set_mode(mode: c_int) {
@@ -53,8 +71,8 @@ unsafe extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut
     if code == libc::SI_KERNEL && (is(&rdtsc) || is(&rdtscp)) {
         // glibc and the kernel's shared object read the counter for purposes of their own.
         let counter = (&raw const __executable_start..&raw const etext).contains(&at);
-        add_reads(Reads { counter, date: false });
-        return set_mode(libc::PR_TSC_ENABLE);
+        add_reads(Reads { counter, ..Reads::default() });
+        return end_watch();
     }
     let Some(earlier) = EARLIER.get() else { return };
     if earlier.sa_flags & libc::SA_SIGINFO == 0 {
