@@ -14,7 +14,6 @@ use crate::cache;
 use crate::calendar::Calendar;
 use crate::history::{History, Input};
 use crate::object::{Done, Object, Work, fail};
-use crate::rehearsal::outcome;
 use crate::shared::Shared;
 
 /// One state of a node.
@@ -139,7 +138,7 @@ impl<F: Foreign> Point<F> {
         let with_seed = |variation| match guard::catch(|| self.perform(Work { variation, ..work() }, None).1)
         {
             Err(panic) if panic.text.starts_with(UNSUPPORTED) => guard::resume(panic),
-            done => done.ok().as_ref().map(outcome),
+            done => done.ok(),
         };
         let extends = real.reaction.as_ref().is_ok_and(|(out, _)| out.void.is_none() && !out.is_unchanged());
         // A panic may be due to a static too.
@@ -149,7 +148,7 @@ impl<F: Foreign> Point<F> {
         for (spare, done) in
             earlier.map(|spare| self.perform(work(), Some((Box::new(spare), 0)))).chain(rehearsal)
         {
-            if rehearsals.compare(digest, [&done, real].map(outcome), &with_seed) && extends {
+            if rehearsals.compare(digest, [&done, real], &with_seed) && extends {
                 rehearsals.keep(digest, *spare);
             }
         }
@@ -201,7 +200,8 @@ impl<F: Foreign> Point<F> {
         if let Some(ledger) = ledger {
             ledger.reached(identity, extended);
         }
-        if fresh {
+        // An ignored input may have slept, which no replay would.
+        if fresh || is_ignored && calendar.now != self.calendar.now {
             unrecorded(|| drop(live));
         } else {
             cache::put(*owner, identity, live, self.shared.capacity);

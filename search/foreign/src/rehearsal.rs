@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use framework::testing::guard::UNREPEATABLE;
-use framework::testing::{AnyEffect, Value};
+use framework::testing::guard::{self, UNREPEATABLE};
+use framework::testing::{AnyEffect, Value, encode};
 use isolation::Thread;
 
 use crate::adapter::Foreign;
@@ -84,21 +84,26 @@ impl<F: Foreign> Rehearsals<F> {
     pub(crate) fn compare(
         &self,
         call: u64,
-        [rehearsed, real]: [Value; 2],
-        with_seed: &dyn Fn(u64) -> Option<Value>,
+        [rehearsed, real]: [&Done<F>; 2],
+        with_seed: &dyn Fn(u64) -> Option<Done<F>>,
     ) -> bool {
-        if rehearsed == real {
+        if agree(rehearsed, real) {
             return true;
         }
         self.has_differed.store(true, Relaxed);
         // The keys of a map may be random themselves.
         let field = |path: &str| String::from_iter(path.split(['[', ']']).step_by(2));
-        let changes = |other: &Value| other.changes(&real);
+        let changes = |other: &Done<F>| {
+            let mut changes = outcome(other).changes(&outcome(real));
+            // A NaN differs from itself.
+            changes.retain(|change| format!("{:?}", change.before) != format!("{:?}", change.after));
+            changes
+        };
         // Without a control, a static that changes in every call would pass for randomness.
-        let is_stable = with_seed(0).is_some_and(|again| again == real);
+        let is_stable = with_seed(0).is_some_and(|again| agree(&again, real));
         let others = (1..=SEEDS).filter(|_| is_stable).filter_map(with_seed);
         let random = BTreeSet::from_iter(others.flat_map(|other| changes(&other)).map(|it| field(&it.path)));
-        if let Some(change) = changes(&rehearsed).iter().find(|change| !random.contains(&field(&change.path)))
+        if let Some(change) = changes(rehearsed).iter().find(|change| !random.contains(&field(&change.path)))
         {
             lock(&self.faults).insert(call, format!("{UNREPEATABLE}`{change}`"));
         }
@@ -120,8 +125,19 @@ impl<F: Foreign> Rehearsals<F> {
     }
 }
 
+/// Compares the bytes of two results. One that has none is reported when the engine encodes it.
+fn agree<F: Foreign>(first: &Done<F>, second: &Done<F>) -> bool {
+    match (&first.reaction, &second.reaction) {
+        (Ok((a, view_a)), Ok((b, view_b))) => {
+            guard::catch(|| a.effects == b.effects && encode(view_a).ok() == encode(view_b).ok())
+                .unwrap_or(true)
+        }
+        (a, b) => a.as_ref().err() == b.as_ref().err(),
+    }
+}
+
 /// Returns all that the search sees of a call.
-pub(crate) fn outcome<F: Foreign>(done: &Done<F>) -> Value {
+fn outcome<F: Foreign>(done: &Done<F>) -> Value {
     let (mut sent, mut timers, mut durable) = (Vec::new(), Vec::new(), Vec::new());
     let (panic, view) = match &done.reaction {
         Err(panic) => (Value::of(&panic.text), Value::None),

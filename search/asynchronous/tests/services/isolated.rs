@@ -5,13 +5,15 @@ use std::hash::{BuildHasher, RandomState};
 use std::sync::{Condvar, LazyLock, Mutex, mpsc};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
-use framework::testing::Value;
+use foreign::{Foreign, Host, Outputs};
+use framework::Address;
+use framework::testing::{System, Value};
 use isolation::{Environment, Thread};
 use search::{Settings, Strategy};
 use tokio::task::spawn_blocking;
 
 use crate::script::{Stage, alone, left_out, ms, node, noted, pair};
-use crate::{search, views};
+use crate::{FIRST, search, views};
 
 /// Returns a number from each source.
 fn draw() -> [u64; 3] {
@@ -125,4 +127,42 @@ fn a_child_process_may_read_the_time_stamp_counter() {
         });
         assert!(status.unwrap().success());
     }
+}
+
+/// Shows a NaN and the time of its last input. It ignores the input 0 after a sleep.
+#[derive(Debug)]
+struct Sleeper;
+
+impl Foreign for Sleeper {
+    type Live = u32;
+    type View = (f64, u32);
+    type Message = ();
+    type Timer = u8;
+    type Disk = ();
+
+    fn start(&self, _: Option<()>, out: &mut Outputs<Self>) -> u32 {
+        (0..3).for_each(|timer| out.set_timer(timer, ms(1)..=ms(9)));
+        0
+    }
+
+    fn on_message(&self, _: &mut u32, _: Address, (): &(), _: &mut Outputs<Self>) {}
+
+    fn on_timer(&self, time: &mut u32, timer: &u8, out: &mut Outputs<Self>) {
+        if *timer == 0 {
+            std::thread::sleep(ms(1));
+            return out.unchanged();
+        }
+        *time = UNIX_EPOCH.elapsed().unwrap().subsec_millis();
+    }
+
+    fn view(&self, time: &u32) -> (f64, u32) {
+        (f64::NAN, *time)
+    }
+}
+
+#[test]
+fn a_nan_and_a_sleep_in_an_ignored_input_are_deterministic() {
+    let mut system = System::new();
+    Host::default().add(&mut system, FIRST, Sleeper).unwrap();
+    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "exhausted");
 }
