@@ -24,8 +24,10 @@ pub(crate) fn listed(names: impl IntoIterator<Item = impl AsRef<str>>) -> String
     let mut names = names.into_iter();
     let shown = |name: &str| portable::printable(&format!("{name:.300}")).replace('\n', "\\n");
     let first: Vec<String> = names.by_ref().take(12).map(|name| shown(name.as_ref())).collect();
+    // Rosters may put a comma between the last and the first name.
+    let first = first.join(if first.iter().any(|name| name.contains(", ")) { "; " } else { ", " });
     match names.count() {
-        0 => first.join(", "),
-        more => format!("{} and {more} more", first.join(", ")),
+        0 => first,
+        more => format!("{first} and {more} more"),
     }
 }

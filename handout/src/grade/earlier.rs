@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::grade::grades::{Graded, Grading, Regraded, SuiteGrade, Worth};
-use crate::grade::log;
+use crate::grade::grades::{Graded, Grading, Regraded, SuiteGrade, Worth, total};
+use crate::grade::{log, stored};
 use crate::manifest;
 use crate::results::{Record, without_marks};
 
@@ -25,6 +25,9 @@ pub(crate) struct Earlier {
     pub(crate) folder: PathBuf,
     /// Whether it has the tests that are not graded now.
     pub(crate) completes: bool,
+    /// The submissions that it knew of and has no result for.
+    #[serde(default)]
+    ungraded: BTreeSet<String>,
 }
 
 impl Earlier {
@@ -33,15 +36,23 @@ impl Earlier {
         let path = if path.is_dir() { path.join("results.jsonl") } else { path.to_owned() };
         let (grading, graded) = log::read(&path)?;
         let folder = path.canonicalize()?.parent().map(Path::to_owned).unwrap_or_default();
-        Ok(Self { grading, graded, folder, completes })
+        let mut ungraded = Self::kept(&folder)?.map(|before| before.names()).unwrap_or_default();
+        for name in graded.values().flat_map(|one| one.origin.uploads.iter().chain([&one.name])) {
+            ungraded.remove(name);
+        }
+        Ok(Self { grading, graded, folder, completes, ungraded })
+    }
+
+    /// Returns the submissions of this grading and of those before it.
+    pub(crate) fn names(&self) -> BTreeSet<String> {
+        self.graded.keys().chain(&self.ungraded).cloned().collect()
     }
 
     /// Keeps it in a folder of results, or removes what an older grading has kept there.
     pub(crate) fn keep(earlier: Option<&Self>, out: &Path) -> Result<()> {
         let path = out.join(FILE);
         match earlier {
-            Some(earlier) => fs::write(&path, serde_json::to_vec(earlier)?)
-                .with_context(|| format!("cannot write `{}`", path.display())),
+            Some(earlier) => stored::write(&path, earlier),
             None => {
                 let _not_there = fs::remove_file(&path);
                 Ok(())
@@ -90,14 +101,17 @@ impl Earlier {
     /// files; the files of earlier records are copied there.
     pub(crate) fn complete(&self, new: &Graded, grading: &Grading, folder: &Path) -> Result<Graded> {
         let mut merged = new.clone();
+        let is_whole = self.grading.missing_in(&new.suites).next().is_none();
         let Some(old) = self.of(new) else {
-            merged
-                .notes
-                .push("not in the earlier grading: it has only the tests that were graded now".to_owned());
-            merged.doubts.extend(merged.notes.last().cloned());
+            if !is_whole {
+                merged.notes.push(
+                    "not in the earlier grading: it has only the tests that were graded now".to_owned(),
+                );
+                merged.doubts.extend(merged.notes.last().cloned());
+            }
             return Ok(merged);
         };
-        if old.refused.is_none() && old.hash != new.hash {
+        if !is_whole && old.hash != new.hash {
             merged.notes.push(
                 "its files are not those of the earlier grading, of which its other tests are".to_owned(),
             );
@@ -128,6 +142,15 @@ impl Earlier {
                 |suite| suite.problem.clone(),
             );
             merged.suites.push(SuiteGrade { suite: name.to_owned(), problem, tests });
+        }
+        // Only the run of a whole suite is compared with its author's.
+        let before = total(old.tests().map(|(_, record)| without_marks(record).earned));
+        if !is_whole && merged.earned() <= before {
+            let claims = old.doubts.iter().filter(|doubt| doubt.starts_with("its author had"));
+            merged.doubts.extend(claims.filter(|doubt| !new.doubts.contains(doubt)).cloned());
+        }
+        if merged.doubts.is_empty() && self.grading.missing_in(&merged.suites).next().is_some() {
+            merged.doubts.push("some tests are in neither this grading nor the earlier one".to_owned());
         }
         Ok(merged)
     }

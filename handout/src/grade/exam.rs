@@ -51,6 +51,14 @@ impl Exam {
         Ok(exam)
     }
 
+    /// Adds further suites to run, as far as it has them.
+    pub(crate) fn include(&mut self, is_wanted: impl Fn(&str) -> bool) -> Result<()> {
+        let mut all = manifest::suites(&self.with_hidden(&self.tree))?;
+        all.retain(|suite| self.suites.contains(suite) || is_wanted(&suite.name));
+        self.suites = all;
+        Ok(())
+    }
+
     /// Returns the handout as uploads are compared with it.
     pub(crate) fn course(&self) -> Result<Course> {
         let graded =

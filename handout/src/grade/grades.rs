@@ -174,6 +174,41 @@ pub(crate) mod cause {
     pub(crate) const TAMPERED: &str = "tampered";
 }
 
+/// The doubt about a submission that only an older download has.
+pub(crate) const LACKING: &str = "a newer download lacks it, but it still counts";
+
+/// The work of a submission at an earlier time: a commit or an attempt.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Version {
+    /// The commit, or the hash of the files.
+    pub(crate) id: String,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) at: Option<String>,
+    /// Whether the platform calls it late.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) late: bool,
+    /// Whether only an older download had it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_replaced: bool,
+    /// Whether the submission has the points of this version.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) counts: bool,
+    /// Its results, once it is graded.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) suites: Option<Vec<SuiteGrade>>,
+}
+
+impl Version {
+    pub(crate) fn of(id: String, origin: &Origin) -> Self {
+        Self { id, at: origin.at.clone(), late: origin.late, ..Self::default() }
+    }
+
+    pub(crate) fn earned(&self) -> f64 {
+        total(self.suites.iter().flatten().flat_map(|suite| &suite.tests).map(|record| record.earned))
+    }
+}
+
 /// The result of a submission.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Graded {
@@ -202,6 +237,9 @@ pub(crate) struct Graded {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) comments: Vec<String>,
     pub(crate) suites: Vec<SuiteGrade>,
+    /// Its earlier work, the oldest first, and then that of older downloads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) versions: Vec<Version>,
 }
 
 /// Points besides those of the tests, such as a late penalty or a bonus.
@@ -273,6 +311,20 @@ impl Grading {
     pub(crate) fn points_in(&self, hidden: bool) -> f64 {
         let tests = self.suites.values().flatten().filter(|worth| worth.hidden == hidden);
         total(tests.map(|worth| worth.points))
+    }
+
+    pub(crate) fn points_of(&self, suite: &str, test: &str) -> Option<f64> {
+        self.suites.get(suite)?.iter().find(|worth| worth.test == test).map(|worth| worth.points)
+    }
+
+    /// Returns the tests that some results lack, with their suites.
+    pub(crate) fn missing_in(&self, results: &[SuiteGrade]) -> impl Iterator<Item = (&str, &str)> {
+        let all =
+            self.suites.iter().flat_map(|(suite, tests)| tests.iter().map(|worth| (&**suite, &*worth.test)));
+        all.filter(|(suite, test)| {
+            let grades = results.iter().filter(|grade| grade.suite == *suite);
+            grades.flat_map(|grade| &grade.tests).all(|record| record.test != *test)
+        })
     }
 
     /// Returns whether some tests are hidden.
@@ -358,6 +410,7 @@ impl Graded {
             notes: Vec::new(),
             comments: Vec::new(),
             suites: Vec::new(),
+            versions: Vec::new(),
         }
     }
 
@@ -418,6 +471,7 @@ impl Graded {
     /// Takes off a share of the points of its tests.
     pub(crate) fn deduct_percent(&mut self, percent: f64, why: &str) {
         let earned = total(self.tests().map(|(_, record)| record.earned));
+        let earned = self.versions.iter().find(|version| version.counts).map_or(earned, Version::earned);
         self.deduct(cents(earned * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
     }
 

@@ -117,6 +117,8 @@ pub(crate) struct Clues {
 pub(crate) struct Ruling {
     pub(crate) time: String,
     pub(crate) deadline: String,
+    /// The penalty of the latest work.
+    pub(crate) percent: f64,
     /// The conflicts that need a person.
     pub(crate) doubts: Vec<String>,
     /// The information that the policy lacks.
@@ -140,6 +142,7 @@ struct Days {
     is_exact: bool,
     is_disputed: bool,
     deadline: String,
+    until: Option<Zoned>,
 }
 
 const UNBOUNDED: u32 = u32::MAX;
@@ -163,6 +166,11 @@ impl Policy {
 
     fn zone(&self) -> Result<Option<TimeZone>> {
         let named = |name: &str| {
+            // The database has these as fixed offsets, but people also write them for zones that change their clocks.
+            ensure!(
+                !["EST", "MST", "GMT"].contains(&&*name.trim().to_uppercase()),
+                "the zone `{name}` is ambiguous about daylight saving time; name a place, such as `America/New_York`, or `UTC`"
+            );
             TimeZone::get(name.trim())
                 .ok()
                 .with_context(|| format!("`{name}` is not a time zone, such as `America/New_York`"))
@@ -227,7 +235,7 @@ impl Rules<'_> {
             ruling.error = Some(format!("{error:#}"));
         }
         // No penalty could change anything.
-        if graded.tests().all(|(_, record)| record.earned == 0.0) {
+        if graded.tests().all(|(_, record)| record.earned == 0.0) && graded.versions.is_empty() {
             (ruling.doubts, ruling.error) = (Vec::new(), None);
         }
         ruling
@@ -253,7 +261,7 @@ impl Rules<'_> {
         }
         let are_extensions_in_conflict = by_zone.iter().any(|(_, differs)| *differs);
         let (days, needs_zone) = self.least(by_zone.into_iter().map(|(days, _)| days).collect());
-        ruling.deadline = days.deadline;
+        ruling.deadline.clone_from(&days.deadline);
         if days.is_disputed {
             ruling.doubts.push(format!(
                 "its times disagree ({}), so the first applies; add `[[submitted]]` or `[[extension]]`",
@@ -276,7 +284,11 @@ impl Rules<'_> {
             } else {
                 "late".to_owned()
             };
-            graded.deduct_percent(self.penalty(days.least), &why);
+            ruling.percent = self.penalty(days.least);
+            graded.deduct_percent(ruling.percent, &why);
+            if let Some(deduction) = graded.deductions.last_mut() {
+                deduction.why += &self.grounds(times, &days);
+            }
         }
         if !is_known && self.penalty(days.least) != self.penalty(days.most) {
             ensure!(
@@ -286,6 +298,40 @@ impl Rules<'_> {
             anyhow::bail!("late by an unknown time, so the least penalty applies; add `[[submitted]]`");
         }
         Ok(())
+    }
+
+    /// Returns the time and the deadline behind a penalty, for the student.
+    fn grounds(&self, times: &[&Clue<Time>], days: &Days) -> String {
+        let exact = times.iter().find(|clue| matches!(clue.value, Time::At(_)) && !days.is_disputed);
+        let time = exact.or(times.first()).map(|clue| match clue.value {
+            Time::At(_) => format!("; submitted {}", self.show(&clue.value)),
+            _ => format!("; {}", describe(clue)),
+        });
+        let due = self.due().and(days.until.as_ref()).map(|until| format!(", due {}", dates::show(until)));
+        time.into_iter().chain(due).collect()
+    }
+
+    /// Returns a time in the course's zone, or else as it was written.
+    pub(crate) fn show(&self, time: &Time) -> String {
+        let due = &self.dues[0];
+        match (time, self.instants(time, due)) {
+            (Time::At(_), Ok([Some(first), Some(last)])) if last.duration_since(first).as_secs() < 60 => {
+                dates::show(&first.to_zoned(due.time_zone().clone()))
+            }
+            _ => in_words(time),
+        }
+    }
+
+    /// Returns the least penalty that work of some time may have.
+    pub(crate) fn least_penalty(&self, time: Time, extensions: &[Clue<Extension>]) -> Result<f64> {
+        let (time, none) = (Clue::new(time, ""), Clue::new(Extension::Days(0), ""));
+        let mut least = UNBOUNDED;
+        for due in &self.dues {
+            for extension in extensions.iter().chain([&none]) {
+                least = least.min(self.days(due, extension, &[&time])?.least);
+            }
+        }
+        Ok(self.penalty(least))
     }
 
     /// Returns the times that are within a term of the deadline or of its extension, and notes a doubt about each other one.
@@ -337,8 +383,14 @@ impl Rules<'_> {
             Some(deadline) if deadline == due => format!("{} (`due`)", dates::show(due)),
             Some(deadline) => format!("{} ({})", dates::show(deadline), extension.source),
         };
-        let mut days =
-            Days { least: 0, most: UNBOUNDED, is_exact: false, is_disputed: false, deadline: shown };
+        let mut days = Days {
+            least: 0,
+            most: UNBOUNDED,
+            is_exact: false,
+            is_disputed: false,
+            deadline: shown,
+            until: deadline.clone(),
+        };
         let Some(deadline) = deadline else { return Ok(Days { most: 0, ..days }) };
         for clue in times {
             let instants = self.instants(&clue.value, due)?;
@@ -414,13 +466,16 @@ impl Rules<'_> {
 
 /// Returns a time with its source.
 pub(crate) fn describe(clue: &Clue<Time>) -> String {
-    let value = match &clue.value {
+    format!("{} by {}", in_words(&clue.value), clue.source)
+}
+
+fn in_words(time: &Time) -> String {
+    match time {
         Time::At(text) => text.clone(),
         Time::Days(days) => format!("{days} days late"),
         Time::Lateness(text) => format!("{text} late"),
         Time::Delay([least, _], _) => format!("{:#} late", SignedDuration::from_secs(*least)),
         Time::Punctual => "on time".to_owned(),
         Time::Late => "late".to_owned(),
-    };
-    format!("{value} by {}", clue.source)
+    }
 }

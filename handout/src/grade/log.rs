@@ -110,6 +110,10 @@ impl Log {
         self.done.get(name)
     }
 
+    pub(crate) fn all(&self) -> impl Iterator<Item = &Graded> {
+        self.done.values()
+    }
+
     /// Takes some submissions out of the class, and returns their names. Their grades stay in the file.
     pub(crate) fn withdraw(&mut self, is_gone: impl Fn(&Graded) -> bool) -> Result<Vec<String>> {
         let names: Vec<String> =

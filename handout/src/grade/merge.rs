@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
 
+use crate::grade::downloads::Downloads;
 use crate::grade::grades::{Graded, Grading};
 use crate::grade::log::{self, Log};
 use crate::grade::options::Outcome;
@@ -52,7 +53,12 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
             log.add(one.clone())?;
         }
     }
-    Ok(publish(out, roster.as_ref(), &[])?.summarize(started, outcome.strict))
+    let mut downloads = Downloads::default();
+    for part in &parts {
+        downloads.questions.extend(Downloads::read(&[&part.folder])?.questions);
+    }
+    downloads.write(out)?;
+    Ok(publish(out, roster.as_ref())?.summarize(started, outcome.strict))
 }
 
 impl Part {

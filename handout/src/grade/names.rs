@@ -45,11 +45,12 @@ impl<'a> Names<'a> {
     /// Returns everything that a name may mean, and whether all of it is one team. A submission that a later one of its team has
     /// superseded stands for that one.
     pub(crate) fn candidates(&self, name: &str) -> (BTreeSet<Target>, bool) {
+        let exact = self.own.get(name);
         let name: String = name.trim().nfc().collect();
         let counted = |at: &usize| {
             Target::Submission(*self.roster.and_then(|(_, matches)| matches.superseded.get(at)).unwrap_or(at))
         };
-        if let Some(at) = self.own.get(&name) {
+        if let Some(at) = exact.or(self.own.get(&name)) {
             return ([counted(at)].into(), false);
         }
         let mut found: BTreeSet<Target> =

@@ -10,7 +10,7 @@ use crate::console::note;
 use crate::grade::build::Builder;
 use crate::grade::exam::Exam;
 use crate::grade::grades::{Graded, Grading, SuiteGrade, Visibility, Worth, cause, total};
-use crate::grade::intake::{Content, Course};
+use crate::grade::intake::Content;
 use crate::grade::options::Options;
 use crate::grade::settle::settle;
 use crate::grade::slot::{Built, Refusal, Slot};
@@ -24,12 +24,21 @@ use crate::tree::Tree;
 pub(super) struct Grader<'a> {
     pub(super) options: &'a Options,
     pub(super) exam: &'a Exam,
-    pub(super) course: &'a Course,
     pub(super) grading: &'a Grading,
     /// The handout's own `lab`, which makes pages of traces.
     pub(super) lab: Option<&'a Path>,
     /// Its reader of coverage data, if feedback is to have executed lines.
     pub(super) reader: Option<&'a Path>,
+}
+
+/// Work to grade, with its tests.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Task<'a> {
+    pub(super) name: &'a str,
+    pub(super) content: &'a Content,
+    pub(super) grading: &'a Grading,
+    /// The ID of earlier work, which has no reports of its own.
+    pub(super) version: Option<&'a str>,
 }
 
 /// A submission on its slot.
@@ -48,9 +57,11 @@ impl Grader<'_> {
     /// # Errors
     ///
     /// The grader or its sandbox failed, which is not the submission's fault.
-    pub(super) fn grade(&self, slot: &Slot, name: &str, content: &Content) -> Result<Graded> {
+    pub(super) fn grade(&self, slot: &Slot, task: Task<'_>) -> Result<Graded> {
         let Self { options, exam, grading, .. } = *self;
-        let folder = options.out.join("submissions").join(name);
+        let Task { name, content, version, .. } = task;
+        let mut folder = options.out.join("submissions").join(name);
+        folder.extend(version.map(|id| format!("earlier-{id:.12}")));
         if folder.exists() {
             fs::remove_dir_all(&folder).with_context(|| format!("cannot empty `{}`", folder.display()))?;
         }
@@ -71,13 +82,18 @@ impl Grader<'_> {
         for suite in &exam.suites {
             let Some(tests) = grading.suites.get(&suite.name) else { continue };
             // If the grader is stopped during this suite, the results so far are there.
-            report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
+            if version.is_none() {
+                report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
+            }
             let Some(grade) = self.suite(&work, &mut builder, suite, tests)? else { break };
             if let Some((note, has_lost)) = other_points(&grade, grading, &content.claimed) {
                 graded.doubts.extend(has_lost.then(|| note.clone()));
                 graded.notes.push(note);
             }
             graded.suites.push(grade);
+        }
+        if version.is_some() {
+            return Ok(graded.complete(grading));
         }
         report::write_one(&graded.clone().complete(grading), grading, &options.out)?;
         let mut budget = Budget::seconds(options.compile_seconds, deadline);

@@ -65,6 +65,12 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    /// Returns whether `--suites` and `--tests` allow a test.
+    pub(crate) fn selects(&self, suite: &str, test: &str) -> bool {
+        (self.suites.is_empty() || self.suites.iter().any(|name| name == suite))
+            && (self.only.is_empty() || self.only.iter().any(|word| test.contains(word)))
+    }
+
     /// Returns whether only some tests of the handout are graded.
     pub(crate) fn is_partial(&self) -> bool {
         !self.only.is_empty() || !self.suites.is_empty()

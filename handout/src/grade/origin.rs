@@ -99,6 +99,19 @@ impl Origin {
         (at.map(|[first, _]| first.as_second()), self.attachment)
     }
 
+    /// Returns the course platform that named the upload. Repositories and plain names have none.
+    pub(crate) fn platform(&self) -> Option<Platform> {
+        let person = self.people.first()?;
+        let signs = [
+            (Platform::Canvas, person.canvas.or(self.attachment).is_some()),
+            (Platform::Moodle, person.moodle.is_some()),
+            (Platform::Brightspace, person.brightspace.is_some()),
+            (Platform::Blackboard, self.at.is_some() && person.ids.contains(&person.name)),
+            (Platform::Gradescope, self.at.is_some()),
+        ];
+        signs.into_iter().find_map(|(platform, fits)| fits.then_some(platform))
+    }
+
     /// Returns whether the download alone tells how late the upload is.
     pub(crate) fn is_dated(&self) -> bool {
         self.at.is_some() || self.commit.is_some() || self.attachment.is_some() && !self.late

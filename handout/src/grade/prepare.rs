@@ -63,12 +63,18 @@ pub(super) fn for_replay(options: &Options, exam: &Exam, backend: &Backend) -> R
 }
 
 /// Prepares a grading with this number of jobs. Only a new handout is compiled, or one with new options.
-pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: usize) -> Result<Prepared> {
+pub(super) fn prepare(
+    options: &Options,
+    exam: &Exam,
+    only: &[String],
+    backend: &Backend,
+    jobs: usize,
+) -> Result<Prepared> {
     let scratch = options.out.join(".work");
     let slots = slots(options, exam, backend, &scratch, jobs)?;
     let suites: Vec<&str> = exam.suites.iter().map(|suite| suite.name.as_str()).collect();
     let key = json!({
-        "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites, "only": options.only,
+        "hash": exam.handout.edition.hash, "hidden": exam.hidden_hash(), "suites": suites, "only": only,
         "jobs": jobs, "isolation": options.isolation, "reads": Worth::VERSION, "selection": selection(exam),
     });
     let file = scratch.join("prepared.json");
@@ -80,7 +86,7 @@ pub(super) fn prepare(options: &Options, exam: &Exam, backend: &Backend, jobs: u
             let slots: Vec<Slot> = slots.iter().map(Slot::alone).collect();
             let _not_there = fs::remove_file(&reader);
             build_lab(&slots, exam, &lab)?;
-            let tests = ask(&slots, exam, &options.only)?;
+            let tests = ask(&slots, exam, only)?;
             // A grader that is killed here prepares again.
             let part = scratch.join("prepared.part");
             fs::write(&part, serde_json::to_vec(&json!({ "key": key, "tests": tests }))?)?;

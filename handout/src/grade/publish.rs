@@ -8,9 +8,12 @@ use anyhow::Result;
 
 use crate::console::{count, listed, say};
 use crate::grade::class::Class;
+use crate::grade::downloads::Downloads;
 use crate::grade::marks::{self, Applied, Marks};
+use crate::grade::questions::Question;
 use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
-use crate::grade::students::{self, Decided, Student};
+use crate::grade::student::Student;
+use crate::grade::students::{self, Decided};
 use crate::grade::ties::Ties;
 use crate::grade::{log, report, shard};
 
@@ -22,33 +25,30 @@ pub(super) struct Published<'a> {
     pub(super) marks: Applied,
     students: Vec<Student>,
     gradebook: Option<Gradebook>,
-    /// The things that need a person, one a line.
-    pub(super) attention: Vec<String>,
+    /// The things that need a person.
+    pub(super) attention: Vec<Question>,
 }
 
-/// Writes the reports. `of_download` are the things in the download that need a person.
-pub(super) fn publish<'a>(
-    out: &'a Path,
-    roster: Option<&Roster>,
-    of_download: &[String],
-) -> Result<Published<'a>> {
+/// Writes the reports.
+pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Published<'a>> {
     let mut class = Class::read(out)?;
     let decisions = Marks::read(out)?.unwrap_or_default();
-    roster.map(|roster| roster.keep(out)).transpose()?;
-
-    let waiting = waiting(&class, out, roster.is_some());
+    let waiting = waiting(&class, out, &decisions);
     // The roster and the marks fit once all shards are merged.
     let is_whole = class.grading.shard.is_none();
     let mut ties = Ties::read(out)?;
-    let Decided { students, marks, gradebook, recipients, mut attention } =
+    let Decided { students, marks, gradebook, recipients, mut attention, asked } =
         students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
-    attention.extend_from_slice(of_download);
+    let downloads = Downloads::read(&[out])?;
+    let others = downloads.questions.keys().cloned().chain(forgotten_options(&class));
+    attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
+    downloads.write(out)?;
     if is_whole {
+        ties.asked = Some(asked);
         ties.write(out)?;
-        attention
-            .extend(waiting.iter().map(|name| format!("{name}: has no result here; grade it with --resume")));
-        attention.extend(marks.problems.iter().map(|problem| format!("{}: {problem}", marks::FILE)));
+        attention.extend(waiting);
     }
+    roster.map(|roster| roster.keep(out, gradebook.as_ref())).transpose()?;
     if let Some(book) = &gradebook {
         report::save(&out.join(GRADEBOOK), &book.csv)?;
     }
@@ -56,17 +56,38 @@ pub(super) fn publish<'a>(
     Ok(Published { out, class, marks, students, gradebook, attention })
 }
 
-/// Returns the submissions that have no result yet.
-fn waiting(class: &Class, folder: &Path, has_roster: bool) -> BTreeSet<String> {
-    // Older folders do not list their class. A regrade may cover only some students.
-    let mut waiting = shard::read_class(folder).unwrap_or_default();
-    waiting.extend(
-        class.earlier.iter().filter(|_| has_roster).flat_map(|earlier| earlier.graded.keys().cloned()),
-    );
-    for name in class.graded.iter().flat_map(|graded| graded.origin.uploads.iter().chain([&graded.name])) {
-        waiting.remove(name);
-    }
-    waiting
+/// Returns a question for each submission that has no result yet.
+fn waiting(class: &Class, folder: &Path, marks: &Marks) -> Vec<Question> {
+    let graded = class.graded.iter().flat_map(|graded| graded.origin.uploads.iter().chain([&graded.name]));
+    let graded: BTreeSet<String> = graded.cloned().collect();
+    // Older folders do not list their class.
+    let found = shard::read_class(folder).unwrap_or_default();
+    let interrupted = found
+        .difference(&graded)
+        .map(|name| Question::new(format!("{name}: has no result here; grade it with --resume")));
+    // A regrade may cover only some students.
+    let earlier = class.earlier.iter().flat_map(|earlier| earlier.names());
+    let lacking = earlier.filter(|name| !graded.contains(name) && !found.contains(name));
+    let lacking = lacking.map(|name| {
+        format!("only the earlier grading has {name}; grade it with --resume, unless it was withdrawn")
+    });
+    interrupted.chain(lacking.filter_map(|text| Question::unless_settled(text, marks))).collect()
+}
+
+/// Returns a doubt for each option that a regrade seems to have lost.
+fn forgotten_options(class: &Class) -> Vec<String> {
+    let Some(earlier) = &class.earlier else { return Vec::new() };
+    let (old, new) = (&earlier.grading, &class.grading);
+    let [had_seed, has_seed] =
+        [old, new].map(|grading| grading.conditions.as_ref().is_some_and(|all| all.seed.is_some()));
+    let options = [
+        (old.hides() && !new.hides(), "hidden tests", "--hidden"),
+        (had_seed && !has_seed, "a seed", "--seed"),
+        (!old.suites.keys().eq(new.suites.keys()), "other suites", "--suites"),
+    ];
+    let lost = options.into_iter().filter(|(is_lost, ..)| *is_lost);
+    lost.map(|(_, what, option)| format!("the earlier grading had {what}, so `{option}` may be missing"))
+        .collect()
 }
 
 /// Ties the marks and the roster to the uploads that are graded so far, before new ones replace these. A new folder of results
@@ -79,7 +100,7 @@ pub(super) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
     if class.grading.shard.is_none() {
         let (marks, roster) =
             (Marks::read(from)?.unwrap_or_default(), Roster::read(&GradebookOptions::default(), &[from])?);
-        let is_complete = waiting(&class, from, roster.is_some()).is_empty();
+        let is_complete = waiting(&class, from, &marks).is_empty();
         students::decide(&mut class, &marks, roster.as_ref(), &mut ties, is_complete)?;
     }
     ties.write(out)
@@ -95,8 +116,15 @@ impl Published<'_> {
     /// Prints the things that need a person, and the places of the reports. Returns false if there are some and `strict` is set.
     pub(super) fn conclude(&self, strict: bool) -> bool {
         say(format!("needs a person: {}", self.attention.len()));
-        for line in &self.attention {
-            say(format!("  {}", line.replace('\n', "\\n")));
+        for question in &self.attention {
+            say(format!("  {}", question.line().replace('\n', "\\n")));
+            for line in question.answer.lines() {
+                say(format!("      {line}"));
+            }
+        }
+        if self.attention.iter().any(|question| !question.answer.is_empty()) {
+            let file = self.out.join(marks::FILE);
+            say(format!("once you have checked a case, add its lines to {} and run `mark`", file.display()));
         }
         if let Some(Gradebook { column, read, .. }) = &self.gradebook {
             say(format!("columns read from the roster: {}", listed(read)));

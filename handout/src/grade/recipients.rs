@@ -1,6 +1,6 @@
 //! The roster's part in feedback: who reads which submission's, and on what scale.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::console::listed;
 use crate::grade::class::Class;
@@ -36,8 +36,8 @@ impl Recipients {
     }
 
     /// Names the submissions whose feedback has no recipient.
-    pub(crate) fn problem(&self, class: &Class) -> Option<String> {
-        let lost = self.groups.iter().filter(|(_, members)| members.is_empty());
+    pub(crate) fn problem(&self, class: &Class, disowned: &BTreeSet<usize>) -> Option<String> {
+        let lost = self.groups.iter().filter(|(at, members)| members.is_empty() && !disowned.contains(at));
         let lost = listed(lost.map(|(at, _)| &class.graded[*at].name));
         (!lost.is_empty()).then(|| {
             format!(

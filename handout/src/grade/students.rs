@@ -4,44 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 
-use crate::console::listed;
 use crate::grade::class::Class;
-use crate::grade::grades::{Graded, total};
+use crate::grade::grades::{Graded, cents, total};
 use crate::grade::late::{Clues, Ruling};
 use crate::grade::marks::{Applied, Marks};
 use crate::grade::names::{Names, Target};
+use crate::grade::questions::{Question, Questions, asks_to_resume};
 use crate::grade::recipients::Recipients;
-use crate::grade::roster::{Entry, Gradebook, Roster};
-use crate::grade::ties::{Stale, Ties, Uploads};
+use crate::grade::roster::{Entry, Gradebook, Matches, Roster};
+use crate::grade::student::Student;
+use crate::grade::ties::{Asked, Stale, Ties, Uploads};
 
-/// A row of the roster, or a submission that belongs to none.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Student {
-    pub(crate) name: String,
-    pub(crate) submission: Option<String>,
-    /// The points, unless the gradebook stays unchanged.
-    pub(crate) points: Option<f64>,
-    /// The sources of the four facts, in words.
-    pub(crate) identity: String,
-    pub(crate) team: String,
-    pub(crate) time: String,
-    pub(crate) deadline: String,
-    /// The reasons why a person has to look.
-    pub(crate) doubts: Vec<String>,
-    /// Whether there is no submission, and no doubt about that.
-    pub(crate) is_absent: bool,
-}
-
-impl Student {
-    pub(crate) const HEADINGS: [&str; 8] =
-        ["student", "submission", "points", "identified by", "team", "time", "deadline", "needs a person"];
-
-    pub(crate) fn cells(&self) -> [String; 8] {
-        let Self { name, submission, points, identity, team, time, deadline, doubts, .. } = self.clone();
-        let points = points.map(|points| points.to_string()).unwrap_or_default();
-        [name, submission.unwrap_or_default(), points, identity, team, time, deadline, doubts.join("; ")]
-    }
-}
+/// The beginning of the doubts about a cell of the gradebook.
+const IN_ROSTER: &str = "the grade in the roster";
 
 /// See the module.
 #[derive(Debug)]
@@ -50,8 +25,10 @@ pub(crate) struct Decided {
     pub(crate) marks: Applied,
     pub(crate) gradebook: Option<Gradebook>,
     pub(crate) recipients: Recipients,
-    /// The things about submissions and students that need a person, one a line.
-    pub(crate) attention: Vec<String>,
+    /// The things about submissions and students that need a person.
+    pub(crate) attention: Vec<Question>,
+    /// The doubts that a review can answer, or has answered.
+    pub(crate) asked: Asked,
 }
 
 /// Applies the marks to a class. Students without a submission get 0 only if the grading `is_complete`.
@@ -75,20 +52,19 @@ pub(crate) fn decide(
     let rulings = marks.adjust(class, &names, clues, &mut applied);
 
     let lapsed = reviews.iter().flat_map(|name| names.candidates(name).0).collect();
-    let review = Review { class, marks, applied: &applied, rulings: &rulings, lapsed };
-    let mut attention = Vec::new();
-    for (at, graded) in class.graded.iter().enumerate() {
-        let concerns = review.concerns(at);
-        attention.extend((!concerns.is_empty()).then(|| format!("{}: {}", graded.name, concerns.join("; "))));
-    }
+    let mut review =
+        Review { class, marks, applied: &applied, rulings: &rulings, lapsed, answered: BTreeMap::new() };
+    let asked = review.tie(matched, ties);
     let (mut students, mut gradebook) = (Vec::new(), None);
     let mut shown = BTreeSet::<usize>::new();
+    // The key also tells whether a review by name answers the doubt.
+    let mut by_doubt = BTreeMap::<(String, bool), Vec<usize>>::new();
     if let Some((roster, matches)) = matched {
-        let (mut by_doubt, mut points) = (BTreeMap::<String, Vec<String>>::new(), BTreeMap::new());
+        let mut points = BTreeMap::new();
         for (row, entry) in &matches.entries {
-            let doubts = review.doubts(roster, *row, entry);
+            let doubts = review.open(matches.target(*row), review.doubts(roster, *row, entry));
             for doubt in &doubts {
-                by_doubt.entry(doubt.clone()).or_default().push(roster.student(*row));
+                by_doubt.entry((doubt.clone(), true)).or_default().push(*row);
             }
             let student = review.student(roster, *row, entry, doubts, is_complete);
             points.extend(student.points.map(|points| (*row, points)));
@@ -98,24 +74,46 @@ pub(crate) fn decide(
         let book = roster.fill(&points, class.points())?;
         for (row, student) in matches.entries.keys().zip(&mut students) {
             if let Some(why) = book.skipped.get(row).filter(|why| !marks.settles(why)) {
-                by_doubt.entry((*why).to_owned()).or_default().push(student.name.clone());
+                by_doubt.entry(((*why).to_owned(), false)).or_default().push(*row);
                 student.doubts.push((*why).to_owned());
             }
         }
-        attention.extend(matches.problems.iter().cloned());
-        attention.extend(by_doubt.iter().map(|(doubt, names)| format!("{}: {doubt}", listed(names))));
-        attention.extend(book.problems.iter().filter(|problem| !marks.settles(problem)).cloned());
         gradebook = Some(book);
     }
     for at in (0..class.graded.len()).filter(|at| !shown.contains(at)) {
         let mut student = review.submission(at);
-        student.doubts.extend(roster.map(|_| "matches no row of the roster".to_owned()));
+        if applied.disowned.contains(&at) {
+            (student.points, student.team) = (None, "no members, by `[[team]]`".to_owned());
+        } else {
+            student.doubts.extend(roster.map(|_| "matches no row of the roster".to_owned()));
+        }
         students.push(student);
     }
     let recipients =
         matched.map(|(roster, matches)| Recipients::of(class, roster, matches)).unwrap_or_default();
-    attention.extend(recipients.problem(class).filter(|problem| !marks.settles(problem)));
-    Ok(Decided { students, marks: applied, gradebook, recipients, attention })
+
+    let questions = Questions { class: &class.graded, students: &students, names: &names, marks };
+    let mut attention = Vec::new();
+    for at in 0..class.graded.len() {
+        let concerns = review.open(Target::Submission(at), review.concerns(at));
+        attention.extend((!concerns.is_empty()).then(|| questions.of_submission(at, &concerns)));
+    }
+    if let Some((roster, matches)) = matched {
+        attention.extend(questions.of_matches(roster, matches, &teams));
+        for ((doubt, takes_names), rows) in &by_doubt {
+            attention.push(questions.of_rows(roster, doubt, rows, *takes_names));
+        }
+    }
+    let of_files = gradebook.iter().flat_map(|book| book.problems.clone());
+    let of_files = of_files.chain(recipients.problem(class, &applied.disowned));
+    attention.extend(of_files.filter(|problem| !marks.settles(problem)).map(Question::new));
+    // The marks fit once all shards are merged.
+    if class.grading.shard.is_none() {
+        attention.extend(
+            applied.problems.iter().map(|problem| questions.of_mark(problem, &rulings, matches.as_ref())),
+        );
+    }
+    Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
 }
 
 /// Everything that is known about a marked class.
@@ -126,13 +124,51 @@ struct Review<'a> {
     rulings: &'a [Ruling],
     /// Those whose review was about another upload.
     lapsed: BTreeSet<Target>,
+    /// The doubts that reviews have answered.
+    answered: BTreeMap<Target, BTreeSet<String>>,
 }
 
 impl Review<'_> {
+    /// Finds the doubts that each review answers, and returns all doubts.
+    fn tie(&mut self, matched: Option<(&Roster, &Matches)>, ties: &mut Ties) -> Asked {
+        let subject = |target: &Target| match *target {
+            Target::Submission(at) => self.class.graded[at].name.clone(),
+            Target::Absent(row) => {
+                format!("row: {}", matched.map(|(roster, _)| roster.key(row)).unwrap_or_default())
+            }
+        };
+        let mut asked = Asked::new();
+        for at in 0..self.class.graded.len() {
+            asked.insert(subject(&Target::Submission(at)), BTreeSet::from_iter(self.concerns(at)));
+        }
+        if let Some((roster, matches)) = matched {
+            for (row, entry) in &matches.entries {
+                asked
+                    .entry(subject(&matches.target(*row)))
+                    .or_default()
+                    .extend(self.doubts(roster, *row, entry));
+            }
+        }
+        asked.retain(|_, doubts| !doubts.is_empty());
+        // These arise between two runs, so a review of unknown age is not about them.
+        let mut presumed = asked.clone();
+        for doubts in presumed.values_mut() {
+            doubts.retain(|doubt| !asks_to_resume(doubt) && !doubt.starts_with(IN_ROSTER));
+        }
+        for (name, targets) in &self.applied.reviewed {
+            let answers = ties.answers(name, &Vec::from_iter(targets.iter().map(subject)), &presumed);
+            for target in targets {
+                self.answered.entry(*target).or_default().extend(answers.iter().cloned());
+            }
+        }
+        asked
+    }
+
     /// Drops the doubts that a person has reviewed.
     fn open(&self, target: Target, mut doubts: Vec<String>) -> Vec<String> {
-        doubts.retain(|doubt| !self.applied.reviewed.contains(&target) && !self.marks.settles(doubt));
-        if !doubts.is_empty() && self.lapsed.contains(&target) {
+        let answered = self.answered.get(&target);
+        doubts.retain(|doubt| !answered.is_some_and(|all| all.contains(doubt)) && !self.marks.settles(doubt));
+        if !doubts.is_empty() && answered.is_none() && self.lapsed.contains(&target) {
             doubts.push(
                 "the upload has changed since its review; name it in another `[[reviewed]]`".to_owned(),
             );
@@ -150,11 +186,29 @@ impl Review<'_> {
             .awarded
             .get(&row)
             .is_some_and(|points| roster.has_other_grade(row, *points, self.class.points()))
+            && roster.own_grade(row).is_none()
+    }
+
+    /// Returns a doubt if the points of a submission would replace a grade that a person may have given.
+    fn changed_grade(&self, roster: &Roster, row: usize, at: usize) -> Option<String> {
+        let points = cents(self.class.graded[at].earned() * roster.scale(self.class.points()));
+        let grade = roster.changed_grade(row, points)?;
+        Some(match roster.own_grade(row) {
+            Some(_) => format!(
+                "{IN_ROSTER} is an older gradebook's, so its {grade} stays in case a person restored it; a review gives {points}"
+            ),
+            None => format!(
+                "{IN_ROSTER} was changed on the platform, so its {grade} stays; to give {points}, empty that cell in the export"
+            ),
+        })
     }
 
     fn concerns(&self, at: usize) -> Vec<String> {
+        if self.applied.disowned.contains(&at) {
+            return self.of_marks(Target::Submission(at)).collect();
+        }
         let own = self.class.graded[at].concerns().into_iter().chain(self.of_marks(Target::Submission(at)));
-        self.open(Target::Submission(at), own.chain(self.rulings[at].doubts.iter().cloned()).collect())
+        own.chain(self.rulings[at].doubts.iter().cloned()).collect()
     }
 
     /// Returns the doubts about a student that are not those of the submission.
@@ -174,7 +228,13 @@ impl Review<'_> {
                 );
             }
             doubts.extend(self.of_marks(Target::Absent(row)));
-            return self.open(Target::Absent(row), doubts);
+            let awards = total(self.applied.awarded.get(&row).copied());
+            if let Some(grade) =
+                roster.own_grade(row).filter(|_| roster.has_other_grade(row, awards, self.class.points()))
+            {
+                doubts.push(format!("{IN_ROSTER} is an earlier run's {grade}, but there is no submission; a review replaces it"));
+            }
+            return doubts;
         };
         let graded = &self.class.graded;
         let better = entry.candidates.iter().find(|other| graded[**other].earned() > graded[at].earned());
@@ -184,13 +244,14 @@ impl Review<'_> {
                 graded[at].name, graded[*other].name
             )
         }));
-        self.open(Target::Submission(at), doubts)
+        doubts.extend(self.changed_grade(roster, row, at));
+        doubts
     }
 
     fn submission(&self, at: usize) -> Student {
         let (graded, Ruling { time, deadline, error, .. }) =
             (&self.class.graded[at], self.rulings[at].clone());
-        let mut doubts = self.concerns(at);
+        let mut doubts = self.open(Target::Submission(at), self.concerns(at));
         doubts.extend(error.into_iter().chain(self.applied.misnamed(Target::Submission(at))));
         let (name, points) = (graded.name.clone(), Some(graded.earned()));
         let identity = "its name in the download".to_owned();
@@ -216,15 +277,22 @@ impl Review<'_> {
     ) -> Student {
         let mut student = entry.submission.map(|at| self.submission(at)).unwrap_or_default();
         (student.name, student.team) = (roster.student(row), entry.team.clone());
+        student.row = Some(row);
         student.doubts.extend(doubts.into_iter().chain(entry.problem.clone()));
         if let Some(at) = entry.submission {
             student.identity = entry.own.get(&at).map_or("a teammate's upload", String::as_str).to_owned();
+            let stays = |doubt| roster.own_grade(row).is_none() || student.doubts.contains(&doubt);
+            if self.changed_grade(roster, row, at).is_some_and(stays) {
+                student.points = None;
+            }
         } else {
             student.doubts.extend(self.applied.misnamed(Target::Absent(row)));
             student.doubts.extend((!is_complete).then(|| "the grading is incomplete".to_owned()));
             student.is_absent = student.doubts.is_empty() && !roster.is_excused(row);
             let awards = self.applied.awarded.get(&row);
-            let is_free = roster.is_ungraded(row) || awards.is_some() && !self.would_overwrite(roster, row);
+            let is_free = roster.is_ungraded(row)
+                || roster.own_grade(row).is_some()
+                || awards.is_some() && !self.would_overwrite(roster, row);
             if student.is_absent && is_free {
                 student.points = Some(total(awards.copied()));
             }

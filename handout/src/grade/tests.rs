@@ -2,8 +2,11 @@
 
 mod folder;
 mod imports;
+mod pasting;
 mod repositories;
+mod reruns;
 mod sources;
+mod terms;
 
 use std::cell::Cell;
 use std::fmt::Write;
@@ -12,7 +15,9 @@ use jiff::civil::{DateTime, date};
 use jiff::{ToSpan, Zoned};
 
 use self::folder::work;
+use super::intake::Intake;
 use super::intake::tests::{COURSE, folder, zip};
+use super::questions::Question;
 use super::roster::GradebookOptions;
 use super::ties::Ties;
 use super::*;
@@ -46,6 +51,11 @@ const CHANGES: [(&str, i8, i8); 4] = [
 struct Dice(String, Cell<u64>);
 
 impl Dice {
+    /// Returns dice that fall the same way in every download.
+    fn about(&self, subject: &str) -> Self {
+        Self(format!("{} {subject}", self.0), Cell::new(0))
+    }
+
     fn below(&self, end: usize) -> usize {
         let text = format!("{} {}", self.0, self.1.replace(self.1.get() + 1));
         usize::from_str_radix(&format::hash(text.as_bytes())[..8], 16).unwrap() % end
@@ -99,6 +109,11 @@ struct Term {
 
 impl Term {
     fn new(platform: Platform, seed: usize) -> Self {
+        Self::of(platform, seed, &[&TEAMS[..], &[""; 12]].concat())
+    }
+
+    /// Makes a class of some teams. An empty name stands for a single student.
+    fn of(platform: Platform, seed: usize, teams: &[&'static str]) -> Self {
         let dice = Dice(format!("{platform:?} {seed}"), Cell::new(0));
         let (zone, month, day) = dice.pick(&CHANGES);
         let due =
@@ -111,7 +126,7 @@ impl Term {
         let marks = format!("[late]\n{marks}\npercent_per_day = 10\n");
         let mut term = Self { dice, platform, due, parties: Vec::new(), marks };
         let (mut id, start) = (9000, term.dice.below(120));
-        for team in TEAMS.into_iter().chain([""; 12]) {
+        for team in teams {
             let member = |_| {
                 id += 1;
                 // One student in a hundred has a namesake.
@@ -167,6 +182,7 @@ impl Term {
     /// Returns the name of an entry of the download.
     fn entry(&self, party: &Party, by: &Member, at: &Zoned, number: usize, file: &str) -> String {
         let (id, name, login) = (by.id, by.name().replace('\'', ""), by.login());
+        let dice = self.dice.about(&login);
         match self.platform {
             Platform::Canvas => {
                 let name = if party.team.is_empty() {
@@ -184,16 +200,16 @@ impl Term {
             }
             Platform::Gradescope => format!("export/submission_{}/{file}", party.members[0].id),
             Platform::Brightspace => {
-                let spelling = self.dice.pick(&["%b %-d, %Y %-I%M %p", "%-d %B %Y %H%M"]);
+                let spelling = dice.pick(&["%b %-d, %Y %-I%M %p", "%-d %B %Y %H%M"]);
                 format!("{}-77 - {name} - {}/{file}", id + 1, at.strftime(spelling))
             }
             Platform::Blackboard => {
                 format!("Lab_1_{login}_attempt_{}_{file}", at.strftime("%Y-%m-%d-%H-%M-%S"))
             }
             Platform::Git => format!("cs-1_submissions_2026_10_11_T_12_00_00/cs-1-{login}/{file}"),
-            Platform::Plain if self.dice.one_in(150) => format!("lab1_2026_11_12/lab1-{id}-final/{file}"),
+            Platform::Plain if dice.one_in(150) => format!("lab1_2026_11_12/lab1-{id}-final/{file}"),
             Platform::Plain => {
-                format!("lab1_2026_11_12/{}/{file}", self.dice.pick(&[&id.to_string(), &login]))
+                format!("lab1_2026_11_12/{}/{file}", dice.pick(&[&id.to_string(), &login]))
             }
         }
     }
@@ -202,13 +218,12 @@ impl Term {
         let (mut entries, mut metadata) = (Vec::new(), String::from("---\n"));
         for party in &self.parties {
             let Some((at, points)) = &party.upload else { continue };
-            let (by, file) = (
-                &party.members[self.dice.below(party.members.len())],
-                self.dice.pick(&["a.zip", "1_2_a.zip"]),
-            );
+            let dice = self.dice.about(&party.members[0].name());
+            let (by, file) =
+                (&party.members[dice.below(party.members.len())], dice.pick(&["a.zip", "1_2_a.zip"]));
             let keeps_attempts =
                 matches!(self.platform, Platform::Canvas | Platform::Brightspace | Platform::Blackboard);
-            if keeps_attempts && self.dice.one_in(4) {
+            if keeps_attempts && dice.one_in(4) {
                 entries.push((
                     self.entry(party, &party.members[0], &(at - 7.days()), entries.len(), file),
                     work(5),
@@ -239,7 +254,7 @@ impl Term {
         let truth =
             Vec::from_iter(self.parties.iter().flat_map(|party| party.members.iter().map(move |_| party)));
         assert_eq!(book.lines().count(), truth.len() + 1);
-        let summary = [decided.attention, decided.marks.problems].concat().join("\n");
+        let summary = Vec::from_iter(decided.attention.iter().map(Question::line)).join("\n");
         for ((party, student), row) in truth.into_iter().zip(decided.students).zip(book.lines().skip(1)) {
             assert!(student.doubts.iter().all(|doubt| summary.contains(doubt)), "{student:?}\n{summary}");
             if !student.doubts.is_empty() {
@@ -465,7 +480,7 @@ fn sources_that_disagree_need_a_person() {
         let (_, decided) = grade(&entries, &roster, marks, &mut Ties::default());
         let book = decided.gradebook.unwrap().csv;
         let got = Vec::from_iter(book.lines().skip(1).filter_map(|row| row.rsplit(',').next())).join(" ");
-        let attention = decided.attention.join("\n");
+        let attention = Vec::from_iter(decided.attention.iter().map(Question::line)).join("\n");
         assert!(got == points && attention.contains(reason), "{roster}\n`{got}`\n{attention}");
     }
 }

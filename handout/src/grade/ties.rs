@@ -1,10 +1,10 @@
 //! Ties each mark, and each time in the roster, to the upload that it was about.
 //!
 //! Neither names an upload, only a student. So the folder of results remembers the student's uploads at the time when a statement
-//! first appeared. The statement is stale once they differ, and until it is changed or made once more.
+//! first appeared. The statement is stale once they differ, and until it is changed or made once more. A review is also tied
+//! to the questions in the last report before it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
@@ -17,16 +17,22 @@ use crate::grade::late::Time;
 use crate::grade::marks::Marks;
 use crate::grade::names::{Names, Target};
 use crate::grade::roster::{Entry, Matches, Roster};
+use crate::grade::stored;
 
 /// The file's name, in the folder of results.
 const FILE: &str = "ties.json";
 const SCHEMA: u32 = 1;
+
+pub(crate) type Asked = BTreeMap<String, BTreeSet<String>>;
 
 /// See the module.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Ties {
     schema: u32,
     statements: BTreeMap<String, Tie>,
+    /// The questions about each submission or student at the last report, answered or not. Older folders lack them.
+    #[serde(default)]
+    pub(crate) asked: Option<Asked>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -35,6 +41,9 @@ struct Tie {
     count: usize,
     /// The things that it may be about, one a line.
     about: String,
+    /// The questions that a review answers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    answers: Option<BTreeSet<String>>,
 }
 
 /// The statements that were about other uploads.
@@ -67,13 +76,19 @@ impl Ties {
     }
 
     pub(crate) fn write(self, folder: &Path) -> Result<()> {
-        let (part, path) = (folder.join("ties.part"), folder.join(FILE));
-        if self.statements.is_empty() && !path.exists() {
-            return Ok(());
+        stored::write(&folder.join(FILE), &Self { schema: SCHEMA, ..self })
+    }
+
+    /// Returns the questions that the review of a name answers: those that had been asked about its subjects when it was written.
+    /// Without a record of these, they are the `presumed` ones.
+    pub(crate) fn answers(&mut self, name: &str, subjects: &[String], presumed: &Asked) -> BTreeSet<String> {
+        let asked = self.asked.as_ref().unwrap_or(presumed);
+        let questions =
+            || subjects.iter().filter_map(|subject| asked.get(subject)).flatten().cloned().collect();
+        match self.statements.get_mut(&statement("reviewed", "", name)) {
+            Some(tie) => tie.answers.get_or_insert_with(questions).clone(),
+            None => BTreeSet::new(),
         }
-        fs::write(&part, serde_json::to_vec(&Self { schema: SCHEMA, ..self })?)
-            .and_then(|()| fs::rename(&part, &path))
-            .with_context(|| format!("cannot write `{}`", path.display()))
     }
 
     /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.
@@ -144,7 +159,7 @@ impl Update<'_> {
         let old = self.old.get(&statement).filter(|tie| tie.count >= count);
         let Some(about) = old.map(|tie| &tie.about).or(now.as_ref()).cloned() else { return false };
         let is_stale = now.is_some_and(|now| now != about && about.lines().all(|one| one != now));
-        self.new.insert(statement, Tie { count, about });
+        self.new.insert(statement, Tie { count, about, answers: old.and_then(|tie| tie.answers.clone()) });
         is_stale
     }
 
@@ -156,7 +171,7 @@ impl Update<'_> {
         for ((table, content, name), count) in marks.statements() {
             let targets = names.students(name).ok();
             let now = targets.as_ref().and_then(|targets| self.uploads.of(targets));
-            if !self.is_stale(format!("{table} {content}: {name}"), count, now) {
+            if !self.is_stale(statement(table, &content, name), count, now) {
                 continue;
             }
             if table == "reviewed" {
@@ -202,6 +217,10 @@ impl Update<'_> {
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
         }
     }
+}
+
+fn statement(table: &str, content: &str, name: &str) -> String {
+    format!("{table} {content}: {name}")
 }
 
 fn is_no_delay(time: &Time) -> bool {

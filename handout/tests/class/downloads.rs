@@ -59,8 +59,11 @@ fn a_download_becomes_a_gradebook() {
     let marks = "[late]\npercent = 10\n[[extension]]\nsubmissions = ['Bob B', 'dee']\n[[team]]\nsubmission = 'dee'\nmembers = ['Dee', '6']\n";
     fs::write(class.path("out/marks.toml"), marks).unwrap();
     let printed = succeeds(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
+    assert!(printed.contains("no longer among the submissions: eve"), "{printed}");
+    // The late policy needs Cyd's punctual attempt, and nothing is graded twice.
+    let graded = Vec::from_iter(printed.lines().filter(|line| line.contains("points, graded")));
     assert!(
-        printed.contains("no longer among the submissions: eve") && !printed.contains("points, graded"),
+        matches!(graded[..], [one] if one.starts_with("cyd_3") && one.ends_with("(earlier work)")),
         "{printed}"
     );
     assert!(read("out/grades.csv").ends_with("cyd_3,36.9,41,graded,1,10,10,20,late,4.1\ndee,41,41,graded,1,10,10,20,,0\nEve,0,41,no submission,,,,,,\n"));
@@ -146,8 +149,28 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     fs::write(class.path("out/marks.toml"), marks).unwrap();
     let printed = succeeds(here, r#""$HANDOUT" mark out"#);
     assert!(printed.contains("cs-1-bo: another commit is the last before its deadline"), "{printed}");
+    assert!(
+        printed.contains("cs-1-ada: an award raises the points above the maximum: 43 of 41"),
+        "{printed}"
+    );
+    let pasted = Vec::from_iter(printed.lines().filter(|line| line.starts_with("      "))).join("\n");
+    fs::write(class.path("out/marks.toml"), format!("{marks}{pasted}")).unwrap();
     succeeds(here, &format!("{grade} --strict"));
     assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\nbo,Bo B,31\ncyd,Cyd C,31\n");
     let (code, printed) = shell(here, resume);
     assert!(code == 2 && printed.contains("`--deadline` was"), "{printed}");
+
+    // A regrade keeps the deadline. Bo's last commit is now late and earns less than the one before it, and Dee is new.
+    let late = "[late]\ndue = '2026-02-28 23:00 Europe/Berlin'\npercent = 10\n";
+    fs::write(class.path("out/marks.toml"), format!("{marks}{late}")).unwrap();
+    let regrade = resume.replace("--out out", "--out new --since out --tests t03");
+    let printed =
+        succeeds(here, &format!("cp -r clones/cs-1-{{ada,dee}}; echo dee,Dee D >> roster.csv; {regrade}"));
+    for text in ["choosing commits: 4 of 4", "needs a person: 1\n  cs-1-bo: earlier work earns more"] {
+        assert!(printed.contains(text), "{text}\n{printed}");
+    }
+    assert_eq!(
+        read("new/gradebook.csv"),
+        "username,name,Points\nada,Ada A,38.9\nbo,Bo B,41\ncyd,Cyd C,27.9\ndee,Dee D,36.9\n"
+    );
 }

@@ -185,12 +185,12 @@ fn hidden_tests_cannot_be_read_and_count() {
     let output = class.grade("third", &["--tests", "t02", "--since", &since]).output().unwrap();
     assert!(text(&output).contains("reads-hidden echo t02_run_echo: 0 → 10"), "{}", text(&output));
 
-    // All other results are as they were, and the earlier one of this test is kept.
+    // All other results are as they were, and the earlier one of this test is kept. The new upload lacks only the hidden test.
     let outcomes: Vec<String> =
         class.outcomes("third").into_iter().map(|(name, outcome)| format!("{name}: {outcome}")).collect();
     insta::assert_snapshot!(outcomes.join("\n"), @"
     counts-twice-from-nine: 44 [pass, pass, pass, pass, violated]
-    reads-hidden: 10 [does-not-compile, pass, does-not-compile, does-not-compile, does-not-compile]
+    reads-hidden: 41 [pass, pass, pass, pass, does-not-compile]
     reference: 46 [pass, pass, pass, pass, pass]
     ");
     let lines = |out: &str| -> Vec<serde_json::Value> {
@@ -211,7 +211,7 @@ fn hidden_tests_cannot_be_read_and_count() {
     );
     let table = fs::read_to_string(class.path("third/grades.csv")).unwrap();
     assert!(table.contains("\ncounts-twice-from-nine,44,46,graded,41,41,3,5,1,10,10,20,3\n"), "{table}");
-    assert!(table.contains("\nreads-hidden,10,46,graded,10,41,0,5,0,10,0,0,0\n"), "{table}");
+    assert!(table.contains("\nreads-hidden,41,46,graded,41,41,0,5,1,10,10,20,0\n"), "{table}");
     // The other failures can still be stepped through.
     let page = fs::read_to_string(class.path("third/index.html")).unwrap();
     assert!(

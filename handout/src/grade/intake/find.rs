@@ -36,6 +36,8 @@ pub(crate) struct Intake {
     pub(crate) downloads: BTreeSet<String>,
     /// The platforms of the downloads, each with the number of entries that are read by its rules.
     pub(crate) platforms: BTreeMap<Platform, usize>,
+    /// The platforms of the downloads that hold a class, rather than one upload.
+    pub(crate) exports: BTreeSet<Platform>,
     /// The names that several submissions had.
     namesakes: BTreeSet<String>,
 }
@@ -81,6 +83,7 @@ pub(crate) fn find(
         }
         finder.intake.strays.extend((finder.found.len() == before).then(|| path.display().to_string()));
     }
+    finder.intake.exports = finder.intake.platforms.keys().copied().collect();
     // Paths that are one upload each, as from `download/*`, are one download together.
     let around = uploads.first().and_then(|(path, ..)| Path::new(path).parent()?.file_name()).map(node::text);
     let entries = uploads.iter().map(|(_, name, node)| (name.clone(), node.clone())).collect();

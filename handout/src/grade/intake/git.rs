@@ -45,9 +45,10 @@ pub(super) struct Revision {
     pub(super) parents: Vec<String>,
 }
 
-/// Returns the commits that some arguments of `git rev-list` select, the newest first.
-pub(super) fn revisions(folder: &Path, selection: &[&str]) -> Result<Vec<Revision>> {
-    let log = output(folder, &[&["rev-list", "--format=%H %ct %at %P"], selection, &["--"]].concat())?;
+/// Returns the commits that some arguments of `git rev-list` select, the newest first. With `paths`, only commits that change
+/// these are selected.
+pub(super) fn revisions(folder: &Path, selection: &[&str], paths: &[&str]) -> Result<Vec<Revision>> {
+    let log = output(folder, &[&["rev-list", "--format=%H %ct %at %P"], selection, &["--"], paths].concat())?;
     let revision = |line: &str| {
         let mut words = line.split_whitespace().map(str::to_owned);
         Some(Revision {
@@ -67,8 +68,8 @@ pub(super) fn listing(folder: &Path, commit: &str) -> Result<Vec<u8>> {
     output(folder, &["ls-tree", "-r", "-z", "--full-tree", commit])
 }
 
-/// Returns the files of a commit, within the limits of an archive.
-pub(super) fn tree(folder: &Path, commit: &str) -> Result<Node> {
+/// Returns the wanted files of a commit, within the limits of an archive.
+pub(super) fn tree(folder: &Path, commit: &str, is_wanted: impl Fn(&str) -> bool) -> Result<Node> {
     let listing = listing(folder, commit)?;
     let mut batch = git(folder, &["cat-file", "--batch"]);
     let mut batch = batch.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
@@ -76,7 +77,9 @@ pub(super) fn tree(folder: &Path, commit: &str) -> Result<Node> {
     let (mut answers, mut unpacker, mut root) = (BufReader::new(answers), Unpacker::new(0)?, Entries::new());
     let read = listing.split(|byte| *byte == 0).try_for_each(|line| {
         let line = portable::decode(line);
-        let Some((about, path)) = line.split_once('\t') else { return Ok(()) };
+        let Some((about, path)) = line.split_once('\t').filter(|(_, path)| is_wanted(path)) else {
+            return Ok(());
+        };
         let [mode, kind, id] = about.split(' ').collect::<Vec<_>>()[..] else { return Ok(()) };
         unpacker.add(&mut root, path, |unpacker| {
             if mode == "120000" || kind != "blob" {

@@ -13,6 +13,7 @@ use jiff::Timestamp;
 
 use super::git::{self, Revision};
 use super::layout::{self, Course};
+use crate::grade::grades::Version;
 use crate::grade::origin::Commit;
 
 /// The most ancestors, and the most other lines of commits, that are compared.
@@ -25,7 +26,7 @@ pub(super) fn choose(
     course: &Course,
 ) -> Result<(Commit, Vec<String>)> {
     let is_in_time = |seconds: i64| deadline.is_none_or(|deadline| seconds <= deadline.as_second());
-    let branch = git::revisions(folder, &["--first-parent", "HEAD"])?;
+    let branch = git::revisions(folder, &["--first-parent", "HEAD"], &[])?;
     let at = branch.iter().position(|one| is_in_time(one.committed));
     let (later, rest) = branch.split_at(at.context("it has no commit before the deadline")?);
     let chosen = &rest[0];
@@ -39,7 +40,7 @@ pub(super) fn choose(
     };
 
     let mut others =
-        git::revisions(folder, &["HEAD", "--branches", "--remotes", "--tags", "--not", &chosen.id])?;
+        git::revisions(folder, &["HEAD", "--branches", "--remotes", "--tags", "--not", &chosen.id], &[])?;
     others.retain(|one| is_in_time(one.committed) || is_in_time(one.authored));
     let parents: BTreeSet<&String> = others.iter().flat_map(|one| &one.parents).collect();
     let tips = Vec::from_iter(others.iter().filter(|one| !parents.contains(&one.id)));
@@ -63,6 +64,28 @@ pub(super) fn choose(
     Ok((commit, doubts))
 }
 
+/// Returns the ancestors of a commit that changed the graded labs before its own work, the oldest first.
+pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Result<Vec<Version>> {
+    let labs = Vec::from_iter(course.needed.iter().map(|lab| format!("*{lab}/src/*")));
+    let labs = Vec::from_iter(labs.iter().map(String::as_str));
+    let mut changes = git::revisions(folder, &["--reverse", &commit.id], &labs)?;
+    let has_layout = !changes.is_empty();
+    if !has_layout {
+        changes = git::revisions(folder, &["--reverse", &commit.id], &["*.rs", "*.zip"])?;
+    }
+    changes.retain(|one| one.committed < commit.unchanged_since.unwrap_or(commit.time));
+    changes.sort_by_key(|one| one.committed);
+    // Most files of a handout are outside the labs, and reading them takes most of the time.
+    let is_wanted = |path: &str| !has_layout || labs.iter().any(|lab| path.contains(lab.trim_matches('*')));
+    let is_template =
+        |one: &Revision| read(folder, &one.id, course, is_wanted).is_ok_and(|work| work == Work::None);
+    let version = |one: Revision| {
+        let at = Timestamp::from_second(one.committed)?.to_string();
+        Ok(Version { id: one.id, at: Some(at), ..Version::default() })
+    };
+    changes.into_iter().skip_while(is_template).map(version).collect()
+}
+
 /// The students' part of the files that decide a commit's points.
 #[derive(Clone, PartialEq)]
 enum Work {
@@ -83,7 +106,7 @@ struct History<'a> {
 impl<'a> History<'a> {
     fn of(folder: &'a Path, id: &str, course: &'a Course) -> Result<Self> {
         let mut history = Self { folder, course, commits: Vec::new(), cache: BTreeMap::new() };
-        for revision in git::revisions(folder, &[&format!("--max-count={MOST_COMMITS}"), id])? {
+        for revision in git::revisions(folder, &[&format!("--max-count={MOST_COMMITS}"), id], &[])? {
             let outline = history.outline(&revision.id)?;
             history.commits.push((revision, outline));
         }
@@ -110,14 +133,16 @@ impl<'a> History<'a> {
     }
 
     fn work(&mut self, id: &str) -> Work {
-        let read =
-            || read(self.folder, id, self.course).unwrap_or_else(|error| Work::Unreadable(error.to_string()));
+        let read = || {
+            read(self.folder, id, self.course, |_| true)
+                .unwrap_or_else(|error| Work::Unreadable(error.to_string()))
+        };
         self.cache.entry(id.to_owned()).or_insert_with(read).clone()
     }
 }
 
-fn read(folder: &Path, id: &str, course: &Course) -> Result<Work> {
-    let project = layout::locate(&git::tree(folder, id)?, course)?;
+fn read(folder: &Path, id: &str, course: &Course, is_wanted: impl Fn(&str) -> bool) -> Result<Work> {
+    let project = layout::locate(&git::tree(folder, id, is_wanted)?, course)?;
     let mut files = GradedTree::new(&course.handout, &course.files, &project.files).written;
     files.retain(|path, bytes| course.counts(path) && !course.handout.is_skeleton(path, bytes));
     let hash = format::hash_files(files.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice(), false)));

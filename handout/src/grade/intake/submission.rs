@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use format::{Edition, GradedTree, LastRun, lab_of, stubs};
 use jiff::Timestamp;
 
@@ -12,6 +12,7 @@ use super::node::Node;
 use super::unpack::Kind;
 use super::{git, history};
 use crate::console::listed;
+use crate::grade::grades::Version;
 use crate::grade::origin::Origin;
 use crate::tree::{File, Tree};
 
@@ -42,6 +43,8 @@ pub(crate) struct Submission {
     uploads: Vec<Upload>,
     /// The doubts that arose before it was read.
     doubts: Vec<String>,
+    /// The earlier work in its repository.
+    commits: Vec<Version>,
 }
 
 /// The part of a submission that is graded.
@@ -69,6 +72,7 @@ impl Submission {
             origin: Origin { uploads: Vec::from_iter(aliases), ..latest },
             uploads,
             doubts: Vec::new(),
+            commits: Vec::new(),
         }
     }
 
@@ -88,11 +92,42 @@ impl Submission {
             match history::choose(&folder, deadline, course) {
                 Ok((commit, doubts)) => {
                     self.doubts.extend(doubts);
+                    match history::versions(&folder, &commit, course) {
+                        Ok(versions) => self.commits = versions,
+                        Err(error) => self.doubts.push(format!("its earlier work cannot be read: {error:#}")),
+                    }
                     upload.label.origin.commit = Some(commit);
                 }
                 Err(error) => upload.node = Node::Unreadable(format!("{error:#}")),
             }
         }
+    }
+
+    /// Returns its earlier work, the oldest first.
+    pub(crate) fn versions(&self, course: &Course) -> Vec<Version> {
+        let attempts = self.attempts(course).map(|content| Version::of(content.tree.hash(), &content.origin));
+        attempts.chain(self.commits.iter().cloned()).collect()
+    }
+
+    /// Reads one of its [`versions`](Self::versions).
+    pub(crate) fn read_version(&self, id: &str, course: &Course) -> Result<Content> {
+        if let Some(content) = self.attempts(course).find(|content| content.tree.hash() == id) {
+            return Ok(content);
+        }
+        let mut earlier = self.clone();
+        let commit = earlier.uploads.iter_mut().rev().find_map(|upload| upload.label.origin.commit.as_mut());
+        id.clone_into(&mut commit.context("the download no longer has this attempt")?.id);
+        earlier.read(course)
+    }
+
+    /// Returns the work that it had before each later attempt.
+    fn attempts(&self, course: &Course) -> impl Iterator<Item = Content> {
+        let time = |at: usize| (&self.uploads[at].label.origin.at, self.uploads[at].label.origin.late);
+        let ends = (1..self.uploads.len()).filter(move |end| time(end - 1) != time(*end));
+        ends.filter_map(|end| {
+            Self { uploads: self.uploads[..end].to_vec(), ..self.clone() }.read(course).ok()
+        })
+        .filter(|content| !content.tree.labs.is_empty())
     }
 
     /// Reads it and builds its graded tree.
@@ -155,7 +190,7 @@ impl Submission {
             let last = uploads.iter().rfind(|upload| upload.entry.ends_with(".rs")).unwrap_or(&uploads[0]);
             let files = uploads.iter().map(|upload| (upload.label.file.clone(), upload.node.clone()));
             let folder = match git::folder(&last.node).zip(last.label.origin.commit.as_ref()) {
-                Some((repository, commit)) => git::tree(&repository, &commit.id),
+                Some((repository, commit)) => git::tree(&repository, &commit.id, |_| true),
                 None => Ok(if last.node.is_folder() { last.node.clone() } else { Node::listing(files) }),
             };
             let mut next = match folder.and_then(|folder| layout::locate(&folder, course)) {

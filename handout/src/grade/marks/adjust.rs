@@ -9,11 +9,12 @@ use super::commit::{check_commit, doubt_about_age};
 use super::{Applied, Marks};
 use crate::console::listed;
 use crate::grade::class::Class;
-use crate::grade::grades::{Adjustment, Graded};
+use crate::grade::grades::{Adjustment, Graded, total};
 use crate::grade::late::{self, Clue, Clues, Ruling, Time};
 use crate::grade::names::{Names, Target};
 use crate::grade::origin::Origin;
 use crate::grade::typed::Typed;
+use crate::grade::versions::Comparison;
 
 /// Fewer submissions may all be late by chance.
 const SMALLEST_CLASS: usize = 10;
@@ -79,6 +80,8 @@ impl Marks {
         for Submitted { submission, at } in &self.submitted {
             all.push(("submitted", at.to_string(), std::slice::from_ref(submission)));
         }
+        let disowned = self.team.iter().filter(|mark| mark.members.is_empty());
+        all.extend(disowned.map(|mark| ("team", String::new(), std::slice::from_ref(&mark.submission))));
         let mut counts = BTreeMap::new();
         for (table, content, names) in all {
             for name in names {
@@ -90,6 +93,11 @@ impl Marks {
 
     pub(crate) fn has_late_policy(&self) -> bool {
         self.late.is_some()
+    }
+
+    /// Returns whether the late policy is valid and has a deadline, so that `[[submitted]]` can settle a time.
+    pub(crate) fn has_due(&self) -> bool {
+        self.late.as_ref().is_some_and(|policy| policy.rules().is_ok_and(|rules| rules.due().is_some()))
     }
 
     /// Returns the submissions that `[[submitted]]` names.
@@ -174,6 +182,7 @@ impl Marks {
                 }
             }
         }
+        check_maximum(class, applied);
         for Graded { name, deductions, awards, .. } in &class.graded {
             applied.done.extend(
                 deductions.iter().map(|one| format!("{name}: {} points off: {}", one.points, one.why)),
@@ -211,6 +220,11 @@ impl Marks {
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
         for (at, graded) in class.graded.iter_mut().enumerate() {
+            if applied.disowned.contains(&at) {
+                rulings.push(Ruling::default());
+                continue;
+            }
+            let is_overruled = stated.contains_key(&at) && graded.origin.is_dated();
             let mut clues = clues.remove(&at).unwrap_or_default();
             clues.times.extend(times(&graded.origin));
             clues.times = stated.remove(&at).unwrap_or(clues.times);
@@ -229,6 +243,16 @@ impl Marks {
                     .doubts
                     .extend(doubt_about_age(commit, graded.origin.late, cut_off, due).map(str::to_owned));
             }
+            if let Some(Ok(rules)) = &rules {
+                let comparison = Comparison {
+                    rules,
+                    extensions: &clues.extensions,
+                    grading: &class.grading,
+                    is_overruled,
+                };
+                let wanted = comparison.apply(graded, &mut ruling);
+                applied.wanted.extend(wanted.map(|version| (graded.name.clone(), version)));
+            }
             if let Some(due) = due.or(cut_off.as_ref()) {
                 ruling.doubts.extend(clues.extensions.iter().filter_map(|one| late::mistyped(due, one)));
             }
@@ -242,13 +266,29 @@ impl Marks {
             .extend(failed.iter().map(|(error, names)| format!("late: {}: {error}", listed(names))));
         if due.is_some()
             && class.graded.len() >= SMALLEST_CLASS
-            && class.graded.iter().all(|one| one.origin.late)
+            && class
+                .graded
+                .iter()
+                .enumerate()
+                .all(|(at, one)| one.origin.late || applied.disowned.contains(&at))
         {
             for ruling in &mut rulings {
                 ruling.doubts.push("the whole class is late, so `due` may be wrong".to_owned());
             }
         }
         rulings
+    }
+}
+
+/// Notices awards that raise a total above the points of all tests: a bonus, or points on another scale.
+fn check_maximum(class: &Class, applied: &mut Applied) {
+    let all = class.points();
+    let awarded = class.graded.iter().enumerate().filter(|(_, graded)| !graded.awards.is_empty());
+    let totals = awarded.map(|(at, graded)| (Target::Submission(at), graded.earned()));
+    let absent = applied.awarded.iter().map(|(row, points)| (Target::Absent(*row), total([*points])));
+    for (target, points) in totals.chain(absent).filter(|(_, points)| *points > all) {
+        let doubt = format!("an award raises the points above the maximum: {points} of {all}");
+        applied.doubts.entry(target).or_default().insert(doubt);
     }
 }
 

@@ -90,9 +90,13 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
-    /// The submissions and students that a person has looked at.
-    pub(crate) reviewed: BTreeSet<Target>,
-    /// Those with an extension.
+    /// The submissions and students that a person has looked at, by their names in `[[reviewed]]`.
+    pub(crate) reviewed: BTreeMap<String, BTreeSet<Target>>,
+    /// The submissions that `[[team]]` gives to no student.
+    pub(crate) disowned: BTreeSet<usize>,
+    /// The position of a version that has yet to be graded, by the name of its submission.
+    pub(crate) wanted: BTreeMap<String, usize>,
+    /// The submissions and students with an extension.
     pub(crate) extended: BTreeSet<Target>,
     /// The points given by hand to students without a submission, by row.
     pub(crate) awarded: BTreeMap<usize, f64>,
@@ -160,14 +164,13 @@ impl Marks {
         lapsed: &BTreeSet<String>,
         applied: &mut Applied,
     ) {
-        let reviewed = || {
-            self.reviewed.iter().flat_map(|mark| &mark.submissions).filter(|name| !lapsed.contains(&***name))
-        };
-        applied.reviewed = applied.each("reviewed", names, reviewed());
-        // A superseded submission has concerns of its own.
-        applied
-            .reviewed
-            .extend(reviewed().filter_map(|name| names.submission(name).ok()).map(Target::Submission));
+        let reviewed = self.reviewed.iter().flat_map(|mark| &mark.submissions);
+        for name in reviewed.filter(|name| !lapsed.contains(&***name)) {
+            let mut targets = applied.each("reviewed", names, [name]);
+            // A superseded submission has concerns of its own.
+            targets.extend(names.submission(name).map(Target::Submission));
+            applied.reviewed.insert(name.to_string(), targets);
+        }
         for waive in &self.waive {
             if let Err(error) = waive.apply(class, names, &mut applied.done) {
                 applied.problems.push(format!("waive `{}`: {error:#}", waive.test));
@@ -207,6 +210,8 @@ impl Marks {
                     .push(format!("team: `{}` has two tables; the last applies", &*team.submission));
             }
         }
+        applied.disowned =
+            teams.iter().filter(|(_, members)| members.is_empty()).map(|(at, _)| *at).collect();
         teams
     }
 
@@ -234,9 +239,10 @@ impl Waive {
             if self.submissions.is_some() && !named.contains(&at) {
                 continue;
             }
-            let suites = graded.suites.iter_mut().filter(|of| of.suite == suite);
+            let earlier = graded.versions.iter_mut().flat_map(|version| version.suites.iter_mut().flatten());
+            let suites = graded.suites.iter_mut().chain(earlier).filter(|of| of.suite == suite);
             let records = suites.flat_map(|of| &mut of.tests).filter(|record| record.test == test);
-            for record in records {
+            for (version, record) in records.enumerate() {
                 let earned = self.earned.or(self.at_least).unwrap_or(record.points);
                 anyhow::ensure!(
                     (0.0..=record.points).contains(&earned),
@@ -247,7 +253,9 @@ impl Waive {
                     continue;
                 }
                 let hint = if earned < record.earned { " (lowered; `at_least` never lowers)" } else { "" };
-                done.push(format!("{} {suite} {test}: {} → {earned}{hint}", graded.name, record.earned));
+                if version == 0 {
+                    done.push(format!("{} {suite} {test}: {} → {earned}{hint}", graded.name, record.earned));
+                }
                 record.earned_in_run.get_or_insert(record.earned);
                 record.waived = Some(self.why.trim().to_owned());
                 record.earned = earned;
@@ -317,6 +325,13 @@ fn template(class: &Class) -> String {
         "# Your decisions about this grading. Run `cargo handout mark` on this folder after every change: nothing is compiled
 # or run, and decisions that are no longer here are undone. `grade … --since` copies this file.
 #
+# The late policy. Without it, late work loses no points.
+#
+# [late]
+# due = 2026-03-01T23:59:00
+# zone = \"America/New_York\"
+# percent_per_day = 10
+#
 # A test that gives all its points, or as many as `earned` says, whatever its result is: to these submissions, or, without
 # that line, to all. Submissions with contradicting results get their points here as well, once you have looked.
 # With `at_least` in place of `earned`, no submission loses points.
@@ -332,7 +347,7 @@ fn template(class: &Class) -> String {
 # submission = \"ada\"
 # text = \"A pleasure to read.\"
 #
-# docs/gradebooks.md explains the other tables: late, extension, submitted, deduct, award, team and reviewed.
+# docs/gradebooks.md explains the other tables: extension, submitted, deduct, award, team and reviewed.
 #
 # The failures of this class, the most frequent first:
 ",
@@ -460,13 +475,15 @@ mod tests {
         assert!(applied.done.is_empty() && applied.problems.is_empty(), "{applied:?}");
         let mut filled = String::new();
         for line in text.lines().map(|line| line.strip_prefix("# ").unwrap_or(line)) {
-            let is_toml = line.starts_with("[[") || line.contains(" = \"") || line.contains(" = [");
+            let is_toml = line.starts_with('[') || line.contains(" = ");
             if is_toml {
                 filled.push_str(&line.replace("text = \"\"", "text = \"read it\""));
                 filled.push('\n');
             }
         }
+        class.graded[0].origin.at = Some("2026-03-02 12:00".to_owned());
         let applied = marks(&filled).applied(&mut class);
+        assert_eq!(class.graded[0].earned(), 4.5);
         assert!(applied.done.contains(&"a comment for ada, bob".to_owned()), "{applied:?}");
         assert_eq!(applied.problems, ["waive `part3 t07`: no such test was graded"]);
     }

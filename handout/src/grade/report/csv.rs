@@ -4,7 +4,7 @@ use format::csv::row;
 
 use crate::grade::class::Class;
 use crate::grade::grades::total;
-use crate::grade::students::Student;
+use crate::grade::student::Student;
 
 pub(super) fn students(students: &[Student]) -> String {
     [row(Student::HEADINGS)].into_iter().chain(students.iter().map(|student| row(student.cells()))).collect()

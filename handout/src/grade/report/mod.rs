@@ -16,8 +16,9 @@ use crate::console::count;
 use crate::grade::class::{self, Class};
 use crate::grade::cluster;
 use crate::grade::grades::{Graded, Grading};
+use crate::grade::questions::Question;
 use crate::grade::recipients::Recipients;
-use crate::grade::students::Student;
+use crate::grade::student::Student;
 
 pub(super) use feedback::{GROUP_ZIP as GROUP_FEEDBACK, ZIP as FEEDBACK};
 
@@ -38,7 +39,7 @@ pub(super) fn write(
     class: &Class,
     students: &[Student],
     recipients: &Recipients,
-    attention: &[String],
+    attention: &[Question],
     out: &Path,
 ) -> Result<()> {
     for graded in &class.graded {
@@ -57,7 +58,7 @@ pub(super) fn write(
     save_csv(&out.join("grades.csv"), &csv::report(class, students))?;
     save_csv(&out.join("students.csv"), &csv::students(students))?;
     feedback::write(class, recipients, out)?;
-    save(&out.join("index.html"), &html::page(class, students, attention))
+    save(&out.join("index.html"), &html::page(class, students, attention, recipients.scale))
 }
 
 /// Writes the reports of one submission, which may still be running.

@@ -35,6 +35,22 @@ pub(super) fn is_excused(cell: &str) -> bool {
     ["EX", "Excused"].iter().any(|mark| cell.trim().eq_ignore_ascii_case(mark))
 }
 
+/// Finds a column of an earlier export. Since then, its assignment may have been renamed, or created by the import.
+pub(super) fn find_again(table: &Table, heading: &str) -> Option<usize> {
+    let id = |heading: &str| {
+        assignment(heading)?;
+        heading.trim_end_matches(')').rsplit_once(['(', '|'])?.1.parse::<u64>().ok()
+    };
+    let title = |heading: &str| words(assignment(heading).map_or(heading, |(title, _)| title));
+    let only = |fits: &dyn Fn(&str) -> bool| {
+        let mut found = (0..table.header.len()).filter(|at| fits(&table.header[*at]));
+        found.next().filter(|_| found.next().is_none())
+    };
+    only(&|other| other == heading)
+        .or_else(|| only(&|other| id(other).is_some() && id(other) == id(heading)))
+        .or_else(|| only(&|other| title(other) == title(heading)))
+}
+
 /// The column for the points.
 pub(super) enum Column {
     At(usize),

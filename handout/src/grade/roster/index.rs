@@ -221,6 +221,16 @@ impl Index {
         self.teams.get(&(row, key)).map_or(&[], Vec::as_slice)
     }
 
+    /// Returns the rows with their teammates.
+    pub(super) fn with_teams(&self, rows: &Rows) -> Rows {
+        let teams = rows.iter().flat_map(|row| self.teams_of(*row, Key::Team));
+        teams
+            .filter_map(|team| self.get(Key::Team, team))
+            .flat_map(|hit| hit.rows)
+            .chain(rows.iter().copied())
+            .collect()
+    }
+
     /// Finds a team or a group by its name as it is spelled, or else by its words, if only one has these.
     pub(super) fn team(&self, key: Key, text: &str) -> Option<Hit> {
         self.get(key, text).or_else(|| {

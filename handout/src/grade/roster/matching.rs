@@ -18,7 +18,17 @@ pub(crate) struct Matches {
     /// The submission that counts in place of another.
     pub(crate) superseded: BTreeMap<usize, usize>,
     /// The things that only a change of the roster or of `[[team]]` resolves.
-    pub(crate) problems: Vec<String>,
+    pub(crate) problems: Vec<Problem>,
+}
+
+/// A match that is missing or ambiguous.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Problem {
+    pub(crate) text: String,
+    /// The submission without a match, or those of one student, the latest last.
+    pub(crate) submissions: Vec<usize>,
+    /// The rows that may be meant.
+    pub(crate) rows: BTreeSet<usize>,
 }
 
 /// The submission of one student, with the grounds.
@@ -69,7 +79,9 @@ struct Matcher<'a> {
 /// Matches a class with a roster. `teams` has the students that instructors have named for some submissions.
 pub(super) fn matches(people: People<'_>, class: &[Graded], teams: &BTreeMap<usize, &[Typed]>) -> Matches {
     let entries = people.table.students().map(|row| (row, Entry::default())).collect();
-    let matches = Matches { entries, problems: people.table.problems.clone(), ..Matches::default() };
+    let problems =
+        people.table.problems.iter().map(|text| Problem { text: text.clone(), ..Problem::default() });
+    let matches = Matches { entries, problems: problems.collect(), ..Matches::default() };
     let mut matcher = Matcher {
         people,
         class,
@@ -110,41 +122,31 @@ impl Matcher<'_> {
         listed(rows.iter().map(|row| self.people.table.student(*row)))
     }
 
-    /// Returns the rows with their teammates.
-    fn with_teams(&self, rows: &Rows) -> Rows {
-        let index = self.people.index;
-        let teams = rows.iter().flat_map(|row| index.teams_of(*row, Key::Team));
-        teams
-            .filter_map(|team| index.get(Key::Team, team))
-            .flat_map(|hit| hit.rows)
-            .chain(rows.iter().copied())
-            .collect()
-    }
-
-    fn report(&mut self, rows: &Rows, problem: String) {
-        for row in self.with_teams(rows) {
+    fn report(&mut self, at: usize, rows: &Rows, problem: String) {
+        for row in self.people.index.with_teams(rows) {
             self.entry(row).problem.get_or_insert_with(|| problem.clone());
         }
+        let problem = Problem { text: problem, submissions: vec![at], rows: rows.clone() };
         if !self.matches.problems.contains(&problem) {
             self.matches.problems.push(problem);
         }
     }
 
     /// Returns a match, unless it is missing or ambiguous. A missing one may come with a suggestion, unless the roster `is_complete`.
-    fn accept(&mut self, what: &str, hit: Option<Hit>, is_complete: bool) -> Option<Hit> {
+    fn accept(&mut self, at: usize, what: &str, hit: Option<Hit>, is_complete: bool) -> Option<Hit> {
         const ADVICE: &str = "name its students with `[[team]]` in marks.toml";
         match hit {
             Some(hit) if hit.is_team || hit.rows.len() == 1 => return Some(hit),
             Some(hit) => {
                 let problem =
                     format!("{what}: fits several rows of the roster ({}); {ADVICE}", self.names(&hit.rows));
-                self.report(&hit.rows, problem);
+                self.report(at, &hit.rows, problem);
             }
             None => {
                 let rows = if is_complete { Rows::new() } else { self.people.index.suggest(what) };
                 let perhaps =
                     if rows.is_empty() { String::new() } else { format!(" (perhaps {})", self.names(&rows)) };
-                self.report(&rows, format!("{what}: not in the roster{perhaps}; {ADVICE}"));
+                self.report(at, &rows, format!("{what}: not in the roster{perhaps}; {ADVICE}"));
                 if !is_complete {
                     self.absence = Some("no submission, but one is not in the roster");
                 }
@@ -157,7 +159,8 @@ impl Matcher<'_> {
         let index = self.people.index;
         for member in members {
             let hit = index.student(member).or_else(|| index.any(member));
-            if let Some(hit) = self.accept(&format!("{}, {}", self.class[at].name, &**member), hit, false) {
+            if let Some(hit) = self.accept(at, &format!("{}, {}", self.class[at].name, &**member), hit, false)
+            {
                 for row in hit.rows {
                     self.named.entry(row).or_default().insert(at, format!("{} in `[[team]]`", hit.source));
                 }
@@ -171,7 +174,7 @@ impl Matcher<'_> {
             if origin.people.is_empty() { people.index.any(name) } else { people.index.get(Key::Id, name) };
         let mut hits: Vec<Hit> = Vec::new();
         if whole.is_some() || origin.people.is_empty() {
-            hits.extend(self.accept(name, whole, false));
+            hits.extend(self.accept(at, name, whole, false));
         } else {
             for person in &origin.people {
                 let what =
@@ -186,7 +189,7 @@ impl Matcher<'_> {
                     && people.index.has(Key::Canvas)
                     && people.table.is_canvas()
                     && !people.index.has(Key::Team);
-                let hit = self.accept(&what, hit, is_complete);
+                let hit = self.accept(at, &what, hit, is_complete);
                 hits.extend(hit.map(|hit| {
                     if person.canvas.is_some() { self.group_of(at, &person.name, hit) } else { hit }
                 }));
@@ -199,7 +202,7 @@ impl Matcher<'_> {
         }
         let is_shared = hits.len() > 1;
         let authors: Rows = hits.iter().flat_map(|hit| &hit.rows).copied().collect();
-        if is_shared && self.with_teams(&authors) != authors {
+        if is_shared && self.people.index.with_teams(&authors) != authors {
             let doubt = format!("the teams disagree: the roster adds members to the authors of {name}");
             self.disputed.entry(at).or_insert(doubt);
         }
@@ -300,7 +303,11 @@ impl Matcher<'_> {
                 table.student(row)
             );
             self.entry(row).problem = Some(problem.clone());
-            self.matches.problems.push(problem);
+            self.matches.problems.push(Problem {
+                text: problem,
+                submissions: candidates,
+                rows: [row].into(),
+            });
         } else if self.entry(row).problem.is_none() {
             self.entry(row).submission = Some(*latest);
             self.matches.superseded.extend(others.iter().map(|old| (*old, *latest)));
@@ -311,7 +318,7 @@ impl Matcher<'_> {
     /// platform's teams, and sections may number their teams alike.
     fn seem_of_two_teams(&self, row: usize, candidates: &[usize]) -> bool {
         let &[a, b] = candidates else { return false };
-        let (table, team) = (self.people.table, self.with_teams(&[row].into()));
+        let (table, team) = (self.people.table, self.people.index.with_teams(&[row].into()));
         if self.named.contains_key(&row) || self.class[a].hash == self.class[b].hash {
             return false;
         }

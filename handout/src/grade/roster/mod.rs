@@ -1,6 +1,7 @@
 //! The roster of a class, and the gradebook: the same table with one column filled, ready for import.
 
 mod column;
+mod history;
 mod identity;
 mod importer;
 mod index;
@@ -21,15 +22,17 @@ use crate::grade::dates::{self, Written};
 use crate::grade::grades::{Graded, cents};
 use crate::grade::late::{Clue, Clues, Extension, Time};
 use crate::grade::origin::Person;
+use crate::grade::stored;
 use crate::grade::typed::Typed;
 
 use column::Column;
+use history::{Cells, History};
 use identity::People;
 use importer::Importer;
 use index::Index;
 use table::{Role, Table, number};
 
-pub(crate) use matching::{Entry, Matches};
+pub(crate) use matching::{Entry, Matches, Problem};
 
 /// The file that keeps the roster in a folder of results.
 const KEPT: &str = "roster.json";
@@ -56,12 +59,14 @@ pub(crate) struct GradebookOptions {
 }
 
 /// The contents of [`KEPT`].
-#[derive(Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Kept {
     schema: u32,
     text: String,
     column: Option<String>,
     out_of: Option<f64>,
+    #[serde(default)]
+    history: Option<History>,
 }
 
 /// See the module.
@@ -75,6 +80,8 @@ pub(crate) struct Roster {
     is_new_column: bool,
     /// The reason to doubt that a new column is meant.
     question: Option<String>,
+    /// The filled cells that are the grader's own.
+    own: Cells,
 }
 
 /// A filled roster.
@@ -88,6 +95,38 @@ pub(crate) struct Gradebook {
     pub(crate) problems: Vec<String>,
     /// The rows that the platform would not import, with the reasons.
     pub(crate) skipped: BTreeMap<usize, &'static str>,
+    history: History,
+}
+
+impl Kept {
+    /// Returns the column that was filled before, unless this run names another.
+    fn choose_column(&mut self, table: &Table, named: Option<&str>) -> Result<Column> {
+        let heading = self.history.as_ref().map(|history| history.heading.clone());
+        let before = heading.as_ref().and_then(|heading| column::find_again(table, heading));
+        let is_renamed = named.is_some() && named != self.column.as_deref();
+        if let Some(at) = before.filter(|_| !is_renamed) {
+            return Ok(Column::At(at));
+        }
+        self.column = named.map(str::to_owned).or(self.column.take());
+        let found = column::find(table, self.column.as_deref())?;
+        if let (Column::At(at), Some(heading)) = (&found, heading) {
+            let was_assignment = column::assignment(&heading).is_some();
+            ensure!(
+                named.is_some() || !was_assignment || column::assignment(&table.header[*at]).is_none(),
+                "it lacks the column `{heading}`, which was filled before; `--column` names another"
+            );
+            // An assignment that is gone may be this one under a new name.
+            if is_renamed && before.map_or(!was_assignment, |before| before != *at) {
+                self.history = None;
+            }
+        }
+        Ok(found)
+    }
+}
+
+/// Returns the same text for each spelling of a grade.
+fn normal(cell: &str) -> String {
+    number(cell).map_or_else(|| cell.trim().to_owned(), |points| cents(points).to_string())
 }
 
 impl Roster {
@@ -110,6 +149,9 @@ impl Roster {
                     "`{KEPT}` has a newer format; use a newer version of this program"
                 );
                 kept = serde_json::from_str(&text)?;
+                if kept.history.is_none() {
+                    kept.history = Self::new(kept.clone(), None).ok().and_then(|roster| roster.recover(&old));
+                }
             }
             if options.roster.is_some() {
                 let mut bytes = Vec::new();
@@ -121,19 +163,31 @@ impl Roster {
                 );
                 kept.text = portable::decode(&bytes).into_owned();
             }
-            Self::new(Kept {
-                column: options.column.clone().or(kept.column),
-                out_of: options.out_of.or(kept.out_of),
-                ..kept
-            })
+            kept.out_of = options.out_of.or(kept.out_of);
+            Self::new(kept, options.column.as_deref())
         };
         read().map(Some).with_context(|| format!("cannot use the roster `{}`", path.display()))
     }
 
-    fn new(kept: Kept) -> Result<Self> {
+    /// Works out the history of an older folder, from the reports beside its roster. Both list the students in the roster's order.
+    fn recover(&self, kept: &Path) -> Option<History> {
+        let book = Table::parse(&portable::read_text(kept.with_file_name(GRADEBOOK)).ok()?).ok()?;
+        let students = Table::parse(&portable::read_text(kept.with_file_name("students.csv")).ok()?).ok()?;
+        let column = column::find_again(&book, &self.table.header[self.column])?;
+        let mut written = Cells::new();
+        for ((row, in_book), student) in self.table.students().zip(book.students()).zip(students.students()) {
+            if students.cells(student, Role::Grade).next().is_some() {
+                written.insert(self.key(row), normal(&book.rows[in_book][column]));
+            }
+        }
+        Some(self.history_with(written))
+    }
+
+    /// Parses a roster. `named` is the `--column` of this run.
+    fn new(mut kept: Kept, named: Option<&str>) -> Result<Self> {
         ensure!(kept.out_of.is_none_or(|most| most > 0.0 && most.is_finite()), "`--out-of` must be above 0");
         let mut table = Table::parse(&kept.text)?;
-        let (found, question) = match column::find(&table, kept.column.as_deref())? {
+        let (found, question) = match kept.choose_column(&table, named)? {
             Column::At(at) => (Some(at), None),
             Column::New(question) => (None, question),
         };
@@ -149,13 +203,49 @@ impl Roster {
             table.roles[at] = Role::Lateness;
         }
         importer.restore(&mut table);
-        Ok(Self { kept, index: Index::new(&table), table, column, is_new_column: found.is_none(), question })
+        let (index, is_new_column) = (Index::new(&table), found.is_none());
+        let roster = Self { kept, index, table, column, is_new_column, question, own: Cells::new() };
+        let own = roster.kept.history.as_ref().map(|history| history.own(&roster.grades()));
+        Ok(Self { own: own.unwrap_or_default(), ..roster })
     }
 
-    /// Keeps it in a folder of results, for later runs of `mark` and `grade`.
-    pub(crate) fn keep(&self, out: &Path) -> Result<()> {
-        fs::write(out.join(KEPT), serde_json::to_vec(&self.kept)?)
-            .with_context(|| format!("cannot write `{KEPT}`"))
+    /// Keeps it in a folder of results, with the grades of its gradebook, for later runs of `mark` and `grade`.
+    pub(crate) fn keep(&self, out: &Path, book: Option<&Gradebook>) -> Result<()> {
+        let history = book.map(|book| &book.history).or(self.kept.history.as_ref()).cloned();
+        stored::write(&out.join(KEPT), &Kept { history, ..self.kept.clone() })
+    }
+
+    fn grade(&self, row: usize) -> Option<String> {
+        (!self.is_ungraded(row)).then(|| normal(&self.table.rows[row][self.column]))
+    }
+
+    fn grades(&self) -> Cells {
+        self.table.students().filter_map(|row| Some((self.key(row), self.grade(row)?))).collect()
+    }
+
+    fn history_with(&self, written: Cells) -> History {
+        let mut history = self.kept.history.clone().unwrap_or_default();
+        history.add(&self.table.header[self.column], self.grades(), written);
+        history
+    }
+
+    /// Returns a row's grade if any earlier run wrote it.
+    pub(crate) fn own_grade(&self, row: usize) -> Option<String> {
+        let (history, key) = (self.kept.history.as_ref()?, self.key(row));
+        self.grade(row).filter(|grade| self.own.get(&key) == Some(grade) || history.has(&key, grade))
+    }
+
+    /// Returns a row's grade if a person may have given it, and it differs from these scaled points. The first gradebook replaces any grade.
+    pub(crate) fn changed_grade(&self, row: usize, points: f64) -> Option<String> {
+        self.kept.history.as_ref()?;
+        self.grade(row)
+            .filter(|grade| self.own.get(&self.key(row)) != Some(grade) && number(grade) != Some(points))
+    }
+
+    /// Returns the identifiers that fit only this row.
+    pub(crate) fn identifiers(&self, row: usize) -> impl Iterator<Item = String> {
+        let all = self.table.cells(row, Role::Id).map(str::to_owned).chain(self.table.name(row));
+        all.filter(move |name| self.rows_named(name).0 == [row].into())
     }
 
     /// Finds the students of each submission. `teams` has those that instructors have named.
@@ -173,6 +263,11 @@ impl Roster {
     /// Returns the rows that a name in the marks fits, and whether they are one team.
     pub(crate) fn rows_named(&self, name: &str) -> (BTreeSet<usize>, bool) {
         self.index.any(name).map(|hit| (hit.rows, hit.is_team)).unwrap_or_default()
+    }
+
+    /// Returns the rows with their teammates.
+    pub(crate) fn with_teams(&self, rows: &BTreeSet<usize>) -> BTreeSet<usize> {
+        self.index.with_teams(rows)
     }
 
     pub(crate) fn student(&self, row: usize) -> String {
@@ -304,6 +399,8 @@ impl Roster {
             table.rows[*row][column] = cell(points * scale);
             skipped.extend(importer.skips(&table, *row, column, stated).map(|why| (*row, why)));
         }
+        let written = points.keys().map(|row| (self.key(*row), normal(&table.rows[*row][column])));
+        let history = self.history_with(written.collect());
         let read = table
             .header
             .iter()
@@ -312,6 +409,6 @@ impl Roster {
         let read = read.map(|(heading, _)| heading.clone()).collect();
         let column =
             format!("{}column `{}`", if self.is_new_column { "new " } else { "" }, table.header[column]);
-        Ok(Gradebook { csv: importer.file(table, self.column)?, column, read, problems, skipped })
+        Ok(Gradebook { csv: importer.file(table, self.column)?, column, read, problems, skipped, history })
     }
 }

@@ -80,6 +80,15 @@ pub(super) fn number(cell: &str) -> Option<f64> {
     cell.trim().replace(',', ".").parse().ok().filter(|number: &f64| number.is_finite())
 }
 
+/// Returns whether a cell is a label such as `Total:`, `Class average` or `Total (31 students)`.
+fn is_total(cell: &str) -> bool {
+    let mut words = words(cell);
+    words.retain(|word| {
+        number(word).is_none() && !["grand", "class", "overall", "students", "points"].contains(&&**word)
+    });
+    matches!(&words[..], [word] if ["total", "totals", "subtotal", "average", "averages"].contains(&&**word))
+}
+
 /// See the module. All rows are as long as the header.
 #[derive(Clone, Debug)]
 pub(super) struct Table {
@@ -127,7 +136,10 @@ impl Table {
                 && row[0].trim_end().contains(' ')
                 && (row.len() != header.len() || is_blank(&row[1..]))
         };
-        rows.retain(|row| *row != header && !is_comment(row));
+        let is_fence = |row: &[String]| {
+            ["```", "~~~"].iter().any(|fence| row[0].trim().starts_with(fence)) && is_blank(&row[1..])
+        };
+        rows.retain(|row| *row != header && !is_comment(row) && !is_fence(row));
         let overlong = rows.extract_if(.., |row| !is_blank(row.get(header.len()..).unwrap_or_default()));
         let problems = Vec::from_iter(overlong.map(|row| {
             format!(
@@ -176,16 +188,25 @@ impl Table {
             .any(|cell| folded(cell) == "pointspossible")
     }
 
+    /// Returns whether a row names no student, or sums up the others. A spreadsheet also sums or counts a column of IDs.
+    fn is_footer(&self, row: usize) -> bool {
+        let cells = self.rows[row].iter().zip(&self.roles).filter(|(_, role)| role.identifies());
+        let (blank, filled): (Vec<&str>, Vec<&str>) =
+            cells.map(|(cell, _)| cell.trim()).partition(|cell| matches!(*cell, "" | "-"));
+        let texts = Vec::from_iter(filled.iter().filter(|cell| number(cell).is_none()));
+        match texts[..] {
+            [] => filled.is_empty() || !blank.is_empty() && is_total(&self.rows[row][0]),
+            // These are also names and logins, so they count only in a row that lacks the other identifiers.
+            [text] if ["sum", "mean", "median", "count"].contains(&&*folded(text)) => {
+                filled.len() == 1 && !blank.is_empty()
+            }
+            _ => texts.iter().all(|text| is_total(text)),
+        }
+    }
+
     /// Returns the rows that are students.
     pub(super) fn students(&self) -> impl Iterator<Item = usize> {
-        let is_footer = |row: usize| {
-            let mut cells = self.rows[row].iter().zip(&self.roles).filter(|(_, role)| role.identifies());
-            cells.all(|(cell, _)| {
-                ["", "-", "total", "totals", "average"]
-                    .contains(&cell.trim().trim_end_matches(':').to_lowercase().as_str())
-            })
-        };
-        (0..self.rows.len()).filter(move |row| !self.is_points_possible(*row) && !is_footer(*row))
+        (0..self.rows.len()).filter(|row| !self.is_points_possible(*row) && !self.is_footer(*row))
     }
 
     pub(super) fn name(&self, row: usize) -> Option<String> {

@@ -12,7 +12,7 @@ fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], marks: &str) -
         submissions.iter().zip(&tests).map(|((name, _), tests)| (*name, &tests[..])),
     ));
     class.graded.iter_mut().zip(submissions).for_each(|(graded, (_, origin))| graded.origin = origin.clone());
-    let roster = Roster::new(Kept { text: text.to_owned(), ..kept }).unwrap();
+    let roster = Roster::new(Kept { text: text.to_owned(), ..kept }, None).unwrap();
     let decided = students::decide(
         &mut class,
         &toml_edit::de::from_str(marks).unwrap(),
@@ -21,7 +21,8 @@ fn filled(text: &str, kept: Kept, submissions: &[(&str, Origin)], marks: &str) -
         true,
     )
     .unwrap();
-    let problems = decided.attention.iter().filter_map(|problem| problem.split(';').next());
+    let lines = Vec::from_iter(decided.attention.iter().map(|question| question.line()));
+    let problems = lines.iter().filter_map(|problem| problem.split(';').next());
     decided.gradebook.unwrap().csv.replace('\u{feff}', "") + &Vec::from_iter(problems).join("\n")
 }
 
@@ -123,7 +124,8 @@ fn an_unusable_roster_is_refused_with_advice() {
         ("id\n", "no student"),
         ("name,id\nLee, Kim,7\n", "more cells"),
     ] {
-        let error = Roster::new(Kept { text: text.to_owned(), ..Kept::default() }).unwrap_err().to_string();
+        let error =
+            Roster::new(Kept { text: text.to_owned(), ..Kept::default() }, None).unwrap_err().to_string();
         assert!(error.contains(advice), "{error}");
     }
 }

@@ -4,16 +4,21 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::Parser;
+use format::Judgement;
 
-use crate::grade::class::{self, Class};
-use crate::grade::grades::Graded;
+use crate::grade::class::Class;
+use crate::grade::facts::Facts;
+use crate::grade::grades::{Graded, Grading, SuiteGrade, Worth};
+use crate::grade::intake::Submission;
 use crate::grade::intake::tests::{COURSE, folder, zip};
-use crate::grade::intake::{self, Submission};
-use crate::grade::log::Log;
-use crate::grade::marks::Marks;
-use crate::grade::publish::{publish, tie_before_grading};
-use crate::grade::rewind;
-use crate::grade::roster::{GradebookOptions, Roster};
+use crate::grade::one::Task;
+use crate::grade::options::{Options, Outcome};
+use crate::grade::pending::Pending;
+use crate::grade::publish::publish;
+use crate::grade::questions::Question;
+use crate::grade::roster::Roster;
+use crate::grade::shard::Shard;
+use crate::results::Record;
 
 pub(super) const LATE: &str =
     "[late]\ndue = 2026-02-10T18:00:00\nzone = 'Europe/Berlin'\npercent_per_day = 10\n";
@@ -26,48 +31,82 @@ pub(super) fn work(points: u8) -> Vec<u8> {
     if points == 0 { b"Rar!\x1a\x07".to_vec() } else { zip(&["server", "tally"].map(file)) }
 }
 
-pub(super) fn class_of(submissions: &[Submission]) -> Class {
-    let mut class = class::tests::class(&[("any", &[("t01", "pass", 5.0)])]);
-    class.grading.suites.get_mut("part2").unwrap()[0].points = 40.0;
-    let example = class.graded.remove(0);
-    for submission in submissions {
-        let Ok(content) = submission.read(&COURSE) else {
-            let refused = Graded::refused(&submission.name, "unreadable", &class.grading);
-            class.graded.push(Graded { origin: submission.origin.clone(), ..refused });
-            continue;
-        };
-        let (name, hash) = (submission.name.clone(), content.tree.hash());
-        let mut graded =
-            Graded { name, hash, origin: content.origin, doubts: content.doubts, ..example.clone() };
-        graded.suites[0].tests[0].earned =
-            portable::decode(&content.tree.written["labs/echo/src/tally.rs"])[3..].parse().unwrap();
-        class.graded.push(graded);
+fn grading(fixes: u8) -> Grading {
+    let tests = [("t01", 5.0), ("t02", 35.0)];
+    let tests = tests.map(|(test, points)| Worth { test: test.to_owned(), points, hidden: false });
+    Grading { grading_hash: fixes.to_string(), ..Grading::example([("part2".to_owned(), tests.to_vec())]) }
+}
+
+/// Gives the first five of the stated points in t01, and the others in t02. Each fix of that test adds a point.
+fn run(task: Task<'_>, fixes: u8) -> Graded {
+    let Task { name, content, grading, .. } = task;
+    let stated: f64 = portable::decode(&content.tree.written["labs/echo/src/tally.rs"])[3..].parse().unwrap();
+    let record = |Worth { test, points, .. }: Worth| {
+        let earned = if test == "t01" { stated } else { stated - 5.0 + f64::from(fixes) };
+        Record {
+            test,
+            points,
+            earned: earned.clamp(0.0, points),
+            verdict: Judgement::Pass,
+            ..Record::default()
+        }
+    };
+    let tests = grading.suites["part2"].iter().cloned().map(record).collect();
+    Graded {
+        origin: content.origin.clone(),
+        doubts: content.doubts.clone(),
+        suites: vec![SuiteGrade { suite: "part2".to_owned(), problem: None, tests }],
+        ..Graded::new(name, content.tree.hash())
     }
-    class
+}
+
+pub(super) fn class_of(submissions: &[Submission]) -> Class {
+    let grading = grading(0);
+    let graded = submissions.iter().map(|submission| {
+        let content = submission.read(&COURSE).unwrap();
+        run(Task { name: &submission.name, content: &content, grading: &grading, version: None }, 0)
+    });
+    Class { graded: graded.collect(), grading, earlier: None }
+}
+
+pub(super) fn download(uploads: &[(&str, u8)]) -> tempfile::TempDir {
+    folder(&Vec::from_iter(uploads.iter().map(|(name, points)| ((*name).to_owned(), work(*points)))))
 }
 
 #[derive(Parser)]
 struct Arguments {
     #[command(flatten)]
-    gradebook: GradebookOptions,
+    outcome: Outcome,
     #[arg(long)]
     deadline: Option<String>,
     #[arg(long)]
     since: Option<PathBuf>,
+    #[arg(long)]
+    tests: Vec<String>,
+    #[arg(long)]
+    shard: Option<Shard>,
 }
 
 pub(super) struct Folder {
     dir: tempfile::TempDir,
     pub(super) roster: String,
     pub(super) marks: String,
-    options: Vec<String>,
-    attention: Vec<String>,
+    pub(super) options: Vec<String>,
+    /// The number of times that t02 was fixed.
+    pub(super) fixes: u8,
+    pub(super) attention: Vec<Question>,
 }
 
 impl Folder {
     pub(super) fn new(roster: impl Into<String>, marks: impl Into<String>) -> Self {
         let (roster, marks, options) = (roster.into(), marks.into(), vec!["grade".to_owned()]);
-        Self { dir: tempfile::tempdir().unwrap(), roster, marks, options, attention: Vec::new() }
+        Self { dir: tempfile::tempdir().unwrap(), roster, marks, options, fixes: 0, attention: Vec::new() }
+    }
+
+    /// Fixes t02, and returns the folder for a regrade.
+    pub(super) fn regrade(&self) -> Self {
+        let new = Self { fixes: self.fixes + 1, ..Self::new(&self.roster, &self.marks) };
+        new.with(&format!("--since={}", self.path().display()))
     }
 
     pub(super) fn with(mut self, option: &str) -> Self {
@@ -85,31 +124,46 @@ impl Folder {
 
     /// Grades uploads with their points, as `--resume` does.
     pub(super) fn grade(&mut self, uploads: &[(&str, u8)]) -> &Self {
-        let entries =
-            Vec::from_iter(uploads.iter().map(|(name, points)| ((*name).to_owned(), work(*points))));
-        self.grade_path(folder(&entries).path())
+        self.grade_path(download(uploads).path())
+    }
+
+    /// Writes the marks and the roster, and returns the options of a run.
+    pub(super) fn prepare(&self) -> Options {
+        let Arguments { mut outcome, deadline, since, tests, shard } = Arguments::parse_from(&self.options);
+        let out = self.path().to_owned();
+        fs::write(out.join("marks.toml"), &self.marks).unwrap();
+        fs::write(outcome.gradebook.roster.insert(out.join("export.csv")), &self.roster).unwrap();
+        Options { out, outcome, deadline, since, only: tests, shard, resume: true, ..Options::default() }
     }
 
     pub(super) fn grade_path(&mut self, download: &Path) -> &Self {
-        let (out, mut arguments) = (self.dir.path(), Arguments::parse_from(&self.options));
-        fs::write(out.join("marks.toml"), &self.marks).unwrap();
-        fs::write(arguments.gradebook.roster.insert(out.join("export.csv")), &self.roster).unwrap();
-        let (roster, marks) =
-            (Roster::read(&arguments.gradebook, &[out]).unwrap(), Marks::read(out).unwrap().unwrap());
-        let mut submissions = intake::find(&[download.to_owned()], &[], None, &COURSE).unwrap().submissions;
-        if let Some(deadline) = &arguments.deadline {
-            rewind(&mut submissions, &marks.deadline(deadline).unwrap(), &marks, roster.as_ref(), &COURSE)
-                .unwrap();
-        }
-        tie_before_grading(out, arguments.since.as_deref()).unwrap();
-        let mut class = class_of(&submissions);
-        class.grading.deadline = arguments.deadline;
-        let mut log = Log::open(out, &class.grading, true).unwrap();
-        for graded in class.graded {
-            log.add(graded).unwrap();
-        }
-        self.attention = publish(out, roster.as_ref(), &[]).unwrap().attention;
+        let options = Options { submissions: vec![download.to_owned()], ..self.prepare() };
+        let facts = Facts::read(&options).unwrap();
+        let intake = facts.intake(&COURSE).unwrap();
+        let submissions = facts.submissions(&intake.submissions, &COURSE).unwrap();
+        let pending = Pending::open(&facts, &COURSE, &intake, grading(self.fixes)).unwrap();
+        assert_eq!(pending.grade(&submissions, 2, |_, task| Ok(run(task, self.fixes))).unwrap(), [].into());
+        self.attention = publish(self.path(), facts.roster.as_ref()).unwrap().attention;
         self
+    }
+
+    pub(super) fn mark(&mut self) -> &Self {
+        let roster = Roster::read(&self.prepare().outcome.gradebook, &[self.path()]).unwrap();
+        self.attention = publish(self.path(), roster.as_ref()).unwrap().attention;
+        self
+    }
+
+    /// Adds the lines of all questions to the marks, as a terminal shows them, and applies these.
+    pub(super) fn paste(&mut self) -> &Self {
+        self.marks
+            .extend(self.attention.iter().map(|question| portable::printable(&question.answer).to_string()));
+        self.mark()
+    }
+
+    /// Returns the cells in the last column of a table, without its heading.
+    pub(super) fn last_column(&self, file: &str) -> Vec<String> {
+        let rows = csv::Reader::from_path(self.path().join(file)).unwrap().into_records().map(Result::unwrap);
+        rows.map(|row| row[row.len() - 1].to_owned()).collect()
     }
 
     /// Asserts each student's points, with a `?` for those who are listed, and a part of the reasons. An empty reason expects an empty list.
@@ -118,7 +172,7 @@ impl Folder {
         let rows = csv::Reader::from_path(self.path().join("students.csv")).unwrap().into_records().flatten();
         let got =
             Vec::from_iter(rows.map(|row| row[2].to_owned() + if row[7].is_empty() { "" } else { "?" }));
-        let attention = self.attention.join("\n");
+        let attention = Vec::from_iter(self.attention.iter().map(Question::line)).join("\n");
         assert_eq!(got.join(" "), points, "{attention}");
         assert!(attention.contains(reason) && attention.is_empty() == reason.is_empty(), "{attention}");
         self

@@ -14,7 +14,7 @@ work() { printf "// $2" | tee labs/echo/src/{server,tally}.rs; git add .; on "$1
 mkdir -p ada/labs/echo/src; cd ada; git init -b main; work 01 10
 "#;
 
-fn graded(script: &str, last_day: u8, roster: &str) -> Folder {
+pub(super) fn clones(script: &str) -> tempfile::TempDir {
     let clones = tempfile::tempdir().unwrap();
     let output = Command::new("bash")
         .arg("-ec")
@@ -23,8 +23,12 @@ fn graded(script: &str, last_day: u8, roster: &str) -> Folder {
         .output()
         .unwrap();
     assert!(output.status.success(), "{output:?}");
+    clones
+}
+
+fn graded(script: &str, last_day: u8, roster: &str) -> Folder {
     let mut out = Folder::new(roster, LATE).with(&format!("--deadline=2026-02-{last_day} 18:00"));
-    out.grade_path(clones.path());
+    out.grade_path(clones(script).path());
     out
 }
 
@@ -34,7 +38,20 @@ fn work_is_as_old_as_its_graded_files() {
         ("work 09 40; note 12 README.md", "40", ""),
         ("work 09 40; note 12 labs/next/src/server.rs; note 12 tests/echo.rs", "40", ""),
         ("work 09 40; work 11 20; work 12 40", "40", ""),
-        ("work 09 40; note 12 labs/echo/src/helper.rs", "32", ""),
+        (
+            "work 09 40; note 12 labs/echo/src/helper.rs",
+            "40?",
+            "40 points (2026-02-09 13:00:00 +01:00) against 32",
+        ),
+        ("work 11 40; note 14 labs/echo/src/server.rs", "36?", "earlier work earns more"),
+        ("work 09 30; work 12 40", "32", ""),
+        ("work 08 40; work 09 20; work 12 30", "24", ""),
+        ("work 09 40; work 12 0", "40?", "earlier work earns more"),
+        (
+            "git switch -c side; work 09 40; git switch main; note 10 README.md; on 11 merge --no-edit side; work 12 30",
+            "40?",
+            "earlier work earns more",
+        ),
         ("work 11 40; note 13 README.md", "36", ""),
         ("work 09 40; note 12 README.md; git rev-parse HEAD > .git/shallow", "32?", "shallow"),
     ] {

@@ -4,7 +4,7 @@ use super::folder::{CANVAS, Folder, LATE, WORKSHEET, work};
 use crate::grade::intake::tests::folder;
 
 /// Returns an export of Gradescope. Each submission has its authors' numbers and its points, and is a day late.
-fn gradescope(submissions: &[(&[u8], u8)]) -> tempfile::TempDir {
+pub(super) fn gradescope(submissions: &[(&[u8], u8)]) -> tempfile::TempDir {
     let (mut entries, mut metadata) = (Vec::new(), String::new());
     for (authors, points) in submissions {
         entries.push((format!("submission_{points}/a.zip"), work(*points)));
@@ -15,7 +15,7 @@ fn gradescope(submissions: &[(&[u8], u8)]) -> tempfile::TempDir {
     folder(&entries)
 }
 
-fn award(name: &str, why: &str) -> String {
+pub(super) fn award(name: &str, why: &str) -> String {
     format!("[[award]]\nsubmissions = ['{name}']\npoints = 3\nwhy = '{why}'\n")
 }
 
@@ -156,7 +156,7 @@ fn other_marks_do_not_pass_to_the_next_upload_in_silence() {
     for (marks, before, after) in [
         (award("a", "design"), "23", "33"),
         (award("a", "style").replace("award", "deduct"), "17", "27"),
-        ("[[waive]]\ntest = 'part2 t01'\nsubmissions = ['a']\nwhy = ''\n".to_owned(), "5", "5"),
+        ("[[waive]]\ntest = 'part2 t02'\nsubmissions = ['a']\nwhy = ''\n".to_owned(), "40", "40"),
         (format!("{LATE}[[submitted]]\nsubmission = 'a'\nat = 2026-02-10T12:00:00\n"), "20", "30"),
     ] {
         let mut old = Folder::new("id\na", &marks);
@@ -169,5 +169,31 @@ fn other_marks_do_not_pass_to_the_next_upload_in_silence() {
             out.marks += "[[reviewed]]\nsubmissions = ['a']";
             out.grade(&[("a.zip", 30)]).gives(after, "");
         }
+    }
+}
+
+#[test]
+fn a_zone_that_may_or_may_not_change_its_clocks_is_refused() {
+    for (zone, points, reason) in
+        [("EST", "40?", "ambiguous"), ("mst", "40?", "ambiguous"), ("CET", "36", ""), ("UTC", "36", "")]
+    {
+        Folder::new("id,submitted\n1,2026-02-11 12:00", LATE.replace("Europe/Berlin", zone))
+            .grade(&[("1.zip", 40)])
+            .gives(points, reason);
+    }
+}
+
+#[test]
+fn a_fence_or_a_total_is_no_student() {
+    for (last, points) in [
+        ("```", "40"),
+        ("Total,17", "40"),
+        ("Class average:,", "40"),
+        ("Total (2 students),", "40"),
+        ("Sum,", "40"),
+        ("Sum,2", "40 0"),
+        ("Total Ng,2", "40 0"),
+    ] {
+        Folder::new(format!("```csv\nname,id\nA,1\n{last}"), "").grade(&[("1.zip", 40)]).gives(points, "");
     }
 }

@@ -1,5 +1,6 @@
 //! The page of a class: points, failures in groups, tests, submissions. One file, without scripts.
 
+mod people;
 mod submission;
 
 use std::fmt::Write;
@@ -10,7 +11,8 @@ use crate::console::count;
 use crate::grade::class::{Alike, Class};
 use crate::grade::cluster::{self, Cluster};
 use crate::grade::grades::{Graded, cause};
-use crate::grade::students::Student;
+use crate::grade::questions::Question;
+use crate::grade::student::Student;
 use crate::results::Record;
 
 pub(super) use submission::page as submission;
@@ -34,12 +36,24 @@ fn address(text: &str) -> String {
         .collect()
 }
 
-/// Returns the page.
-pub(super) fn page(class: &Class, students: &[Student], attention: &[String]) -> String {
+/// Returns the page. `scale` is that of the gradebook.
+pub(super) fn page(
+    class: &Class,
+    students: &[Student],
+    attention: &[Question],
+    scale: Option<f64>,
+) -> String {
     let mut page =
         String::from("<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Grades</title>\n");
-    let _never_fails =
-        writeln!(page, "<style>{STYLE}</style>\n<h1>{}</h1>", count(class.graded.len(), "submission"));
+    let enrolled = match students.iter().filter(|student| student.row.is_some()).count() {
+        0 => String::new(),
+        number => count(number, "student") + ", ",
+    };
+    let _never_fails = writeln!(
+        page,
+        "<style>{STYLE}</style>\n<h1>{enrolled}{}</h1>",
+        count(class.graded.len(), "submission")
+    );
     let grading = &class.grading;
     let _never_fails = writeln!(
         page,
@@ -71,20 +85,15 @@ pub(super) fn page(class: &Class, students: &[Student], attention: &[String]) ->
             escaped(regraded.hash.get(..12).unwrap_or(&regraded.hash)),
         );
     }
-    if !attention.is_empty() {
-        let items: Vec<String> =
-            attention.iter().map(|line| format!("<li>{}</li>\n", escaped(line))).collect();
-        let _never_fails =
-            writeln!(page, "<h2>Needs a person: {}</h2>\n<ul>\n{}</ul>", items.len(), items.concat());
-    }
+    people::questions(&mut page, attention, students);
     distribution(&mut page, class);
     groups(&mut page, class);
     tests(&mut page, class);
     changes(&mut page, class);
     equal(&mut page, class);
     alike(&mut page, class);
+    people::table(&mut page, students, class.points(), scale);
     submissions(&mut page, class);
-    roster(&mut page, students);
     page.push_str("</html>\n");
     page
 }
@@ -347,21 +356,6 @@ fn submissions(page: &mut String, class: &Class) {
             graded.status(),
             escaped(&notes.join("; ")),
         );
-    }
-    page.push_str("</table>\n");
-}
-
-/// Lists all students, also those without a submission, with the grounds of their points.
-fn roster(page: &mut String, students: &[Student]) {
-    if students.is_empty() {
-        return;
-    }
-    let _never_fails =
-        writeln!(page, "<h2>Students</h2>\n<table><tr><th>{}</tr>", Student::HEADINGS.join("<th>"));
-    for student in students {
-        let mut cells = student.cells().map(|cell| escaped(&cell));
-        cells[1] = student.submission.as_deref().map_or("no submission".to_owned(), submission_link);
-        let _never_fails = writeln!(page, "<tr><td>{}</tr>", cells.join("<td>"));
     }
     page.push_str("</table>\n");
 }

@@ -1,0 +1,94 @@
+//! Reconciles a download with those of earlier runs: the submissions that it lacks, and the entries that were not graded.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use serde::{Deserialize, Serialize};
+
+use crate::console::note;
+use crate::grade::grades::{Graded, LACKING};
+use crate::grade::intake::Intake;
+use crate::grade::log::Log;
+use crate::grade::stored;
+
+/// The file's name, in the folder of results.
+const FILE: &str = "downloads.json";
+const SCHEMA: u32 = 1;
+
+/// The things that need a person in all downloads of a grading.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Downloads {
+    schema: u32,
+    /// Each question, with the paths of the run that raised it.
+    pub(super) questions: BTreeMap<String, BTreeSet<String>>,
+}
+
+impl Downloads {
+    /// Reads them from the first of some folders of results that has them.
+    pub(super) fn read(folders: &[&Path]) -> Result<Self> {
+        let Some(path) = folders.iter().map(|folder| folder.join(FILE)).find(|path| path.exists()) else {
+            let page = folders.iter().find_map(|folder| portable::read_text(folder.join("index.html")).ok());
+            return Ok(Self::recover(&page.unwrap_or_default()));
+        };
+        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
+        ensure!(
+            format::newer_schema(&text, SCHEMA).is_none(),
+            "`{FILE}` has a newer format; use a newer version of this program"
+        );
+        serde_json::from_str(&text).with_context(|| format!("`{}` is damaged", path.display()))
+    }
+
+    /// Finds the questions in the class page, which is the only place where older folders have them.
+    fn recover(page: &str) -> Self {
+        let endings = ["as it belongs to no submission", "so they are numbered"];
+        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&#39;", "'"), ("&amp;", "&")];
+        let unescaped =
+            |item: &str| entities.iter().fold(item.to_owned(), |text, (from, to)| text.replace(from, to));
+        let items = page.lines().filter_map(|line| line.strip_prefix("<li>")?.strip_suffix("</li>"));
+        let items = items.filter(|item| endings.iter().any(|ending| item.ends_with(ending)));
+        Self { questions: items.map(|item| (unescaped(item), BTreeSet::new())).collect(), ..Self::default() }
+    }
+
+    /// Replaces the questions about the paths that were read again.
+    pub(super) fn update(&mut self, paths: &[PathBuf], intake: &Intake) -> Result<()> {
+        let paths = paths.iter().map(|path| Ok(path.canonicalize()?.display().to_string()));
+        let paths: BTreeSet<String> = paths.collect::<Result<_>>()?;
+        self.questions.retain(|_, of| !of.is_subset(&paths));
+        self.questions.extend(intake.attention().into_iter().map(|line| (line, paths.clone())));
+        Ok(())
+    }
+
+    pub(super) fn write(self, out: &Path) -> Result<()> {
+        stored::write(&out.join(FILE), &Self { schema: SCHEMA, ..self })
+    }
+}
+
+/// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name. Another path may
+/// replace their download or only add to it, so a submission that it lacks stays and needs a person.
+pub(super) fn reconcile(log: &mut Log, intake: &Intake) -> Result<()> {
+    let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
+    let uploads: BTreeSet<&String> = intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
+    let gone = log.withdraw(|old| {
+        !names.contains(&old.name)
+            && (intake.downloads.contains(&old.origin.download) || uploads.contains(&old.name))
+    })?;
+    if !gone.is_empty() {
+        note(format!("no longer among the submissions: {}", gone.join(", ")));
+    }
+    let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
+        log.all().partition(|old| names.contains(&old.name));
+    let is_replaced = |old: &&Graded| {
+        let beside =
+            |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
+        old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
+            || beside(&present) >= beside(&absent)
+    };
+    for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
+        if !old.doubts.iter().any(|doubt| doubt == LACKING) {
+            old.doubts.push(LACKING.to_owned());
+            log.add(old)?;
+        }
+    }
+    Ok(())
+}

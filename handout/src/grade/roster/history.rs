@@ -1,0 +1,54 @@
+//! Remembers the gradebooks that were written, to tell the grader's own grades in a fresh export from those of a person.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// The filled cells of the gradebook's column, by student. Equal numbers have equal texts.
+pub(super) type Cells = BTreeMap<String, String>;
+
+/// See the module.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct History {
+    /// The heading of the filled column.
+    pub(super) heading: String,
+    /// The grades that each gradebook had from the grader, the oldest first.
+    books: Vec<Cells>,
+    /// The cells of the last export that were found to be replaceable.
+    replaceable: Cells,
+}
+
+impl History {
+    /// Returns the cells of an export that the grader may replace.
+    pub(super) fn own(&self, export: &Cells) -> Cells {
+        let agreement =
+            |book: &Cells| export.iter().filter(|(key, cell)| book.get(*key) == Some(cell)).count();
+        // One cell does not show that an older gradebook was imported: a person may have taken a penalty back.
+        let imported = self
+            .books
+            .iter()
+            .rev()
+            .reduce(|newer, older| if agreement(older) > agreement(newer) + 1 { older } else { newer });
+        let known = [imported, self.books.last(), Some(&self.replaceable)];
+        let mut own = export.clone();
+        own.retain(|key, cell| known.iter().flatten().any(|cells| cells.get(key) == Some(cell)));
+        own
+    }
+
+    /// Returns whether any gradebook gave a student this grade.
+    pub(super) fn has(&self, student: &str, grade: &String) -> bool {
+        self.books.iter().any(|book| book.get(student) == Some(grade))
+    }
+
+    /// Adds the grades that were written over an export.
+    pub(super) fn add(&mut self, heading: &str, mut export: Cells, written: Cells) {
+        let own = self.own(&export);
+        export.retain(|key, _| own.contains_key(key) || written.contains_key(key));
+        self.replaceable = export;
+        heading.clone_into(&mut self.heading);
+        let mut book = self.books.last().cloned().unwrap_or_default();
+        book.extend(written);
+        self.books.retain(|other| *other != book);
+        self.books.push(book);
+    }
+}

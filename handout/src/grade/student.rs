@@ -1,0 +1,31 @@
+//! A student's line in the reports: the points and their grounds.
+
+/// A row of the roster, or a submission that belongs to none.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Student {
+    pub(crate) name: String,
+    pub(crate) row: Option<usize>,
+    pub(crate) submission: Option<String>,
+    /// The points, unless the gradebook stays unchanged.
+    pub(crate) points: Option<f64>,
+    /// The sources of the four facts, in words.
+    pub(crate) identity: String,
+    pub(crate) team: String,
+    pub(crate) time: String,
+    pub(crate) deadline: String,
+    /// The reasons why a person has to look.
+    pub(crate) doubts: Vec<String>,
+    /// Whether there is no submission, and no doubt about that.
+    pub(crate) is_absent: bool,
+}
+
+impl Student {
+    pub(crate) const HEADINGS: [&str; 8] =
+        ["student", "submission", "points", "identified by", "team", "time", "deadline", "needs a person"];
+
+    pub(crate) fn cells(&self) -> [String; 8] {
+        let Self { name, submission, points, identity, team, time, deadline, doubts, .. } = self.clone();
+        let points = points.map(|points| points.to_string()).unwrap_or_default();
+        [name, submission.unwrap_or_default(), points, identity, team, time, deadline, doubts.join("; ")]
+    }
+}

@@ -1,0 +1,241 @@
+//! Later runs on the same class lose nothing that a person or an earlier run knew.
+
+use std::fs;
+
+use super::folder::{CANVAS, Folder, LATE, download};
+use super::repositories::clones;
+use super::sources::gradescope;
+use crate::grade::facts::Facts;
+use crate::grade::merge;
+
+const PUNCTUAL: &str = "Lab_a_attempt_2026-02-10-12-00-00_a.zip";
+const TWO_DAYS_LATE: &str = "Lab_a_attempt_2026-02-12-12-00-00_a.zip";
+
+fn export(a: &str, b: &str) -> String {
+    format!("{CANVAS},Lab (7)\nA,1,a,X,{a}\nB,2,b,X,{b}")
+}
+
+#[test]
+fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
+    let attempts = [(PUNCTUAL, 30), (TWO_DAYS_LATE, 20)];
+    let mut out = Folder::new("login\na", "");
+    out.grade(&attempts).gives("20", "");
+    out.marks += LATE;
+    out.mark().gives("16?", "run `grade` again");
+    let feedback = out.read("submissions/a/feedback.txt");
+    let grounds = "2 days late (20 %); submitted 2026-02-12 12:00:00 +01:00, due 2026-02-10 18:00:00 +01:00";
+    assert!(feedback.contains(grounds), "{feedback}");
+    out.grade(&attempts).gives("30?", "earlier work earns more");
+    out.paste().gives("30", "");
+    out.regrade().with("--tests=t02").grade(&attempts).gives("31?", "earlier work earns more");
+    let reviewed = out.marks.clone();
+    for (mark, points, reason) in [
+        ("[[deduct]]\nsubmissions = ['a']\npercent = 10\nwhy = ''", "27", ""),
+        ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40?", "earlier work earns more"),
+        ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20", ""),
+        ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00", "16?", "the late upload counts"),
+    ] {
+        out.marks = format!("{reviewed}{mark}");
+        out.mark().gives(points, reason);
+    }
+}
+
+#[test]
+fn punctual_work_that_only_an_older_download_had_is_remembered() {
+    for (late, points, reason) in [(40, "36", ""), (30, "27?", "an earlier one earned more: 30 against 27")] {
+        let mut out = Folder::new(format!("{CANVAS}\nA,1,a,X"), "[late]\npercent = 10\n");
+        out.grade(&[("a_1_5_a.zip", 30)]).gives("30", "");
+        for _ in 0..2 {
+            out.grade(&[("a_LATE_1_6_a.zip", late)]).gives(points, reason);
+        }
+    }
+}
+
+#[test]
+fn a_grade_that_was_changed_on_the_platform_stays() {
+    for is_old_folder in [false, true] {
+        let mut out = Folder::new(export("", ""), "").with("--out-of=100");
+        out.grade(&[("a.zip", 20)]).gives("20 0", "");
+        if is_old_folder {
+            let mut kept: serde_json::Value = serde_json::from_str(&out.read("roster.json")).unwrap();
+            kept.as_object_mut().unwrap().remove("history").unwrap();
+            fs::write(out.path().join("roster.json"), kept.to_string()).unwrap();
+        }
+        out.roster = export("90.00", "0.00");
+        let uploads = [("a.zip", 20), ("b.zip", 30)];
+        out.grade(&uploads).gives("? 30", "its 90 stays; to give 50");
+        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["90.00", "75"]);
+        out.regrade().grade(&uploads).gives("? 31", "its 90 stays; to give 52.5");
+        out.roster = export("", "75");
+        out.mark().gives("20 30", "");
+    }
+}
+
+#[test]
+fn a_grade_of_an_older_gradebook_is_replaced_only_if_that_was_imported() {
+    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
+        let mut out = Folder::new(export("", ""), "");
+        out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+        out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
+        out.mark().gives("15 25", "");
+        out.roster = export("20", b);
+        out.mark().gives(points, reason);
+        out.paste().gives("15 25", "");
+    }
+}
+
+#[test]
+fn the_graders_own_grade_does_not_outlast_its_submission() {
+    let mut out = Folder::new("id,team,Grade\na,Red,\nb,Red,", "");
+    out.grade(&[("a.zip", 40)]).gives("40 40", "");
+    out.roster = "id,team,Grade\na,Red,40\nb,Blue,40".to_owned();
+    out.mark().gives("40 ?", "an earlier run's 40");
+    assert_eq!(out.paste().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
+}
+
+#[test]
+fn the_chosen_column_is_remembered() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20)]);
+    for heading in ["Lab (7)", "Echo (7)"] {
+        out.roster = format!("{CANVAS},{heading},Next (8)\nA,1,a,X,20,\nB,2,b,X,0,\n");
+        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), out.roster);
+    }
+    out.roster = export("", "").replace("Lab (7)", "Next (8)");
+    let error = format!("{:#}", Facts::read(&out.prepare()).unwrap_err());
+    assert!(error.contains("lacks the column `Echo (7)`"), "{error}");
+    out.with("--column=Next").mark().gives("20 0", "");
+}
+
+#[test]
+fn a_review_answers_only_the_questions_that_were_asked() {
+    let clones = clones("git switch -c side; work 05 20; git switch main; work 11 40");
+    for is_marked_between in [true, false] {
+        let mut out = Folder::new("login\nada", LATE).with("--deadline=2026-02-10 18:00");
+        out.grade_path(clones.path()).gives("10?", "another branch");
+        out.marks += "[[reviewed]]\nsubmissions = ['ada']\n";
+        if is_marked_between {
+            out.mark().gives("10", "");
+        }
+        out.marks += "[[extension]]\nsubmissions = ['ada']\ndays = 2\n";
+        for _ in 0..2 {
+            out.mark().gives("10?", "run `grade` again");
+        }
+    }
+}
+
+#[test]
+fn a_submission_that_a_newer_download_lacks_is_listed() {
+    let mut out = Folder::new("SID\n1\n2", "");
+    out.grade_path(gradescope(&[(&[1, 2], 40)]).path()).gives("40 40", "");
+    out.grade_path(gradescope(&[(&[1], 40)]).path());
+    out.mark().gives("40? 40?", "a newer download lacks it");
+    let (_, withdrawal) = out.attention[0].answer.split_once("withdrawn:").unwrap();
+    out.marks = withdrawal.replace("# ", "");
+    out.mark().gives("40 0 ", "");
+
+    let uploads = [("a.zip", 10), ("b.zip", 20), ("c.zip", 30), ("d.zip", 40)];
+    let mut out = Folder::new("id\na\nb\nc\nd", "");
+    out.grade(&uploads[..3]);
+    out.grade(&uploads[3..]).gives("10 20 30 40", "");
+    out.grade(&uploads[..2]).gives("10 20 30? 40", "a newer download lacks it");
+    out.grade(&uploads).gives("10 20 30 40", "");
+    let mut new = out.regrade();
+    new.grade(&uploads[1..]).gives("? 21 31 40", "only the earlier grading has a");
+    new.regrade().grade(&uploads[1..]).gives("? 22 32 40", "only the earlier grading has a");
+    new.paste().gives("0 21 31 40", "");
+}
+
+#[test]
+fn an_entry_that_was_not_graded_stays_listed() {
+    let uploads = download(&[("a.zip", 30)]);
+    fs::write(uploads.path().join("b.txt"), "struct Tally;").unwrap();
+    let new = || Folder::new("id\na\nb\nc", "");
+    let mut out = new();
+    out.grade_path(uploads.path());
+    out.mark().gives("30 0 0", "b.txt: not graded");
+    out.grade(&[("c.zip", 20)]).gives("30 0 20", "b.txt: not graded");
+
+    let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
+    let folders = shards.each_mut().map(|shard| shard.grade_path(uploads.path()).path().to_owned());
+    let mut merged = new();
+    merge(&folders, merged.path(), false, &Default::default()).unwrap();
+    merged.mark().gives("30 0 0", "b.txt: not graded");
+    merged.paste().gives("30 0 0", "");
+
+    fs::remove_file(uploads.path().join("b.txt")).unwrap();
+    out.grade_path(uploads.path()).gives("30 0 20", "");
+}
+
+#[test]
+fn a_regrade_keeps_the_deadline() {
+    let clones = clones("work 09 30; work 18 40");
+    for zone in ["Europe/Berlin", "+01:00", "UTC"] {
+        let mut out = Folder::new("login\nada", "").with(&format!("--deadline=2026-02-10 18:00 {zone}"));
+        out.grade_path(clones.path()).gives("30", "");
+        out.regrade().grade_path(clones.path()).gives("31", "");
+    }
+}
+
+#[test]
+fn a_new_upload_in_a_regrade_gets_all_tests() {
+    let mut old = Folder::new("id\na\nb\nc\nd", "");
+    old.grade(&[("a.zip", 20), ("b.zip", 2), ("c.zip", 0)]);
+    let mut new = old.regrade().with("--tests=t02");
+    let uploads = [("a.zip", 20), ("b.zip", 30), ("c.zip", 30), ("d.zip", 10)];
+    new.grade(&uploads[..3]).gives("21 31 31 0", "");
+    new.options.retain(|option| !option.starts_with("--since"));
+    new.grade(&uploads).gives("21 31 31 11", "");
+    assert_eq!(
+        new.read("log.jsonl")
+            .lines()
+            .filter(|line| line.contains(r#""name":"a","hash""#) && line.contains("t01"))
+            .count(),
+        0
+    );
+}
+
+#[test]
+fn an_older_folder_has_its_ungraded_entries_in_the_class_page() {
+    let mut out = Folder::new("id\na", "");
+    out.grade(&[("a.zip", 30)]);
+    fs::remove_file(out.path().join("downloads.json")).unwrap();
+    let page = "<ul>\n<li>b&amp;c.txt: not graded, as it belongs to no submission</li>\n</ul>";
+    fs::write(out.path().join("index.html"), page).unwrap();
+    for _ in 0..2 {
+        out.mark().gives("30", "b&c.txt: not graded");
+    }
+}
+
+#[test]
+fn a_regrade_asks_about_options_and_doubts_that_it_would_lose() {
+    let seed =
+        r#""conditions":{"isolation":"","memory_mib":1,"suite_seconds":1,"compile_seconds":1,"seed":7},"#;
+    for (before, field, tests, points, reason) in [
+        (r#""test":"t01""#, r#""hidden":true,"#, None, "40", "`--hidden` may be missing"),
+        (r#""schema""#, seed, None, "40", "`--seed` may be missing"),
+        (r#""part2":"#, r#""part9":[],"#, None, "40", "`--suites` may be missing"),
+        (
+            r#""name":"a""#,
+            r#""doubts":["its author had more"],"#,
+            Some("--tests=t02"),
+            "40?",
+            "its author had",
+        ),
+    ] {
+        let mut old = Folder::new("id\na", "");
+        let results = old.grade(&[("a.zip", 40)]).read("results.jsonl");
+        fs::write(old.path().join("results.jsonl"), results.replacen(before, &format!("{field}{before}"), 1))
+            .unwrap();
+        let mut new = old.regrade();
+        new.options.extend(tests.map(str::to_owned));
+        new.grade(&[("a.zip", 40)]).gives(points, reason);
+    }
+}
+
+#[test]
+fn a_new_upload_after_a_withdrawal_is_listed() {
+    let mut out = Folder::new("id\na", "[[team]]\nsubmission = 'a'\nmembers = []");
+    out.grade(&[("a.zip", 20)]).gives("0 ", "");
+    out.grade(&[("a.zip", 30)]).gives("0 ?", "has changed since its `[[team]]`");
+}
