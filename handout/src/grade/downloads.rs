@@ -22,6 +22,19 @@ pub(super) struct Downloads {
     schema: u32,
     /// Each question, with the paths of the run that raised it.
     pub(super) questions: BTreeMap<String, BTreeSet<String>>,
+    /// The submissions with points that were taken out of the log, by name.
+    #[serde(default)]
+    withdrawn: BTreeMap<String, Withdrawn>,
+}
+
+/// What is needed to recognize a submission that was only renamed.
+#[derive(Debug, Serialize, Deserialize)]
+struct Withdrawn {
+    points: f64,
+    hash: String,
+    at: Option<String>,
+    /// The submissions that had the same files already.
+    copies: BTreeSet<String>,
 }
 
 impl Downloads {
@@ -51,10 +64,12 @@ impl Downloads {
     }
 
     /// Replaces the questions about the paths that were read again.
-    pub(super) fn update(&mut self, paths: &[PathBuf], intake: &Intake) -> Result<()> {
+    pub(super) fn update(&mut self, paths: &[PathBuf], intake: &Intake, log: &Log) -> Result<()> {
         let paths = paths.iter().map(|path| Ok(path.canonicalize()?.display().to_string()));
         let paths: BTreeSet<String> = paths.collect::<Result<_>>()?;
-        self.questions.retain(|_, of| !of.is_subset(&paths));
+        // A recovered question has no paths.
+        let is_all = log.all().all(|old| intake.downloads.contains(&old.origin.download));
+        self.questions.retain(|_, of| if of.is_empty() { !is_all } else { !of.is_subset(&paths) });
         self.questions.extend(intake.attention().into_iter().map(|line| (line, paths.clone())));
         Ok(())
     }
@@ -62,33 +77,67 @@ impl Downloads {
     pub(super) fn write(self, out: &Path) -> Result<()> {
         stored::write(&out.join(FILE), &Self { schema: SCHEMA, ..self })
     }
-}
 
-/// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name. Another path may
-/// replace their download or only add to it, so a submission that it lacks stays and needs a person.
-pub(super) fn reconcile(log: &mut Log, intake: &Intake) -> Result<()> {
-    let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
-    let uploads: BTreeSet<&String> = intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
-    let gone = log.withdraw(|old| {
-        !names.contains(&old.name)
-            && (intake.downloads.contains(&old.origin.download) || uploads.contains(&old.name))
-    })?;
-    if !gone.is_empty() {
-        note(format!("no longer among the submissions: {}", gone.join(", ")));
+    /// Returns all questions, given the submissions that have results.
+    pub(super) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = String> {
+        let is_back = |name: &String, old: &Withdrawn| {
+            class.iter().any(|new| {
+                let is_renamed =
+                    (&new.hash, &new.origin.at) == (&old.hash, &old.at) && !old.copies.contains(&new.name);
+                new.name == *name || new.origin.uploads.contains(name) || is_renamed
+            })
+        };
+        let gone = self.withdrawn.iter().filter(move |(name, old)| !is_back(name, old));
+        let gone = gone.map(|(name, old)| {
+            format!("{name} is no longer among the submissions, so its {} points do not count", old.points)
+        });
+        self.questions.keys().cloned().chain(gone)
     }
-    let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
-        log.all().partition(|old| names.contains(&old.name));
-    let is_replaced = |old: &&Graded| {
-        let beside =
-            |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
-        old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
-            || beside(&present) >= beside(&absent)
-    };
-    for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
-        if !old.doubts.iter().any(|doubt| doubt == LACKING) {
-            old.doubts.push(LACKING.to_owned());
-            log.add(old)?;
+
+    /// Takes submissions out of the log, once this file remembers them. Returns their names.
+    pub(super) fn withdraw(
+        mut self,
+        log: &mut Log,
+        out: &Path,
+        is_gone: impl Fn(&Graded) -> bool,
+    ) -> Result<Vec<String>> {
+        for old in log.all().filter(|old| is_gone(old) && old.earned() > 0.0) {
+            let copies =
+                log.all().filter(|other| other.hash == old.hash).map(|other| other.name.clone()).collect();
+            let (hash, at) = (old.hash.clone(), old.origin.at.clone());
+            self.withdrawn.insert(old.name.clone(), Withdrawn { points: old.earned(), hash, at, copies });
         }
+        self.write(out)?;
+        log.withdraw(is_gone)
     }
-    Ok(())
+
+    /// Takes submissions out of a resumed grading if their download no longer has them, or has them under a new name. Another path may
+    /// replace their download or only add to it, so a submission that it lacks stays and needs a person.
+    pub(super) fn reconcile(self, log: &mut Log, intake: &Intake, out: &Path) -> Result<()> {
+        let names: BTreeSet<&String> = intake.submissions.iter().map(|one| &one.name).collect();
+        let uploads: BTreeSet<&String> =
+            intake.submissions.iter().flat_map(|one| &one.origin.uploads).collect();
+        let gone = self.withdraw(log, out, |old| {
+            !names.contains(&old.name)
+                && (intake.downloads.contains(&old.origin.download) || uploads.contains(&old.name))
+        })?;
+        if !gone.is_empty() {
+            note(format!("no longer among the submissions: {}", gone.join(", ")));
+        }
+        let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
+            log.all().partition(|old| names.contains(&old.name));
+        let is_replaced = |old: &&Graded| {
+            let beside =
+                |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
+            old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
+                || beside(&present) >= beside(&absent)
+        };
+        for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
+            if !old.doubts.iter().any(|doubt| doubt == LACKING) {
+                old.doubts.push(LACKING.to_owned());
+                log.add(old)?;
+            }
+        }
+        Ok(())
+    }
 }

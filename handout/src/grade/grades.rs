@@ -188,6 +188,12 @@ pub(crate) struct Version {
     /// Whether the platform calls it late.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) late: bool,
+    /// The time of the latest commit that builds directly on it, on any branch, or that at which it was rewritten.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) until: Option<String>,
+    /// Whether its time is that at which it was authored, before it was amended or rebased.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(crate) is_rewritten: bool,
     /// Whether only an older download had it.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) is_replaced: bool,
@@ -240,6 +246,9 @@ pub(crate) struct Graded {
     /// Its earlier work, the oldest first, and then that of older downloads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) versions: Vec<Version>,
+    /// Whether its commits or attempts were searched for these. Older logs have no versions.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) knows_versions: bool,
 }
 
 /// Points besides those of the tests, such as a late penalty or a bonus.
@@ -411,6 +420,7 @@ impl Graded {
             comments: Vec::new(),
             suites: Vec::new(),
             versions: Vec::new(),
+            knows_versions: false,
         }
     }
 

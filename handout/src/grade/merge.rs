@@ -44,7 +44,12 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
         .iter()
         .flat_map(|part| part.graded.iter().map(move |(name, one)| (name, (part, one))))
         .collect();
-    log.withdraw(|old| !graded.contains_key(&old.name))?;
+    let mut downloads = Downloads::read(&[out])?;
+    downloads.questions.clear();
+    for part in &parts {
+        downloads.questions.extend(Downloads::read(&[&part.folder])?.questions);
+    }
+    downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name))?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
         if log.get(name) != Some(one) {
@@ -53,11 +58,6 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
             log.add(one.clone())?;
         }
     }
-    let mut downloads = Downloads::default();
-    for part in &parts {
-        downloads.questions.extend(Downloads::read(&[&part.folder])?.questions);
-    }
-    downloads.write(out)?;
     Ok(publish(out, roster.as_ref())?.summarize(started, outcome.strict))
 }
 

@@ -112,6 +112,11 @@ impl Origin {
         signs.into_iter().find_map(|(platform, fits)| fits.then_some(platform))
     }
 
+    /// Returns whether the download may have earlier work too.
+    pub(crate) fn has_history(&self) -> bool {
+        self.commit.is_some() || self.at.is_some() && self.uploads.len() > 1
+    }
+
     /// Returns whether the download alone tells how late the upload is.
     pub(crate) fn is_dated(&self) -> bool {
         self.at.is_some() || self.commit.is_some() || self.attachment.is_some() && !self.late

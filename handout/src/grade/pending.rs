@@ -8,7 +8,7 @@ use anyhow::{Context, Result, ensure};
 
 use crate::console::note;
 use crate::grade::class::Class;
-use crate::grade::downloads::{self, Downloads};
+use crate::grade::downloads::Downloads;
 use crate::grade::earlier::Earlier;
 use crate::grade::facts::Facts;
 use crate::grade::grades::{Graded, Grading, LACKING, total};
@@ -65,9 +65,8 @@ impl<'a> Pending<'a> {
         Earlier::keep(facts.earlier.as_ref(), out)?;
         shard::keep_class(intake.submissions.iter().map(|one| one.name.as_str()), out)?;
         let mut downloads = Downloads::read(&facts.folders())?;
-        downloads.update(&options.submissions, intake)?;
-        downloads.write(out)?;
-        downloads::reconcile(&mut log, intake)?;
+        downloads.update(&options.submissions, intake, &log)?;
+        downloads.reconcile(&mut log, intake, out)?;
         Ok(Self { facts, course, selected, available, counted, log: Mutex::new(log) })
     }
 
@@ -106,21 +105,28 @@ impl<'a> Pending<'a> {
     /// Grades a submission, unless the log has its grade, and appends the grade to the log.
     fn latest(&self, submission: &Submission, run: Runner<'_>) -> Result<()> {
         let (started, name) = (Instant::now(), &submission.name);
-        let content = match submission.read(self.course) {
-            Ok(content) => content,
-            Err(error) => {
-                let refused = Graded::refused(name, &format!("{error:#}"), &self.counted);
-                return self.add(Graded { origin: submission.origin.clone(), ..refused }, started);
+        let content = submission.read(self.course);
+        let new = match &content {
+            Ok(content) => {
+                Graded { origin: content.origin.clone(), ..Graded::new(name, content.tree.hash()) }
             }
+            Err(error) => Graded {
+                origin: submission.origin.clone(),
+                ..Graded::refused(name, &format!("{error:#}"), &self.counted)
+            },
         };
-        let new = Graded { origin: content.origin.clone(), ..Graded::new(name, content.tree.hash()) };
         let logged = locked(&self.log).get(name).cloned();
         let earlier = self.facts.earlier.as_ref().and_then(|earlier| earlier.of(&new));
         let is_known = earlier.is_some_and(|old| old.hash == new.hash && self.covers(old));
         let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
+        let knows_versions = new.origin.has_history();
+        let Ok(mut content) = content else {
+            return self.add(Graded { versions, knows_versions, ..new }, started);
+        };
+        content.doubts.extend(versions::reversion(&new, logged.as_ref().or(earlier)));
         if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {
             // The same files may have been uploaded again, later.
-            let mut same = Graded { origin: new.origin, versions, ..old.clone() };
+            let mut same = Graded { origin: new.origin, versions, knows_versions, ..old.clone() };
             same.doubts.retain(|doubt| doubt != LACKING);
             if same != old {
                 locked(&self.log).add(same)?;
@@ -129,7 +135,7 @@ impl<'a> Pending<'a> {
         }
         let grading = if is_known { &self.selected } else { &self.available };
         let graded = run(Task { name, content: &content, grading, version: None })?;
-        self.add(Graded { versions, ..self.counted_part(graded) }, started)
+        self.add(Graded { versions, knows_versions, ..self.counted_part(graded) }, started)
     }
 
     /// Returns whether a logged grade stands. If the earlier grading has the same files, it `is_known` and needs only some tests.

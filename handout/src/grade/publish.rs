@@ -40,7 +40,7 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     let Decided { students, marks, gradebook, recipients, mut attention, asked } =
         students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
     let downloads = Downloads::read(&[out])?;
-    let others = downloads.questions.keys().cloned().chain(forgotten_options(&class));
+    let others = downloads.all_questions(&class.graded).chain(forgotten_options(&class));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
     if is_whole {

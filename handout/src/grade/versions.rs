@@ -1,10 +1,14 @@
 //! Compares a late submission with its earlier work, so that working on after the deadline never costs points.
 //!
-//! For each smaller penalty, the last version with that penalty is compared. It is graded only if it could earn more.
+//! For each smaller penalty, the last version with that penalty on each branch is compared. It is graded only if it could earn more.
+
+use std::cmp::Ordering;
 
 use crate::grade::grades::{Adjustment, Graded, Grading, SuiteGrade, Version, cause, cents, total};
 use crate::grade::late::{Clue, Extension, Rules, Ruling, Time};
 use crate::grade::machine;
+
+const UNGRADED: &str = "earlier work may earn more than the late one; run `grade` again with `--resume`";
 
 /// Completes the versions in a download with the results in the log, and with the graded uploads that it no longer has.
 pub(super) fn carry_over(
@@ -25,7 +29,10 @@ pub(super) fn carry_over(
     }
     // The results of an earlier grading are those of other tests.
     for version in versions.iter_mut().filter(|_| logged.is_some()) {
-        let same = old.versions.iter().find(|other| other.id == version.id && !other.is_replaced);
+        let same = old
+            .versions
+            .iter()
+            .find(|other| other.id == version.id && !other.is_replaced && other.suites.is_some());
         version.suites = same.and_then(|other| other.suites.clone());
     }
     // A repository keeps its own history.
@@ -34,6 +41,20 @@ pub(super) fn carry_over(
     });
     versions.extend(known.into_iter().map(|one| Version { is_replaced: true, counts: false, ..one }));
     versions
+}
+
+const REVERTED: &str = "an earlier run has graded a newer upload, so this download may be out of date";
+
+/// Returns a doubt if an upload takes the place of a newer one.
+pub(super) fn reversion(new: &Graded, old: Option<&Graded>) -> Option<String> {
+    let old = old.filter(|_| new.origin.commit.is_none())?;
+    let is_reverted = match new.origin.order().cmp(&old.origin.order()) {
+        _ if old.hash == new.hash => old.doubts.iter().any(|doubt| doubt == REVERTED),
+        Ordering::Less => true,
+        Ordering::Equal => old.versions.iter().any(|version| version.id == new.hash),
+        Ordering::Greater => false,
+    };
+    is_reverted.then(|| REVERTED.to_owned())
 }
 
 /// The late policy as it applies to one submission.
@@ -50,6 +71,9 @@ impl Comparison<'_> {
     pub(super) fn apply(&self, graded: &mut Graded, ruling: &mut Ruling) -> Option<usize> {
         let all = self.grading.points_in(false) + self.grading.points_in(true);
         let latest = graded.earned();
+        if ruling.percent > 0.0 && graded.origin.has_history() && !graded.knows_versions {
+            ruling.doubts.push(UNGRADED.to_owned());
+        }
         let mut counted = None;
         for (at, percent) in self.candidates(&graded.versions, ruling.percent) {
             let version = &graded.versions[at];
@@ -59,8 +83,7 @@ impl Comparison<'_> {
                 continue;
             }
             let Some(suites) = &version.suites else {
-                let doubt = "earlier work may earn more than the late one; run `grade` again with `--resume`";
-                ruling.doubts.push(doubt.to_owned());
+                ruling.doubts.push(UNGRADED.to_owned());
                 return Some(at);
             };
             let (points, time) = (after_penalty(version.earned()), self.rules.show(&time(version)));
@@ -68,6 +91,10 @@ impl Comparison<'_> {
                 ruling.doubts.push(format!("some tests of its earlier work ({time}) are undecided"));
             }
             if points <= graded.earned() {
+                continue;
+            }
+            if version.is_rewritten {
+                ruling.doubts.push(format!("work that was authored earlier ({time}), and then amended or rebased, would earn {points}"));
                 continue;
             }
             if version.is_replaced || self.is_overruled || percent.is_none() {
@@ -84,7 +111,23 @@ impl Comparison<'_> {
         }
         graded.notes.extend(counted.iter().map(|why| format!("{why}, whose tests are shown")));
         ruling.doubts.extend(counted);
+        // An extension can end a comparison that earlier work had won.
+        let tests = total(graded.tests().map(|(_, record)| record.earned));
+        let is_level =
+            |version: &&Version| !version.is_replaced && self.penalty(time(version)) == Some(ruling.percent);
+        if let Some(version) =
+            graded.versions.iter().filter(is_level).find(|version| version.earned() > tests)
+        {
+            ruling.doubts.push(format!(
+                "earlier work that is no more punctual passed more tests: {} points against {tests}",
+                version.earned()
+            ));
+        }
         None
+    }
+
+    fn penalty(&self, time: Time) -> Option<f64> {
+        self.rules.least_penalty(time, self.extensions).ok()
     }
 
     /// Returns the versions to compare, each with its penalty if that is known, the smallest first.
@@ -92,10 +135,18 @@ impl Comparison<'_> {
         if latest == 0.0 {
             return Vec::new();
         }
-        let percent = |version| self.rules.least_penalty(time(version), self.extensions).ok();
-        let mut all = Vec::from_iter(versions.iter().map(percent).enumerate().rev());
-        all.retain(|(_, percent)| *percent < Some(latest));
-        all.dedup_by_key(|(at, percent)| (*percent, versions[*at].is_replaced));
+        let mut all =
+            Vec::from_iter(versions.iter().map(|version| self.penalty(time(version))).enumerate().rev());
+        let goes_on_later = |&(at, percent): &(usize, Option<f64>)| {
+            versions[at].until.clone().is_some_and(|until| self.penalty(Time::At(until)) > percent)
+        };
+        all.retain(|one| one.1 < Some(latest) && (!versions[one.0].is_rewritten || goes_on_later(one)));
+        let kind = |&(at, percent): &(usize, Option<f64>)| {
+            (percent, versions[at].is_replaced, versions[at].is_rewritten)
+        };
+        all.dedup_by(|older, newer| {
+            kind(older) == kind(newer) && (versions[older.0].is_rewritten || !goes_on_later(older))
+        });
         all.reverse();
         all
     }

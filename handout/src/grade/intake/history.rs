@@ -64,26 +64,37 @@ pub(super) fn choose(
     Ok((commit, doubts))
 }
 
-/// Returns the ancestors of a commit that changed the graded labs before its own work, the oldest first.
+/// Returns the ancestors of a commit that changed the graded labs before its own work, the oldest first. Those that were rewritten follow
+/// once more, with the times at which they were authored.
 pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Result<Vec<Version>> {
     let labs = Vec::from_iter(course.needed.iter().map(|lab| format!("*{lab}/src/*")));
     let labs = Vec::from_iter(labs.iter().map(String::as_str));
-    let mut changes = git::revisions(folder, &["--reverse", &commit.id], &labs)?;
+    let selection = ["--reverse", "--full-history", "--parents", &commit.id];
+    let mut changes = git::revisions(folder, &selection, &labs)?;
     let has_layout = !changes.is_empty();
     if !has_layout {
-        changes = git::revisions(folder, &["--reverse", &commit.id], &["*.rs", "*.zip"])?;
+        changes = git::revisions(folder, &selection, &["*.rs", "*.zip"])?;
     }
-    changes.retain(|one| one.committed < commit.unchanged_since.unwrap_or(commit.time));
     changes.sort_by_key(|one| one.committed);
     // Most files of a handout are outside the labs, and reading them takes most of the time.
     let is_wanted = |path: &str| !has_layout || labs.iter().any(|lab| path.contains(lab.trim_matches('*')));
     let is_template =
         |one: &Revision| read(folder, &one.id, course, is_wanted).is_ok_and(|work| work == Work::None);
-    let version = |one: Revision| {
-        let at = Timestamp::from_second(one.committed)?.to_string();
-        Ok(Version { id: one.id, at: Some(at), ..Version::default() })
-    };
-    changes.into_iter().skip_while(is_template).map(version).collect()
+    let changes = Vec::from_iter(changes.into_iter().skip_while(is_template));
+    let time = |seconds| Timestamp::from_second(seconds).ok().map(|time| time.to_string());
+    let version = |one: &Revision, at| Version { id: one.id.clone(), at: time(at), ..Version::default() };
+    let since = commit.unchanged_since.unwrap_or(commit.time);
+    let committed = changes.iter().filter(|one| one.committed < since).map(|one| {
+        let child = changes.iter().rfind(|child| child.parents.contains(&one.id));
+        Version { until: child.and_then(|child| time(child.committed)), ..version(one, one.committed) }
+    });
+    let rewritten = changes.iter().filter(|one| one.authored < one.committed.min(since));
+    let rewritten = rewritten.map(|one| Version {
+        until: time(one.committed),
+        is_rewritten: true,
+        ..version(one, one.authored)
+    });
+    Ok(committed.chain(rewritten).collect())
 }
 
 /// The students' part of the files that decide a commit's points.

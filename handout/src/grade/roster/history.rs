@@ -29,7 +29,13 @@ impl History {
             .iter()
             .rev()
             .reduce(|newer, older| if agreement(older) > agreement(newer) + 1 { older } else { newer });
-        let known = [imported, self.books.last(), Some(&self.replaceable)];
+        // An import since the last export has replaced all of its cells.
+        let is_imported = |(key, cell)| {
+            self.replaceable.get(key) != Some(cell)
+                && imported.is_some_and(|book| book.get(key) == Some(cell))
+        };
+        let known =
+            [imported, self.books.last(), (!export.iter().any(is_imported)).then_some(&self.replaceable)];
         let mut own = export.clone();
         own.retain(|key, cell| known.iter().flatten().any(|cells| cells.get(key) == Some(cell)));
         own

@@ -117,7 +117,7 @@ impl Kept {
             );
             // An assignment that is gone may be this one under a new name.
             if is_renamed && before.map_or(!was_assignment, |before| before != *at) {
-                self.history = None;
+                self.history = Some(History::default());
             }
         }
         Ok(found)

@@ -54,6 +54,7 @@ fn run(task: Task<'_>, fixes: u8) -> Graded {
     let tests = grading.suites["part2"].iter().cloned().map(record).collect();
     Graded {
         origin: content.origin.clone(),
+        knows_versions: content.origin.has_history(),
         doubts: content.doubts.clone(),
         suites: vec![SuiteGrade { suite: "part2".to_owned(), problem: None, tests }],
         ..Graded::new(name, content.tree.hash())

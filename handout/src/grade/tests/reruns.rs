@@ -32,7 +32,7 @@ fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
     for (mark, points, reason) in [
         ("[[deduct]]\nsubmissions = ['a']\npercent = 10\nwhy = ''", "27", ""),
         ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40?", "earlier work earns more"),
-        ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20", ""),
+        ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20?", "passed more tests: 30 points against 20"),
         ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00", "16?", "the late upload counts"),
     ] {
         out.marks = format!("{reviewed}{mark}");
@@ -205,6 +205,7 @@ fn an_older_folder_has_its_ungraded_entries_in_the_class_page() {
     for _ in 0..2 {
         out.mark().gives("30", "b&c.txt: not graded");
     }
+    out.grade(&[("a.zip", 40)]).gives("40", "b&c.txt: not graded");
 }
 
 #[test]
@@ -238,4 +239,67 @@ fn a_new_upload_after_a_withdrawal_is_listed() {
     let mut out = Folder::new("id\na", "[[team]]\nsubmission = 'a'\nmembers = []");
     out.grade(&[("a.zip", 20)]).gives("0 ", "");
     out.grade(&[("a.zip", 30)]).gives("0 ?", "has changed since its `[[team]]`");
+}
+
+#[test]
+fn a_grade_that_is_restored_after_an_import_stays() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
+    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
+        out.roster = export("20", b);
+        out.mark().gives(points, reason);
+        out.mark().gives(points, reason);
+    }
+}
+
+#[test]
+fn another_column_keeps_its_grades() {
+    let mut out = Folder::new(format!("{CANVAS},Lab (7),Next (8)\nA,1,a,X,,35"), "").with("--column=Lab");
+    out.grade(&[("a.zip", 20)]);
+    out.options.pop();
+    out.with("--column=Next").mark().gives("?", "its 35 stays");
+}
+
+#[test]
+fn an_outdated_download_is_listed() {
+    for (older, newer) in [("a.zip", "a.zip"), (PUNCTUAL, TWO_DAYS_LATE)] {
+        let mut out = Folder::new("login\na", "");
+        out.grade(&[(older, 20)]);
+        out.grade(&[(newer, 30)]).gives("30", "");
+        out.regrade().with("--tests=t02").grade(&[(older, 20)]).gives("21?", "out of date");
+        out.grade(&[(older, 20)]).gives("20?", "out of date");
+        out.regrade().grade(&[(older, 20)]).gives("21?", "out of date");
+    }
+}
+
+#[test]
+fn a_submission_that_leaves_its_download_is_listed_unless_it_was_renamed() {
+    let (mut out, uploads) = (Folder::new("id\na\nb\nc", ""), download(&[("a.zip", 30), ("b.zip", 30)]));
+    let path = |name| uploads.path().join(name);
+    out.grade_path(uploads.path());
+    fs::rename(path("b.zip"), path("c.zip")).unwrap();
+    out.grade_path(uploads.path()).gives("30 0 30", "");
+    fs::remove_file(path("a.zip")).unwrap();
+    out.grade_path(uploads.path());
+    out.mark().gives("0 0 30", "a is no longer among the submissions, so its 30 points");
+    out.paste().gives("0 0 30", "");
+}
+
+#[test]
+fn a_damaged_upload_does_not_erase_punctual_work() {
+    let mut out = Folder::new("login\na", LATE);
+    out.grade(&[(PUNCTUAL, 40)]);
+    out.grade(&[(TWO_DAYS_LATE, 0)]);
+    out.grade(&[(TWO_DAYS_LATE, 35)]).gives("28?", "an earlier one earned more");
+}
+
+#[test]
+fn an_older_log_does_not_rule_out_earlier_work() {
+    let (mut out, attempts) = (Folder::new("login\na", ""), [(PUNCTUAL, 30), (TWO_DAYS_LATE, 20)]);
+    let log = out.grade(&attempts).read("log.jsonl");
+    fs::write(out.path().join("log.jsonl"), log.replace("versions", "unknown")).unwrap();
+    out.marks += LATE;
+    out.mark().gives("16?", "run `grade` again");
+    out.grade(&attempts).gives("30?", "earlier work earns more");
 }
