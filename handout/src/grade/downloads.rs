@@ -27,7 +27,7 @@ pub(super) struct Downloads {
     withdrawn: BTreeMap<String, Withdrawn>,
 }
 
-/// What is needed to recognize a submission that was only renamed.
+/// A submission that was dropped, with the facts by which it is recognized under a new name.
 #[derive(Debug, Serialize, Deserialize)]
 struct Withdrawn {
     points: f64,

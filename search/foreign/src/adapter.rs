@@ -164,7 +164,7 @@ impl<F: Foreign> Outputs<F> {
     }
 
     /// Sets the node's clock, which begins at zero and must not go back. With [isolation](Foreign::wants_isolation), `std::time` follows it
-    /// at once. It begins at zero after a restart too, so persist the time if the date must go on.
+    /// at once. It begins at zero after a restart too, so persist the time if the date must continue.
     pub fn set_clock(&mut self, time: Duration) {
         isolation::advance_to(time);
         self.clock = Some(time);

@@ -1,4 +1,4 @@
-//! The time of an isolated node, which goes on across a crash.
+//! The time of an isolated node, which continues across a crash.
 //!
 //! Remembering the time of each crash multiplies the states, and so does a choice of downtimes. Both are therefore left out until a node could
 //! tell the difference. Before that, its adapter starts it on the next day.

@@ -37,7 +37,7 @@ pub fn build_isolated<R: Send>(build: impl Fn() -> R + Sync) -> R {
     once()
 }
 
-/// What the `Debug` of a node's adapter shows.
+/// The facts that the `Debug` of an adapter shows.
 #[derive(Default)]
 pub(crate) struct Configuration {
     is_isolated: bool,

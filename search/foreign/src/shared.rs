@@ -75,7 +75,7 @@ impl<F: Foreign> Shared<F> {
         })
     }
 
-    /// Returns whether the node's time goes on across a crash.
+    /// Returns whether the node's time continues across a crash.
     pub(crate) fn has_calendar(&self) -> bool {
         self.is_isolated && self.adapter.is_async()
     }

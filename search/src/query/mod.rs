@@ -156,7 +156,7 @@ pub struct Query {
     /// A [limit on the work](crate::BreadthFirst::max_handler_calls) of a breadth-first search.
     pub max_handler_calls: Option<u64>,
     /// Whether reaching a limit on depth, states, walks or time is a pass. Running out of memory never is, unless the walks of
-    /// [`Strategy::Auto`] go on to another limit.
+    /// [`Strategy::Auto`] continue to another limit.
     pub accept_bound: bool,
 
     /// The folder for checkpoints and spilled states.

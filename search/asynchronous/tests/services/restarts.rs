@@ -1,4 +1,4 @@
-//! The date of an isolated node goes on across a crash, by a moment or by a day.
+//! The date of an isolated node continues across a crash, by a moment or by a day.
 
 use std::time::UNIX_EPOCH;
 

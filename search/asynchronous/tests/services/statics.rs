@@ -1,4 +1,4 @@
-//! What a node has from outside its isolation is reported, refused or named: statics and configurations.
+//! Statics and configurations are outside the isolation of a node, so they are reported, refused or named.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Debug;

@@ -1,4 +1,4 @@
-//! Code that waits for the clock without an `.await` gets a clock that moves, or is told why not.
+//! Code that waits for the clock without an `.await` gets a clock that moves, or a message that names the cause.
 
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
