@@ -126,11 +126,12 @@ impl Downloads {
         }
         let (present, absent): (Vec<&Graded>, Vec<&Graded>) =
             log.all().partition(|old| names.contains(&old.name));
+        let is_single = intake.exports.is_empty() && names.len() == 1;
         let is_replaced = |old: &&Graded| {
             let beside =
                 |all: &[&Graded]| all.iter().filter(|one| one.origin.download == old.origin.download).count();
             old.origin.platform().is_some_and(|platform| intake.exports.contains(&platform))
-                || beside(&present) >= beside(&absent)
+                || !is_single && beside(&present) >= beside(&absent)
         };
         for mut old in Vec::from_iter(absent.iter().copied().filter(is_replaced).cloned()) {
             if !old.doubts.iter().any(|doubt| doubt == LACKING) {

@@ -14,7 +14,7 @@ use crate::grade::options::Outcome;
 use crate::grade::publish::{publish, tie_before_grading};
 use crate::grade::roster::Roster;
 use crate::grade::shard::{self, Shard};
-use crate::grade::{earlier, marks};
+use crate::grade::{earlier, marks, versions};
 use crate::tree::Tree;
 
 /// The results of a shard.
@@ -52,10 +52,13 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
     downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name))?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
-        if log.get(name) != Some(one) {
+        let mut one = one.clone();
+        let doubt = versions::reversion(&one, &one.versions, log.get(name));
+        one.doubts.extend(doubt.filter(|doubt| !one.doubts.contains(doubt)));
+        if log.get(name) != Some(&one) {
             let place = Path::new("submissions").join(name);
             Tree::read(&part.folder.join(&place), &|_| false)?.sync(&out.join(&place), &|_| false)?;
-            log.add(one.clone())?;
+            log.add(one)?;
         }
     }
     Ok(publish(out, roster.as_ref())?.summarize(started, outcome.strict))

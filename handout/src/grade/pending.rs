@@ -123,7 +123,7 @@ impl<'a> Pending<'a> {
         let Ok(mut content) = content else {
             return self.add(Graded { versions, knows_versions, ..new }, started);
         };
-        content.doubts.extend(versions::reversion(&new, logged.as_ref().or(earlier)));
+        content.doubts.extend(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
         if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {
             // The same files may have been uploaded again, later.
             let mut same = Graded { origin: new.origin, versions, knows_versions, ..old.clone() };

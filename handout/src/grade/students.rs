@@ -47,6 +47,9 @@ pub(crate) fn decide(
     let Stale { reviews, doubts } =
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
+    if let Some(matched) = matched {
+        notice_returns(&class.graded, matched, ties, &mut applied);
+    }
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
@@ -114,6 +117,30 @@ pub(crate) fn decide(
         );
     }
     Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
+}
+
+/// Notes a doubt about each student who has entered the roster since their upload was given to nobody.
+fn notice_returns(
+    class: &[Graded],
+    (roster, matches): (&Roster, &Matches),
+    ties: &mut Ties,
+    applied: &mut Applied,
+) {
+    let before = std::mem::take(&mut ties.unmatched);
+    for graded in applied.disowned.iter().map(|at| &class[*at]) {
+        let mut rows = roster.matches(&mut [graded.clone()], &BTreeMap::new()).entries;
+        rows.retain(|_, entry| entry.submission.is_some());
+        if rows.is_empty() || before.contains(&graded.name) {
+            ties.unmatched.insert(graded.name.clone());
+            for row in rows.keys() {
+                let doubt = format!(
+                    "{} now matches the roster; to count it, remove its `[[team]]` without members",
+                    graded.name
+                );
+                applied.doubts.entry(matches.target(*row)).or_default().insert(doubt);
+            }
+        }
+    }
 }
 
 /// Everything that is known about a marked class.

@@ -33,6 +33,9 @@ pub(crate) struct Ties {
     /// The questions about each submission or student at the last report, answered or not. Older folders lack them.
     #[serde(default)]
     pub(crate) asked: Option<Asked>,
+    /// The submissions that `[[team]]` gave to no student while they matched no row.
+    #[serde(default)]
+    pub(crate) unmatched: BTreeSet<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

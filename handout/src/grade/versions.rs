@@ -4,6 +4,8 @@
 
 use std::cmp::Ordering;
 
+use jiff::Timestamp;
+
 use crate::grade::grades::{Adjustment, Graded, Grading, SuiteGrade, Version, cause, cents, total};
 use crate::grade::late::{Clue, Extension, Rules, Ruling, Time};
 use crate::grade::machine;
@@ -44,12 +46,23 @@ pub(super) fn carry_over(
 }
 
 const REVERTED: &str = "an earlier run has graded a newer upload, so this download may be out of date";
+const REWRITTEN: &str = "an earlier run has graded a commit that its history no longer has";
 
-/// Returns a doubt if an upload takes the place of a newer one.
-pub(super) fn reversion(new: &Graded, old: Option<&Graded>) -> Option<String> {
-    let old = old.filter(|_| new.origin.commit.is_none())?;
+/// Returns a doubt if work with these versions takes the place of graded work that it does not follow.
+pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>) -> Option<String> {
+    let old = old?;
+    let known = |doubt| old.doubts.iter().any(|other| other == doubt);
+    if let Some((before, now)) = old.origin.commit.as_ref().zip(new.origin.commit.as_ref()) {
+        let [was, is] = [before, now].map(|commit| commit.unchanged_since.unwrap_or(commit.time));
+        let at = Timestamp::from_second(was).ok().map(|time| time.to_string());
+        let is_kept = old.hash == new.hash && is <= was
+            || versions.iter().any(|version| version.at == at)
+            || now.next.is_some_and(|next| next <= before.time)
+            || old.doubts.iter().any(|doubt| doubt.starts_with("untouched"));
+        return (!is_kept || known(REWRITTEN)).then(|| REWRITTEN.to_owned());
+    }
     let is_reverted = match new.origin.order().cmp(&old.origin.order()) {
-        _ if old.hash == new.hash => old.doubts.iter().any(|doubt| doubt == REVERTED),
+        _ if old.hash == new.hash => known(REVERTED),
         Ordering::Less => true,
         Ordering::Equal => old.versions.iter().any(|version| version.id == new.hash),
         Ordering::Greater => false,
@@ -75,7 +88,12 @@ impl Comparison<'_> {
             ruling.doubts.push(UNGRADED.to_owned());
         }
         let mut counted = None;
-        for (at, percent) in self.candidates(&graded.versions, ruling.percent) {
+        let less_late = self.candidates(&graded.versions, ruling.percent);
+        // An extension must not cost the points of the work that was punctual without it.
+        let mut unextended =
+            Self { extensions: &[], ..*self }.candidates(&graded.versions, f64::MIN_POSITIVE);
+        unextended.retain(|one| !self.extensions.is_empty() && !less_late.contains(one));
+        for &(at, percent) in less_late.iter().chain(&unextended) {
             let version = &graded.versions[at];
             let after_penalty =
                 |points: f64| total([points, -cents(points * percent.unwrap_or(0.0) / 100.0)]);
@@ -97,9 +115,15 @@ impl Comparison<'_> {
                 ruling.doubts.push(format!("work that was authored earlier ({time}), and then amended or rebased, would earn {points}"));
                 continue;
             }
+            if unextended.contains(&(at, percent)) {
+                ruling.doubts.push(format!("the work within its extension counts, but earlier work earns more: {points} against {latest}"));
+                continue;
+            }
             if version.is_replaced || self.is_overruled || percent.is_none() {
+                let is_undated = version.at.is_none() && graded.origin.attachment.is_none();
+                let proviso = if is_undated { ", if that was punctual" } else { "" };
                 ruling.doubts.push(format!(
-                    "the late upload counts, but an earlier one earned more: {points} against {latest}"
+                    "the late upload counts, but an earlier one earned more: {points} against {latest}{proviso}"
                 ));
                 continue;
             }
@@ -111,18 +135,6 @@ impl Comparison<'_> {
         }
         graded.notes.extend(counted.iter().map(|why| format!("{why}, whose tests are shown")));
         ruling.doubts.extend(counted);
-        // An extension can end a comparison that earlier work had won.
-        let tests = total(graded.tests().map(|(_, record)| record.earned));
-        let is_level =
-            |version: &&Version| !version.is_replaced && self.penalty(time(version)) == Some(ruling.percent);
-        if let Some(version) =
-            graded.versions.iter().filter(is_level).find(|version| version.earned() > tests)
-        {
-            ruling.doubts.push(format!(
-                "earlier work that is no more punctual passed more tests: {} points against {tests}",
-                version.earned()
-            ));
-        }
         None
     }
 
@@ -145,7 +157,9 @@ impl Comparison<'_> {
             (percent, versions[at].is_replaced, versions[at].is_rewritten)
         };
         all.dedup_by(|older, newer| {
-            kind(older) == kind(newer) && (versions[older.0].is_rewritten || !goes_on_later(older))
+            kind(older) == kind(newer)
+                && !versions[older.0].is_replaced
+                && (versions[older.0].is_rewritten || !goes_on_later(older))
         });
         all.reverse();
         all

@@ -153,7 +153,9 @@ impl Roster {
                     kept.history = Self::new(kept.clone(), None).ok().and_then(|roster| roster.recover(&old));
                 }
             }
+            let mut before = None;
             if options.roster.is_some() {
+                before = Self::new(kept.clone(), None).ok();
                 let mut bytes = Vec::new();
                 fs::File::open(&path)?.take(MOST_BYTES + 1).read_to_end(&mut bytes)?;
                 ensure!(bytes.len() as u64 <= MOST_BYTES, "it has more than {} MiB", MOST_BYTES >> 20);
@@ -164,9 +166,43 @@ impl Roster {
                 kept.text = portable::decode(&bytes).into_owned();
             }
             kept.out_of = options.out_of.or(kept.out_of);
-            Self::new(kept, options.column.as_deref())
+            let roster = Self::new(kept, options.column.as_deref())?;
+            match before {
+                Some(before) => roster.after(&before, options),
+                None => Ok(roster),
+            }
         };
         read().map(Some).with_context(|| format!("cannot use the roster `{}`", path.display()))
+    }
+
+    /// Compares a new export with the last one.
+    fn after(mut self, before: &Self, options: &GradebookOptions) -> Result<Self> {
+        let was_edited = (1..before.grades().len()).contains(&before.own.len());
+        let is_same_column = self.table.header[self.column] == before.table.header[before.column];
+        ensure!(
+            !(was_edited
+                && (is_same_column || self.is_new_column && self.kept.column == before.kept.column)
+                && self.grades().is_empty()),
+            "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
+        );
+        let stated = self.stated_maximum();
+        let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
+        if has_changed && options.out_of.is_none() {
+            self.kept.out_of = None;
+        }
+        Ok(self)
+    }
+
+    fn stated_maximum(&self) -> Option<f64> {
+        let Self { table, column, .. } = self;
+        match (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
+            Some(row) => number(&table.rows[row][*column]),
+            None => table
+                .cells(0, Role::Maximum)
+                .next()
+                .and_then(number)
+                .or_else(|| column::assignment(&table.header[*column])?.1),
+        }
     }
 
     /// Works out the history of an older folder, from the reports beside its roster. Both list the students in the roster's order.
@@ -381,13 +417,11 @@ impl Roster {
         let (scale, importer) = (self.scale(all), Importer::of(&table));
         let decimal = if table.delimiter == b';' { "," } else { "." };
         let cell = |points: f64| cents(points).to_string().replace('.', decimal);
-        let in_heading = column::assignment(&table.header[column]).and_then(|(_, most)| most);
-        let mut stated = table.cells(0, Role::Maximum).next().and_then(number).or(in_heading);
-        if let Some(row) = (0..table.rows.len()).find(|row| table.is_points_possible(*row)) {
-            stated = number(&table.rows[row][column]);
-            if stated.is_none() {
-                table.rows[row][column] = cell(most);
-            }
+        let stated = self.stated_maximum();
+        if let Some(row) =
+            (0..table.rows.len()).find(|row| stated.is_none() && table.is_points_possible(*row))
+        {
+            table.rows[row][column] = cell(most);
         }
         let mut problems = Vec::from_iter(self.question.clone());
         if let Some(stated) = stated.filter(|stated| *stated != most && self.kept.out_of.is_none()) {
@@ -399,7 +433,14 @@ impl Roster {
             table.rows[*row][column] = cell(points * scale);
             skipped.extend(importer.skips(&table, *row, column, stated).map(|why| (*row, why)));
         }
-        let written = points.keys().map(|row| (self.key(*row), normal(&table.rows[*row][column])));
+        // A person's grade remains theirs while the computed points happen to equal it.
+        let is_written = |row: &&usize| {
+            self.kept.history.is_none()
+                || self.own.contains_key(&self.key(**row))
+                || self.grade(**row) != Some(normal(&table.rows[**row][column]))
+        };
+        let written =
+            points.keys().filter(is_written).map(|row| (self.key(*row), normal(&table.rows[*row][column])));
         let history = self.history_with(written.collect());
         let read = table
             .header

@@ -32,7 +32,7 @@ fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
     for (mark, points, reason) in [
         ("[[deduct]]\nsubmissions = ['a']\npercent = 10\nwhy = ''", "27", ""),
         ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40?", "earlier work earns more"),
-        ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20?", "passed more tests: 30 points against 20"),
+        ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20?", "earlier work earns more: 30 against 20"),
         ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00", "16?", "the late upload counts"),
     ] {
         out.marks = format!("{reviewed}{mark}");
@@ -302,4 +302,65 @@ fn an_older_log_does_not_rule_out_earlier_work() {
     out.marks += LATE;
     out.mark().gives("16?", "run `grade` again");
     out.grade(&attempts).gives("30?", "earlier work earns more");
+}
+
+#[test]
+fn a_changed_grade_outlasts_equal_points_and_an_outdated_export() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 40)]);
+    (out.roster, out.marks) = (export("40", "40"), "[[waive]]\ntest = 'part2 t02'\nwhy = ''".to_owned());
+    out.mark().gives("40 40", "");
+    out.marks.clear();
+    out.mark().gives("? 40", "its 40 stays");
+    out.roster = export("", "");
+    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("it has no grades"));
+}
+
+#[test]
+fn a_rewritten_history_is_listed() {
+    for (script, points, reason) in [
+        ("work 09 30; note 10 README.md; work 10 35", "35", ""),
+        ("work 12 30", "24?", "its history no longer has"),
+        ("work 20 30", "10?", "its history no longer has"),
+    ] {
+        let mut out = Folder::new("login\nada", LATE).with("--deadline=2026-02-14 18:00");
+        out.grade_path(clones("work 09 30; note 10 README.md").path()).gives("30", "");
+        out.grade_path(clones(script).path()).gives(points, reason);
+    }
+}
+
+#[test]
+fn an_extension_that_costs_points_is_listed() {
+    for (late, points, reason) in [(20, "20?", "within its extension"), (35, "35", "")] {
+        let mut out = Folder::new("login\na", format!("{LATE}[[extension]]\nsubmissions = ['a']\ndays = 2"));
+        out.grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, late)]).gives(points, reason);
+    }
+}
+
+#[test]
+fn every_replaced_upload_without_a_time_is_compared() {
+    let mut out = Folder::new("", LATE);
+    for (days, points) in [(0, 40), (1, 20), (3, 30)] {
+        out.roster = format!("id,days late\na,{days}");
+        out.grade(&[("a.zip", points)]);
+    }
+    out.gives("21?", "40 against 21, if that was punctual");
+}
+
+#[test]
+fn a_student_who_returns_to_the_roster_is_listed() {
+    let mut out = Folder::new("id\na", "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.paste().gives("20 ", "");
+    out.roster += "\nb";
+    out.mark().gives("20 ? ", "b now matches the roster");
+}
+
+#[test]
+fn a_kept_scale_ends_when_the_maximum_changes() {
+    let mut out = Folder::new("id,Grade,Max Points\na,,100", "").with("--out-of=100");
+    out.grade(&[("a.zip", 20)]).gives("20", "");
+    out.options.pop();
+    out.roster = out.roster.replace("100", "200");
+    out.mark().gives("20", "`--out-of 200` scales them");
 }
