@@ -96,7 +96,10 @@ impl Query {
                     first.results.verdict = Verdict::Canceled;
                 }
                 // The reduction may have turned itself off beyond the states of the first search.
-                if sequel.reduces && second.details.reduction.is_some() && !second.is_reduced() {
+                if sequel.reduces
+                    && second.details.reduction.is_some()
+                    && !second.details.paces.iter().any(|pace| pace.is_reduced)
+                {
                     first.advice.retain(|feature| *feature != Feature::Reduce);
                     first.details.reduction = second.details.reduction;
                 }

@@ -160,6 +160,7 @@ impl Totals {
             let walks = format!("guided walks took {}, and reached depth {depth}", counted(*steps, "step"));
             report.details.parts = [walks].into_iter().chain(visited.iter().map(Covered::text)).collect();
             report.details.reduction.clone_from(reduction);
+            report.details.paces.clone_from(visited);
             report.notes.extend_from_slice(&report.details.parts);
         }
         report.notes.extend(own.iter().flat_map(|own| own.notes.iter().cloned()));

@@ -247,7 +247,10 @@ impl Exhaustive<'_> {
             };
             if let Some(mut searched) = searched {
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
-                if let Some(known) = known.filter(|_| matches!(verdict, Verdict::BudgetSpent(_))) {
+                // A limit that is reached in a pause cancels the search.
+                let is_paused = *verdict == Verdict::Canceled && !self.settings.cancel.is_canceled();
+                if let Some(known) = known.filter(|_| is_paused || matches!(verdict, Verdict::BudgetSpent(_)))
+                {
                     (*verdict, *trace) = (known.verdict, known.trace);
                 }
                 if let Some(difference) = plan.difference {
@@ -378,5 +381,57 @@ fn remember(engine: &mut Engine<'_>, ending: Ending, starts: &[State], known: &m
         results.trace.as_ref().is_some_and(|trace| target.is_reached_by(&trace.start, &trace.events));
     if results.verdict.is_failure() && recurs {
         *known = Some(results);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+    use framework::testing::{Predicate, System, View};
+    use framework::{Address, Context, Node};
+
+    use super::*;
+
+    #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+    struct Counter(u8);
+
+    impl Node for Counter {
+        type Message = ();
+        type Timer = ();
+
+        fn init(&mut self, ctx: &mut Context<(), ()>) {
+            ctx.send(ctx.address(), ());
+        }
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+            self.0 += 1;
+        }
+    }
+
+    #[test]
+    fn a_finding_survives_a_pause_that_ends_the_next_attempt() {
+        static HAS_FAILED: AtomicBool = AtomicBool::new(false);
+        let mut system = System::new();
+        (1..=2).for_each(|number| system.add(Address::server(number), Counter(0)).unwrap());
+        // At depth 6, it both fails and tells the servers apart.
+        let invariant = Predicate::holds("uneven", |view: &View<'_>| {
+            let counts = Vec::from_iter(view.nodes::<Counter>().map(|(_, counter)| counter.0));
+            let fails = counts == [3, 3] || counts == [2, 4];
+            HAS_FAILED.fetch_or(fails, Relaxed);
+            !fails
+        });
+        let starts = [State::initial(&system).unwrap()];
+        let settings = Settings { symmetry: true, ..Settings::default() }.invariant(invariant);
+        let search = Exhaustive {
+            settings: &Config::new(&settings, &starts, &[]),
+            reduce: false,
+            reduces_late: false,
+            max_handler_calls: u64::MAX,
+            pause: &|_| !HAS_FAILED.load(Relaxed),
+        };
+        let results = search.run(&starts).results;
+        assert!(results.coverage.symmetry.starts_with("off"), "{}", results.coverage.symmetry);
+        assert_eq!(results.verdict.word(), "violated");
     }
 }
