@@ -119,6 +119,8 @@ pub(crate) struct Ruling {
     pub(crate) deadline: String,
     /// The penalty of the latest work.
     pub(crate) percent: f64,
+    /// The points after waivers and the late policy, before other marks.
+    pub(crate) points: f64,
     /// The conflicts that need a person.
     pub(crate) doubts: Vec<String>,
     /// The information that the policy lacks.

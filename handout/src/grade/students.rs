@@ -48,7 +48,7 @@ pub(crate) fn decide(
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
     if let Some(matched) = matched {
-        notice_returns(&class.graded, matched, ties, &mut applied);
+        notice_returns(teams.keys().map(|at| &class.graded[*at]), matched, ties, &mut applied);
     }
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
@@ -119,27 +119,27 @@ pub(crate) fn decide(
     Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
 }
 
-/// Notes a doubt about each student who has entered the roster since their upload was given to nobody.
-fn notice_returns(
-    class: &[Graded],
+/// Notes a doubt about each author of these submissions who has entered the roster since `[[team]]` left them out.
+fn notice_returns<'a>(
+    named: impl Iterator<Item = &'a Graded>,
     (roster, matches): (&Roster, &Matches),
     ties: &mut Ties,
     applied: &mut Applied,
 ) {
-    let before = std::mem::take(&mut ties.unmatched);
-    for graded in applied.disowned.iter().map(|at| &class[*at]) {
+    let mut before = std::mem::take(&mut ties.authors);
+    for graded in named {
         let mut rows = roster.matches(&mut [graded.clone()], &BTreeMap::new()).entries;
         rows.retain(|_, entry| entry.submission.is_some());
-        if rows.is_empty() || before.contains(&graded.name) {
-            ties.unmatched.insert(graded.name.clone());
-            for row in rows.keys() {
-                let doubt = format!(
-                    "{} now matches the roster; to count it, remove its `[[team]]` without members",
-                    graded.name
-                );
-                applied.doubts.entry(matches.target(*row)).or_default().insert(doubt);
+        let known =
+            before.remove(&graded.name).unwrap_or_else(|| rows.keys().map(|row| roster.key(*row)).collect());
+        for row in rows.keys().filter(|row| !known.contains(&roster.key(**row))) {
+            let doubt =
+                format!("{} now matches the roster; to count it, correct its `[[team]]`", graded.name);
+            if let target @ Target::Absent(_) = matches.target(*row) {
+                applied.doubts.entry(target).or_default().insert(doubt);
             }
         }
+        ties.authors.insert(graded.name.clone(), known);
     }
 }
 
@@ -264,7 +264,7 @@ impl Review<'_> {
             return doubts;
         };
         let graded = &self.class.graded;
-        let better = entry.candidates.iter().find(|other| graded[**other].earned() > graded[at].earned());
+        let better = entry.candidates.iter().find(|other| self.would_earn_more(**other, at));
         doubts.extend(better.map(|other| {
             format!(
                 "the latest submission counts, but earns less: {} after {}",
@@ -273,6 +273,19 @@ impl Review<'_> {
         }));
         doubts.extend(self.changed_grade(roster, row, at));
         doubts
+    }
+
+    /// Compares an earlier submission of a team with the one that counts, which alone has got the marks that name the team.
+    fn would_earn_more(&self, earlier: usize, counted: usize) -> bool {
+        let graded = &self.class.graded;
+        let waived = graded[counted].tests().filter(|(_, record)| record.waived.is_some());
+        let gains = waived.filter_map(|(suite, record)| {
+            let (_, other) =
+                graded[earlier].tests().find(|(of, other)| (*of, &other.test) == (suite, &record.test))?;
+            Some((record.earned - other.earned).max(0.0))
+        });
+        let Ruling { points, percent, .. } = self.rulings[earlier];
+        cents(points + total(gains) * (1.0 - percent / 100.0)) > cents(self.rulings[counted].points)
     }
 
     fn submission(&self, at: usize) -> Student {

@@ -33,9 +33,9 @@ pub(crate) struct Ties {
     /// The questions about each submission or student at the last report, answered or not. Older folders lack them.
     #[serde(default)]
     pub(crate) asked: Option<Asked>,
-    /// The submissions that `[[team]]` gave to no student while they matched no row.
+    /// For each submission with a `[[team]]`, the rows that it matched by itself when that was written.
     #[serde(default)]
-    pub(crate) unmatched: BTreeSet<String>,
+    pub(crate) authors: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -61,11 +61,12 @@ pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>
             || old.doubts.iter().any(|doubt| doubt.starts_with("untouched"));
         return (!is_kept || known(REWRITTEN)).then(|| REWRITTEN.to_owned());
     }
+    let are_ordered = [new, old].iter().all(|one| one.origin.order() != (None, None));
     let is_reverted = match new.origin.order().cmp(&old.origin.order()) {
         _ if old.hash == new.hash => known(REVERTED),
-        Ordering::Less => true,
-        Ordering::Equal => old.versions.iter().any(|version| version.id == new.hash),
-        Ordering::Greater => false,
+        Ordering::Less if are_ordered => true,
+        Ordering::Greater if are_ordered => false,
+        _ => old.versions.iter().any(|version| version.id == new.hash),
     };
     is_reverted.then(|| REVERTED.to_owned())
 }

@@ -259,7 +259,7 @@ impl Marks {
             if let Some(error) = &ruling.error {
                 failed.entry(error.clone()).or_default().push(&graded.name);
             }
-            rulings.push(ruling);
+            rulings.push(Ruling { points: graded.earned(), ..ruling });
         }
         applied
             .problems

@@ -185,6 +185,11 @@ impl Roster {
                 && self.grades().is_empty()),
             "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
         );
+        let had_teams = before.table.students().any(|row| before.with_teams(&[row].into()).len() > 1);
+        ensure!(
+            !had_teams || self.table.roles.iter().any(|role| matches!(role, Role::Team | Role::Group)),
+            "it lacks the column of teams that the last roster had; add it again, or an empty column `team` if the teams no longer apply"
+        );
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {

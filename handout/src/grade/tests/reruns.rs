@@ -263,7 +263,7 @@ fn another_column_keeps_its_grades() {
 
 #[test]
 fn an_outdated_download_is_listed() {
-    for (older, newer) in [("a.zip", "a.zip"), (PUNCTUAL, TWO_DAYS_LATE)] {
+    for (older, newer) in [("a.zip", "a.zip"), (PUNCTUAL, "a.zip"), (PUNCTUAL, TWO_DAYS_LATE)] {
         let mut out = Folder::new("login\na", "");
         out.grade(&[(older, 20)]);
         out.grade(&[(newer, 30)]).gives("30", "");
@@ -354,6 +354,12 @@ fn a_student_who_returns_to_the_roster_is_listed() {
     out.paste().gives("20 ", "");
     out.roster += "\nb";
     out.mark().gives("20 ? ", "b now matches the roster");
+
+    let mut out = Folder::new("SID\n1", "");
+    out.grade_path(gradescope(&[(&[1, 2], 40)]).path());
+    out.paste().gives("40", "");
+    out.roster += "\n2";
+    out.mark().gives("40 ?", "now matches the roster");
 }
 
 #[test]
@@ -363,4 +369,29 @@ fn a_kept_scale_ends_when_the_maximum_changes() {
     out.options.pop();
     out.roster = out.roster.replace("100", "200");
     out.mark().gives("20", "`--out-of 200` scales them");
+}
+
+#[test]
+fn an_export_without_the_teams_is_refused() {
+    let mut out = Folder::new("id,team\na,Red\nb,Red", "");
+    out.grade(&[("a.zip", 40)]);
+    out.roster = "id\na\nb".to_owned();
+    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("column of teams"));
+    out.roster = "id,team\na,\nb,".to_owned();
+    out.mark().gives("40 0", "");
+}
+
+#[test]
+fn the_marks_of_a_team_do_not_decide_which_upload_is_better() {
+    let late = TWO_DAYS_LATE.replace("_a_", "_b_");
+    for (policy, mark, points, reason) in [
+        (LATE, "[[award]]\npoints = 9", "33? 33?", "earns less"),
+        (LATE, "[[waive]]\ntest = 'part2 t02'", "32? 32?", "earns less"),
+        ("", "[[deduct]]\npoints = 2", "28 28", ""),
+    ] {
+        let marks = format!("{policy}{mark}\nsubmissions = ['Red']\nwhy = ''");
+        Folder::new("login,team\na,Red\nb,Red", marks)
+            .grade(&[(PUNCTUAL, 30), (&late, 30)])
+            .gives(points, reason);
+    }
 }
