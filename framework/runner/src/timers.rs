@@ -86,8 +86,10 @@ impl Timers {
     /// Draws an option if the node waits for a choice, and returns its place in the queue. It must be the node's next event.
     pub fn choose(&mut self, seed: u64, local: &Local) -> Option<usize> {
         local.is_choosing().then(|| {
-            let option = self.draw(seed, Purpose::Option).below(local.timers.offers().len() as u64);
-            local.timers.timers().len() + option as usize
+            let offers = (local.timers.timers().len()..).zip(local.timers.offers());
+            let options =
+                Vec::from_iter(offers.filter(|(_, offer)| local.node.is_drawn_in_runs(&offer.timer)));
+            options[self.draw(seed, Purpose::Option).below(options.len() as u64) as usize].0
         })
     }
 

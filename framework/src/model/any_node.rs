@@ -140,6 +140,11 @@ pub trait AnyNode: Send + Sync {
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         None
     }
+    /// Whether a simulation may draw this option of a choice. It must allow at least one.
+    #[doc(hidden)]
+    fn is_drawn_in_runs(&self, _option: &Payload) -> bool {
+        true
+    }
     /// The likely causes when two runs of a handler differ, unless they are those of ordinary nodes.
     #[doc(hidden)]
     fn causes_of_difference(&self) -> Option<&'static str> {

@@ -90,6 +90,9 @@ impl AnyNode for WithActions {
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         Some(Box::new(Self { node: self.node.crashed()?, actions: Arc::clone(&self.actions) }))
     }
+    fn is_drawn_in_runs(&self, option: &Payload) -> bool {
+        self.node.is_drawn_in_runs(option)
+    }
     fn causes_of_difference(&self) -> Option<&'static str> {
         self.node.causes_of_difference()
     }

@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 use std::panic::Location;
 use std::time::Duration;
 
-use framework::testing::{Action, AnyEffect, Call, Calls, Payload};
+use framework::testing::{Action, AnyEffect, Call, Calls, Payload, guard};
 use framework::{Address, Data, TimerLength};
 
 /// The adapter of one node: its immutable configuration, and the code that drives the library's object.
@@ -95,6 +95,9 @@ pub enum Void {
     /// The node stays as it was, except that its next call [knows](Outputs::was_resting) of this.
     Rest,
 }
+
+/// The outputs of a call, and the view after them. An isolated object has none after an ignored input.
+pub(crate) type Reaction<F> = Result<(Outputs<F>, Option<<F as Foreign>::View>), guard::Panic>;
 
 /// The outputs of one call, in order. A crash may fall between any two of them.
 #[derive(Debug)]

@@ -2,7 +2,7 @@
 
 use std::backtrace::Backtrace;
 use std::fmt::{self, Debug, Write};
-use std::time::SystemTime;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use framework::testing::guard;
 use isolation::Environment;
@@ -13,8 +13,9 @@ const STACK_BYTES: usize = 8 << 20;
 /// The most collections of one configuration whose type is looked up.
 const COLLECTIONS_MAX: usize = 256;
 
-/// The beginning of the `Debug` of std's and tokio's instants.
+/// The beginnings of the `Debug` of instants and of dates.
 const INSTANT: &str = "Instant { tv_sec";
+const DATE: &str = "SystemTime { tv_sec: ";
 
 /// Calls the builder of a model. With the feature `isolation`, it gets the same hash keys and random numbers each time, and the time at which nodes start.
 #[doc(hidden)]
@@ -22,19 +23,19 @@ pub fn build_isolated<R: Send>(build: impl Fn() -> R + Sync) -> R {
     if !isolation::IS_ACTIVE {
         return build();
     }
-    let once = || {
+    let once = |seed| {
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, || {
-                Environment::new(0).enter();
+                Environment::new(seed).enter();
                 guard::catch(&build)
             });
             let built = thread.expect("the system starts a thread").join().expect("its panics are caught");
             built.unwrap_or_else(|panic| guard::resume(panic))
         })
     };
-    // The first call initializes the lazy statics, which would shift its hash keys.
-    once();
-    once()
+    // The first call initializes the lazy statics, which would shift its hash keys. With the same seed, the second would repeat their numbers.
+    once(1);
+    once(0)
 }
 
 /// The facts that the `Debug` of an adapter shows.
@@ -58,12 +59,15 @@ impl Configuration {
             Some("an `Instant` or a `SystemTime` of the real clock; read the clock in `start`")
         } else {
             has_hash_table(adapter)
-                .then_some("a `HashMap` or a `HashSet`, whose order differs in every run; use a `BTreeMap` or a `BTreeSet`")
+                .then_some("a `HashMap` or a `HashSet`, whose order may differ in every run; use a `BTreeMap` or a `BTreeSet`")
         };
         let refusal = varying.map(|varying| {
             format!("its configuration was built outside isolation, and has {varying}, or build the model in a `Protocol` and use `Check::of`")
         });
-        Self { is_isolated, has_instant, refusal }
+        let is_ahead = Environment::current().is_some_and(|it| !it.now().is_zero())
+            && (has_instant || text.contains(DATE));
+        let ahead = "its configuration may have a time after its start, since the builder has slept or has read the clock 1,000 times; read it once, or in `start`";
+        Self { is_isolated, has_instant, refusal: refusal.or(is_ahead.then(|| ahead.to_owned())) }
     }
 
     /// The same for a node that reads the real clock.
@@ -84,10 +88,17 @@ impl Configuration {
     }
 }
 
-/// A constant date has whole milliseconds.
+/// A constant date has whole milliseconds, or is more than a month ago.
 fn has_real_date(text: &str) -> bool {
-    let nanos = |date: &str| date.split_once("tv_nsec: ")?.1.split_once(' ')?.0.parse::<u32>().ok();
-    text.split("SystemTime { ").skip(1).filter_map(nanos).any(|nanos| !nanos.is_multiple_of(1_000_000))
+    let recently = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().saturating_sub(31 * 24 * 3_600);
+    let parse = |date: &str| {
+        let (seconds, rest) = date.split_once(", tv_nsec: ")?;
+        seconds.parse::<u64>().ok().zip(rest.split_once(' ')?.0.parse::<u32>().ok())
+    };
+    text.split(DATE)
+        .skip(1)
+        .filter_map(parse)
+        .any(|(seconds, nanos)| seconds > recently && !nanos.is_multiple_of(1_000_000))
 }
 
 /// The call stacks that print the sets and maps of a value.
@@ -105,7 +116,9 @@ impl Write for Stacks {
             match character {
                 '{' | '[' | '(' => self.open.push(is_wanted.then(Backtrace::force_capture)),
                 '}' | ']' | ')' => drop(self.open.pop()),
-                ',' => self.of_several_entries.extend(self.open.last_mut().and_then(Option::take)),
+                ',' if text == ", " => {
+                    self.of_several_entries.extend(self.open.last_mut().and_then(Option::take))
+                }
                 _ => {}
             }
         }
@@ -121,6 +134,10 @@ fn has_hash_table(value: &dyn Debug) -> bool {
     stacks.of_several_entries.iter().map(Backtrace::to_string).any(|stack| {
         // The outer frames are those of the caller, which may be iterating over a table of its own.
         let (printing, _) = stack.rsplit_once("core::fmt::write").unwrap_or_default();
-        ["std::collections::hash::", "std/src/collections/hash/"].iter().any(|name| printing.contains(name))
+        let innermost = printing
+            .lines()
+            .find(|line| line.contains("::collections::") || line.contains("src/collections/"));
+        innermost
+            .is_some_and(|line| line.contains("collections::hash::") || line.contains("collections/hash/"))
     })
 }

@@ -173,6 +173,10 @@ impl<F: Foreign> AnyNode for Hosted<F> {
         let point = Point::unstarted(Arc::clone(&self.point.shared), Some(self.point.calendar.crash()?));
         Some(Box::new(Self { point, is_rebuilt: false }))
     }
+    fn is_drawn_in_runs(&self, option: &Payload) -> bool {
+        // The run has kept the node down for a time of its own, which a quick restart would take back.
+        !matches!(option.get(), Some(Downtime::QuickRestart))
+    }
     fn causes_of_difference(&self) -> Option<&'static str> {
         Some(self.point.shared.causes_of_difference())
     }

@@ -7,7 +7,7 @@ use framework::testing::guard::{self, UNSUPPORTED};
 use isolation::{Environment, Thread};
 use search::record::{Recording, unrecorded};
 
-use crate::adapter::{Foreign, Outputs};
+use crate::adapter::{Foreign, Outputs, Reaction};
 use crate::cache;
 use crate::history::{History, Input};
 use crate::shared::Shared;
@@ -41,8 +41,7 @@ pub(crate) struct Work<F: Foreign> {
 pub(crate) struct Done<F: Foreign> {
     /// The view before the input, if any was replayed.
     pub(crate) replayed: Option<F::View>,
-    /// The outputs, and the view after them. An isolated object has none after an ignored input.
-    pub(crate) reaction: Result<(Outputs<F>, Option<F::View>), guard::Panic>,
+    pub(crate) reaction: Reaction<F>,
     /// The time of an isolated object afterwards, and whether it has read the wall clock for this input.
     pub(crate) now: Duration,
     pub(crate) has_read_date: bool,

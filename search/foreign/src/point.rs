@@ -138,18 +138,22 @@ impl<F: Foreign> Point<F> {
         let with_seed = |variation| match guard::catch(|| self.perform(Work { variation, ..work() }, None).1)
         {
             Err(panic) if panic.text.starts_with(UNSUPPORTED) => guard::resume(panic),
-            done => done.ok(),
+            done => done.ok().map(|done| done.reaction),
         };
         let extends = real.reaction.as_ref().is_ok_and(|(out, _)| out.void.is_none() && !out.is_unchanged());
         // A panic may be due to a static too.
         let follows = extends || real.reaction.is_err();
         let earlier =
             self.history.iter().filter(|_| follows).flat_map(|history| rehearsals.take(history.digest));
-        for (spare, done) in
-            earlier.map(|spare| self.perform(work(), Some((Box::new(spare), 0)))).chain(rehearsal)
+        for (spare, done) in earlier
+            .map(|spare| self.perform(work(), Some((Box::new(Object::<F>::Isolated(spare)), 0))))
+            .chain(rehearsal)
         {
-            if rehearsals.compare(digest, [&done, real], &with_seed) && extends {
-                rehearsals.keep(digest, *spare);
+            if rehearsals.compare(digest, [&done.reaction, &real.reaction], &with_seed)
+                && extends
+                && let Object::Isolated(spare) = *spare
+            {
+                rehearsals.keep(digest, spare);
             }
         }
     }

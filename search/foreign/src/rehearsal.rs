@@ -13,8 +13,7 @@ use framework::testing::guard::{self, UNREPEATABLE};
 use framework::testing::{AnyEffect, Value, encode};
 use isolation::Thread;
 
-use crate::adapter::Foreign;
-use crate::object::{Done, Object};
+use crate::adapter::{Foreign, Reaction};
 
 /// The number of a node's different calls that are rehearsed.
 const CALLS: usize = 32;
@@ -70,22 +69,20 @@ impl<F: Foreign> Rehearsals<F> {
     }
 
     /// Removes the spare objects that have a history.
-    pub(crate) fn take(&self, history: u64) -> Vec<Object<F>> {
-        lock(&self.spares).remove(&history).into_iter().flatten().map(Object::Isolated).collect()
+    pub(crate) fn take(&self, history: u64) -> Vec<Spare<F>> {
+        lock(&self.spares).remove(&history).unwrap_or_default()
     }
 
-    pub(crate) fn keep(&self, history: u64, spare: Object<F>) {
-        if let Object::Isolated(thread) = spare {
-            lock(&self.spares).entry(history).or_default().push(thread);
-        }
+    pub(crate) fn keep(&self, history: u64, spare: Spare<F>) {
+        lock(&self.spares).entry(history).or_default().push(spare);
     }
 
     /// Returns whether a rehearsal agrees with the real call. `with_seed` repeats that with other random numbers, if its history allows them.
     pub(crate) fn compare(
         &self,
         call: u64,
-        [rehearsed, real]: [&Done<F>; 2],
-        with_seed: &dyn Fn(u64) -> Option<Done<F>>,
+        [rehearsed, real]: [&Reaction<F>; 2],
+        with_seed: &dyn Fn(u64) -> Option<Reaction<F>>,
     ) -> bool {
         if agree(rehearsed, real) {
             return true;
@@ -93,7 +90,7 @@ impl<F: Foreign> Rehearsals<F> {
         self.has_differed.store(true, Relaxed);
         // The keys of a map may be random themselves.
         let field = |path: &str| String::from_iter(path.split(['[', ']']).step_by(2));
-        let changes = |other: &Done<F>| {
+        let changes = |other: &Reaction<F>| {
             let mut changes = outcome(other).changes(&outcome(real));
             // A NaN differs from itself.
             changes.retain(|change| format!("{:?}", change.before) != format!("{:?}", change.after));
@@ -126,8 +123,8 @@ impl<F: Foreign> Rehearsals<F> {
 }
 
 /// Compares the bytes of two results. One that has none is reported when the engine encodes it.
-fn agree<F: Foreign>(first: &Done<F>, second: &Done<F>) -> bool {
-    match (&first.reaction, &second.reaction) {
+fn agree<F: Foreign>(first: &Reaction<F>, second: &Reaction<F>) -> bool {
+    match (first, second) {
         (Ok((a, view_a)), Ok((b, view_b))) => {
             guard::catch(|| a.effects == b.effects && encode(view_a).ok() == encode(view_b).ok())
                 .unwrap_or(true)
@@ -137,9 +134,9 @@ fn agree<F: Foreign>(first: &Done<F>, second: &Done<F>) -> bool {
 }
 
 /// Returns all that the search sees of a call.
-fn outcome<F: Foreign>(done: &Done<F>) -> Value {
+fn outcome<F: Foreign>(reaction: &Reaction<F>) -> Value {
     let (mut sent, mut timers, mut durable) = (Vec::new(), Vec::new(), Vec::new());
-    let (panic, view) = match &done.reaction {
+    let (panic, view) = match reaction {
         Err(panic) => (Value::of(&panic.text), Value::None),
         Ok((out, view)) => {
             for effect in out.effects.iter().flatten() {

@@ -8,7 +8,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 use crate::script::{Stage, alone, ms, node, report};
-use crate::{has_noted, search, views};
+use crate::{FIRST, has_noted, search, views};
 
 const DAY: u64 = 24 * 3_600_000;
 
@@ -92,4 +92,19 @@ fn a_node_that_only_logs_the_date_has_no_choice() {
     let results = query.run(&alone(logger(), 0)).unwrap().results;
     let file = format!("{:?}", query.record(&results, Default::default()).unwrap());
     assert_eq!(file.matches("started at").count(), 2, "{file}");
+}
+
+#[test]
+fn a_simulation_can_wait_out_a_lease() {
+    for seed in 0..8 {
+        let holder = node(async |stage| {
+            assert!(stage.disk.is_none_or(|expiry| expiry < date()));
+            stage.io.persist(&(date() + 30_000));
+        });
+        let mut run = runner::Run::new(&alone(holder, 1), runner::Settings::simulated(seed)).unwrap();
+        run.crash(FIRST).unwrap();
+        run.run_for(ms(60_000)).unwrap();
+        run.restart(FIRST).unwrap();
+        run.run_for(ms(1_000)).unwrap();
+    }
 }

@@ -112,13 +112,20 @@ fn a_configuration_that_differs_in_every_run_is_refused() {
         (verdict_with(HashSet::from([1, 2, 3])), "HashSet"),
         (verdict_with((BTreeSet::from([1]), Some(HashMap::from([(1, [2, 3]), (4, [5, 6])])))), "HashMap"),
         (verdict_with(Instant::now()), "Instant"),
-        (verdict_with(UNIX_EPOCH + ms(1) / 3), "SystemTime"),
+        (
+            verdict_with(UNIX_EPOCH + ms(UNIX_EPOCH.elapsed().unwrap().as_millis() as u64) + ms(1) / 3),
+            "SystemTime",
+        ),
     ] {
         assert!(verdict.starts_with("refused") && verdict.contains(cause), "{verdict}");
     }
     HashSet::from([0]).into_iter().for_each(|_| {
-        let verdict =
-            verdict_with((BTreeSet::from([1, 2]), HashSet::from([(3, 4)]), "{", UNIX_EPOCH + ms(5)));
+        let verdict = verdict_with((
+            BTreeSet::from([1, 2]),
+            HashMap::from([("a, b", BTreeSet::from([3, 4]))]),
+            "{",
+            UNIX_EPOCH + ms(5) / 3,
+        ));
         assert!(verdict.starts_with("exhausted"), "{verdict}");
     });
     assert!(left_out(&alone(node(async |_| ()), 0)).contains("outside isolation"));
@@ -144,5 +151,16 @@ fn a_configuration_that_is_built_under_isolation_repeats_and_ages() {
 #[test]
 fn an_exempt_node_is_refused_a_time_of_the_isolated_clock() {
     let system = build_isolated(|| alone(configured(Instant::now(), async |_| ()).without_isolation(), 0));
+    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
+}
+
+#[test]
+fn a_builder_neither_repeats_the_numbers_of_a_static_nor_runs_ahead_of_its_nodes() {
+    static KEY: LazyLock<u64> = LazyLock::new(rand::random);
+    assert!(build_isolated(|| *KEY != rand::random::<u64>()));
+    let system = build_isolated(|| {
+        std::thread::sleep(ms(5));
+        alone(configured(SystemTime::now(), async |_| ()), 0)
+    });
     assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
 }
