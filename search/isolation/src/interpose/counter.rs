@@ -63,8 +63,8 @@ unsafe extern "C" fn on_fault(signal: c_int, info: *mut siginfo_t, context: *mut
     let (code, registers) =
         unsafe { ((*info).si_code, &(*context.cast::<libc::ucontext_t>()).uc_mcontext.gregs) };
     let at = ptr::with_exposed_provenance::<u8>(registers[libc::REG_RIP as usize] as usize);
-    // SAFETY: The processor has fetched an instruction that causes a protection fault, and a byte is read only if those before it show that it has one.
     let is = |opcode: &[u8]| {
+        // SAFETY: The processor has fetched an instruction that causes a protection fault, and a byte is read only if those before it show that it has one.
         opcode.iter().enumerate().all(|(index, byte)| unsafe { at.add(index).read() } == *byte)
     };
     let (rdtsc, rdtscp) = ([0x0f, 0x31], [0x0f, 0x01, 0xf9]);
