@@ -41,6 +41,7 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
     let downloads = Downloads::read(&[out])?;
     let others = downloads.all_questions(&class.graded).chain(forgotten_options(&class));
+    let others = others.chain(roster.into_iter().flat_map(Roster::lost_columns));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
     if is_whole {

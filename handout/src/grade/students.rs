@@ -284,8 +284,12 @@ impl Review<'_> {
                 graded[earlier].tests().find(|(of, other)| (*of, &other.test) == (suite, &record.test))?;
             Some((record.earned - other.earned).max(0.0))
         });
-        let Ruling { points, percent, .. } = self.rulings[earlier];
-        cents(points + total(gains) * (1.0 - percent / 100.0)) > cents(self.rulings[counted].points)
+        let [earlier_ruling, ruling] = [earlier, counted].map(|at| &self.rulings[at]);
+        // An extension would cover the earlier upload too.
+        let share = 1.0 - earlier_ruling.percent.min(ruling.percent) / 100.0;
+        let tests = total(graded[earlier].tests().map(|(_, record)| record.earned).chain(gains));
+        // The penalty itself is rounded.
+        earlier_ruling.points.max(tests * share) > ruling.points + 0.01
     }
 
     fn submission(&self, at: usize) -> Student {

@@ -89,7 +89,8 @@ impl Comparison<'_> {
             ruling.doubts.push(UNGRADED.to_owned());
         }
         let mut counted = None;
-        let less_late = self.candidates(&graded.versions, ruling.percent);
+        let less_late = self
+            .candidates(&graded.versions, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
         // An extension must not cost the points of the work that was punctual without it.
         let mut unextended =
             Self { extensions: &[], ..*self }.candidates(&graded.versions, f64::MIN_POSITIVE);
@@ -141,6 +142,16 @@ impl Comparison<'_> {
 
     fn penalty(&self, time: Time) -> Option<f64> {
         self.rules.least_penalty(time, self.extensions).ok()
+    }
+
+    /// A commit that restores older files has their time. Returns the penalty of its own time, before which other work stood.
+    fn penalty_of_revert(&self, graded: &Graded) -> Option<f64> {
+        let commit = graded.origin.commit.as_ref()?;
+        let since = Timestamp::from_second(commit.unchanged_since?).ok()?;
+        let mut times =
+            graded.versions.iter().filter_map(|version| version.at.as_ref()?.parse::<Timestamp>().ok());
+        times.find(|at| *at > since)?;
+        self.penalty(Time::At(Timestamp::from_second(commit.time).ok()?.to_string()))
     }
 
     /// Returns the versions to compare, each with its penalty if that is known, the smallest first.

@@ -64,7 +64,7 @@ pub(super) fn choose(
     Ok((commit, doubts))
 }
 
-/// Returns the ancestors of a commit that changed the graded labs before its own work, the oldest first. Those that were rewritten follow
+/// Returns the ancestors of a commit that have other work in the graded labs, the oldest first. Those that were rewritten follow
 /// once more, with the times at which they were authored.
 pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Result<Vec<Version>> {
     let labs = Vec::from_iter(course.needed.iter().map(|lab| format!("*{lab}/src/*")));
@@ -84,10 +84,11 @@ pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Resul
     let time = |seconds| Timestamp::from_second(seconds).ok().map(|time| time.to_string());
     let version = |one: &Revision, at| Version { id: one.id.clone(), at: time(at), ..Version::default() };
     let since = commit.unchanged_since.unwrap_or(commit.time);
-    let committed = changes.iter().filter(|one| one.committed < since).map(|one| {
-        let child = changes.iter().rfind(|child| child.parents.contains(&one.id));
-        Version { until: child.and_then(|child| time(child.committed)), ..version(one, one.committed) }
-    });
+    let committed =
+        changes.iter().filter(|one| one.committed < commit.time && one.committed != since).map(|one| {
+            let child = changes.iter().rfind(|child| child.parents.contains(&one.id));
+            Version { until: child.and_then(|child| time(child.committed)), ..version(one, one.committed) }
+        });
     let rewritten = changes.iter().filter(|one| one.authored < one.committed.min(since));
     let rewritten = rewritten.map(|one| Version {
         until: time(one.committed),

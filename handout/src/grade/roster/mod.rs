@@ -67,6 +67,9 @@ struct Kept {
     out_of: Option<f64>,
     #[serde(default)]
     history: Option<History>,
+    /// The columns of teams and times that only earlier rosters had.
+    #[serde(default)]
+    lost: BTreeSet<String>,
 }
 
 /// See the module.
@@ -177,25 +180,39 @@ impl Roster {
 
     /// Compares a new export with the last one.
     fn after(mut self, before: &Self, options: &GradebookOptions) -> Result<Self> {
-        let was_edited = (1..before.grades().len()).contains(&before.own.len());
+        let [had, has] = [before, &self]
+            .map(|roster| roster.grades().values().filter(|grade| !column::is_excused(grade)).count());
+        let was_edited = had > before.own.len().max(1);
         let is_same_column = self.table.header[self.column] == before.table.header[before.column];
         ensure!(
             !(was_edited
                 && (is_same_column || self.is_new_column && self.kept.column == before.kept.column)
-                && self.grades().is_empty()),
+                && has == 0),
             "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
         );
-        let had_teams = before.table.students().any(|row| before.with_teams(&[row].into()).len() > 1);
-        ensure!(
-            !had_teams || self.table.roles.iter().any(|role| matches!(role, Role::Team | Role::Group)),
-            "it lacks the column of teams that the last roster had; add it again, or an empty column `team` if the teams no longer apply"
-        );
+        let Table { header, roles, .. } = &before.table;
+        let is_used = |role: Role| {
+            role.affects_points()
+                && before.table.students().any(|row| before.table.cells(row, role).next().is_some())
+        };
+        let is_lost = |(_, role): &(&String, &Role)| is_used(**role) && !self.table.roles.contains(role);
+        self.kept.lost.extend(header.iter().zip(roles).filter(is_lost).map(|(heading, _)| heading.clone()));
+        self.kept.lost.retain(|heading| !self.table.header.contains(heading));
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
         if has_changed && options.out_of.is_none() {
             self.kept.out_of = None;
         }
         Ok(self)
+    }
+
+    /// Returns a question for each column that has decided points, and is gone.
+    pub(crate) fn lost_columns(&self) -> impl Iterator<Item = String> {
+        self.kept.lost.iter().map(|heading| {
+            format!(
+                "the roster lacks the column `{heading}` of an earlier one; add it again if it still applies"
+            )
+        })
     }
 
     fn stated_maximum(&self) -> Option<f64> {

@@ -312,7 +312,7 @@ fn a_changed_grade_outlasts_equal_points_and_an_outdated_export() {
     out.mark().gives("40 40", "");
     out.marks.clear();
     out.mark().gives("? 40", "its 40 stays");
-    out.roster = export("", "");
+    out.roster = export("", "EX");
     assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("it has no grades"));
 }
 
@@ -372,13 +372,27 @@ fn a_kept_scale_ends_when_the_maximum_changes() {
 }
 
 #[test]
-fn an_export_without_the_teams_is_refused() {
-    let mut out = Folder::new("id,team\na,Red\nb,Red", "");
-    out.grade(&[("a.zip", 40)]);
-    out.roster = "id\na\nb".to_owned();
-    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("column of teams"));
-    out.roster = "id,team\na,\nb,".to_owned();
-    out.mark().gives("40 0", "");
+fn an_export_that_lacks_teams_or_times_is_listed() {
+    for (column, cell, points) in [("team", "Red", "40 40"), ("days late", "0", "40 0")] {
+        let roster = format!("id,group,{column}\na,Tue,{cell}\nb,Tue,{}", cell.replace('0', ""));
+        let mut out = Folder::new(&roster, "");
+        out.grade(&[("a.zip", 40)]);
+        out.roster = "id,group\na,Tue\nb,Tue".to_owned();
+        for _ in 0..2 {
+            out.mark().gives("40 0", &format!("lacks the column `{column}`"));
+        }
+        out.roster = roster;
+        out.mark().gives(points, "");
+    }
+}
+
+#[test]
+fn the_extension_of_a_team_covers_its_earlier_upload() {
+    let later = TWO_DAYS_LATE.replace("_a_", "_b_").replace("12-00-00", "13-00-00");
+    let marks = format!("{LATE}[[extension]]\nsubmissions = ['Red']\ndays = 2");
+    Folder::new("login,team\na,Red\nb,Red", marks)
+        .grade(&[(TWO_DAYS_LATE, 40), (&later, 35)])
+        .gives("35? 35?", "earns less");
 }
 
 #[test]
