@@ -38,8 +38,9 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
     }
     let supervised = supervisor.run(&mut command);
     drop(line);
+    let is_timed = args.iter().any(|arg| arg.as_encoded_bytes().starts_with(b"--max-time"));
     match supervised {
-        Ok(supervised) => show(&supervised, &cancel, console),
+        Ok(supervised) => show(&supervised, is_timed, &cancel, console),
         Err(error) => {
             console.error(format_args!("cannot start `{}`: {error}", driver.display()));
             ExitCode::Internal
@@ -59,7 +60,12 @@ fn listen_for_interrupts(cancel: &CancelToken) {
     });
 }
 
-fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
+fn show(
+    supervised: &Supervised,
+    is_timed: bool,
+    cancel: &CancelToken,
+    console: &mut Console<'_>,
+) -> ExitCode {
     let answer = match &supervised.result {
         Ok(bytes) => {
             serde_json::from_slice::<Answer<shell::Answer>>(bytes).map_err(|error| error.to_string())
@@ -103,6 +109,13 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
             "note: the first attempt {}; this result is from a second one with one thread. Try fewer `--threads`, or another `--max-memory`",
             death.cause
         );
+    } else if let Some(death) = supervised.deaths.last().filter(|_| is_timed && code == ExitCode::BudgetSpent)
+    {
+        let death = text::one_line(&death.to_string());
+        console.error(format_args!(
+            "{death} in an earlier attempt. The slower one that looks for its trace has reached its limit, so this is not a pass; \
+             use `--max-states` instead of `--max-time`"
+        ));
     } else if let Some(death) = &supervised.unrepeated {
         let death = text::one_line(&death.to_string());
         console.error(format_args!(
@@ -168,14 +181,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_shortage_that_does_not_repeat_is_no_nondeterminism() {
-        for (cause, code, text) in [
-            (Cause::OutOfMemory, ExitCode::Success, "the first attempt ran out of memory"),
-            (Cause::Exited(0), ExitCode::Nondeterministic, "not deterministic"),
+    fn a_death_need_not_repeat_after_a_shortage_or_within_a_time_limit() {
+        for (cause, answer, code, text) in [
+            (Cause::OutOfMemory, 0, ExitCode::Success, "the first attempt ran out of memory"),
+            (Cause::Exited(0), 20, ExitCode::BudgetSpent, "in an earlier attempt"),
+            (Cause::Exited(0), 0, ExitCode::Nondeterministic, "not deterministic"),
         ] {
             let supervised = Supervised {
-                result: Ok(br#"{"code": 0, "out": "", "err": "", "found": []}"#.to_vec()),
-                deaths: Vec::new(),
+                result: Ok(format!(r#"{{"code": {answer}, "out": "", "err": "", "found": []}}"#).into()),
+                deaths: vec![Death { cause: cause.clone(), at: None }],
                 unrepeated: Some(Death { cause, at: None }),
                 stdout: Output::default(),
                 stderr: Output::default(),
@@ -184,6 +198,7 @@ mod tests {
             assert_eq!(
                 show(
                     &supervised,
+                    true,
                     &CancelToken::default(),
                     &mut Console::buffered(&mut out, &mut err, ".".into())
                 ),

@@ -18,6 +18,10 @@ use crate::switches;
 /// The options that the command line of one search does not take from the user's.
 const NOT_REPEATED: [&str; 6] = ["strategy", "seed", "max-states", "max-time", "json", "trace"];
 
+/// The number of fatal inputs from which drawn systems are not reduced. In each, the reduction may try another that no execution has, and that
+/// costs a restart of the process.
+const DEATHS_MAX: usize = 2;
+
 /// The reason why the searches have no report.
 #[derive(Debug, thiserror::Error)]
 enum Stop {
@@ -39,6 +43,7 @@ pub(super) fn run(
     let report = job.query.run_drawn(Some(&job.scenario.system), &mut |turn, adapt| {
         let mut drawn = draw(lab, &job.request, turn, process)?;
         adapt(&mut drawn.query);
+        drawn.query.reduce = drawn.request.reduce;
         // `--seed` selects both the workload and the walks.
         drawn.query.seed = drawn.request.lab.seed;
         let report =
@@ -102,6 +107,7 @@ fn draw<'a>(
     let mut applied = job.query.clone();
     turn.apply(&mut applied);
     job.request.symmetry = applied.settings.symmetry;
+    job.request.reduce = !turn.strategy.samples() && process.supervision.fatal.len() < DEATHS_MAX;
     let system = &job.scenario.system;
     let is_any_down = system.nodes().any(|(node, _)| system.is_down(node));
     job.request.command = command_line(lab, &job.request, &variation, turn, is_any_down);
@@ -163,7 +169,7 @@ fn command_line(
         ("max-states", Some(turn.states.to_string())),
     ];
     let options = given.chain(drawn).filter(|(name, _)| !NOT_REPEATED.contains(name)).chain(of_turn);
-    let options = options.chain((!turn.strategy.samples()).then_some(("reduce", None)));
+    let options = options.chain(request.reduce.then_some(("reduce", None)));
     let words = options.flat_map(|(name, value)| match value {
         Some(value) if value.starts_with('-') => vec![format!("--{name}={value}")],
         value => [format!("--{name}")].into_iter().chain(value).collect(),
@@ -176,7 +182,7 @@ mod tests {
     use framework::testing::{LabOption, LabOptions, Scenario, StepPredicate};
     use models::register::Register;
     use search::{Allocation, CancelToken, Strategy};
-    use supervisor::Supervision;
+    use supervisor::{FatalInput, Supervision};
 
     use super::*;
 
@@ -204,6 +210,23 @@ mod tests {
         fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
             let any = (options.clients == Some(2)).then(|| StepPredicate::new("any", |_| true.into()));
             Ok(Scenario { step_invariants: Vec::from_iter(any), ..Register.scenario(options)? })
+        }
+    }
+
+    #[test]
+    fn after_deaths_no_time_limit_is_accepted_and_no_drawn_system_is_reduced() {
+        let args = ["--strategy", "auto", "--accept-bound", "--max-time", "1s"].map(Into::into);
+        let request = crate::options::parse(&Stepped, "search", &args).unwrap();
+        let input =
+            FatalInput { digest: 0, activity: Activity::Handler, problem: String::new(), hangs: false };
+        let mut turn = Allocation::new(10).next_turn().unwrap();
+        turn.strategy = Strategy::Bfs;
+        for (deaths, expected) in [(0, (true, true)), (1, (false, true)), (2, (false, false))] {
+            let supervision = Supervision { fatal: vec![input.clone(); deaths], ..Supervision::default() };
+            let process =
+                Process { cancel: CancelToken::default(), supervision: Box::leak(supervision.into()) };
+            let job = draw(&Stepped, &request, turn, &process).unwrap();
+            assert_eq!((job.query.accept_bound, job.request.command.contains("--reduce")), expected);
         }
     }
 

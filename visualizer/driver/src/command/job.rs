@@ -7,7 +7,7 @@ use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
 use search::{Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Strategy};
 use shell::{Console, ExitCode};
-use supervisor::Activity;
+use supervisor::{Activity, Supervision};
 
 use super::output::Output;
 use crate::options::Request;
@@ -35,6 +35,8 @@ impl<'a> Job<'a> {
         query.settings.delivery = delivery;
         query.settings.check_addresses(&nodes).map_err(NoScenario::Refused)?;
         (query.settings.cancel, query.settings.supervision) = (process.cancel.clone(), process.supervision);
+        // After a death, a search that runs out of time may not have got back to its cause.
+        query.accept_bound &= request.max_time.is_none() || !is_repeated(process.supervision);
         query.require(&set_up::requirements(lab, &request.lab)?);
         validate(lab, &request, &scenario, &query).map_err(NoScenario::Refused)?;
         query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
@@ -55,8 +57,7 @@ impl<'a> Job<'a> {
         found: &mut Vec<explainer::Found>,
     ) -> ExitCode {
         let supervision = self.query.settings.supervision;
-        // A handler killed the process that began the search. This one finds out which handler it was.
-        let is_repeated = supervision.thorough || !supervision.fatal.is_empty();
+        let is_repeated = is_repeated(supervision);
         if let Some(disk) = self.query.disk.take() {
             let disk = Disk { folder: console.here.join(&disk.folder), ..disk };
             self.query.disk = Some(if is_repeated { disk.or_resume() } else { disk });
@@ -114,6 +115,11 @@ fn suggestions(advice: &[Feature]) -> Option<String> {
         _ => format!("`--{feature}` looks for bugs at greater depths"),
     };
     advice.iter().map(text).reduce(|line, more| format!("{line}; {more}"))
+}
+
+/// Returns whether some code has killed the process that began the search. This one finds out which code it was.
+fn is_repeated(supervision: &Supervision) -> bool {
+    supervision.thorough || !supervision.fatal.is_empty()
 }
 
 /// Translates the options. The peers are a placeholder until the other processes have started.
