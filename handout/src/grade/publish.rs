@@ -82,7 +82,11 @@ fn forgotten_options(class: &Class) -> Vec<String> {
     let [had_seed, has_seed] =
         [old, new].map(|grading| grading.conditions.as_ref().is_some_and(|all| all.seed.is_some()));
     let options = [
-        (old.hides() && !new.hides(), "hidden tests", "--hidden"),
+        (
+            old.hides() && !new.hides() || old.hidden.is_some() && new.hidden.is_none(),
+            "hidden tests",
+            "--hidden",
+        ),
         (had_seed && !has_seed, "a seed", "--seed"),
         (!old.suites.keys().eq(new.suites.keys()), "other suites", "--suites"),
     ];

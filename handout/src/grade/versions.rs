@@ -12,7 +12,7 @@ use crate::grade::machine;
 
 const UNGRADED: &str = "earlier work may earn more than the late one; run `grade` again with `--resume`";
 
-/// Completes the versions in a download with the results in the log, and with the graded uploads that it no longer has.
+/// Completes the versions in a download with the results in the log, and with the uploads that it no longer has.
 pub(super) fn carry_over(
     mut versions: Vec<Version>,
     new: &Graded,
@@ -38,9 +38,7 @@ pub(super) fn carry_over(
         version.suites = same.and_then(|other| other.suites.clone());
     }
     // A repository keeps its own history.
-    known.retain(|one| {
-        new.origin.commit.is_none() && one.suites.is_some() && versions.iter().all(|other| other.id != one.id)
-    });
+    known.retain(|one| new.origin.commit.is_none() && versions.iter().all(|other| other.id != one.id));
     versions.extend(known.into_iter().map(|one| Version { is_replaced: true, counts: false, ..one }));
     versions
 }
@@ -103,6 +101,13 @@ impl Comparison<'_> {
                 continue;
             }
             let Some(suites) = &version.suites else {
+                if version.is_replaced {
+                    ruling.doubts.push(
+                        "an older download has earlier work that was never graded, and may earn more"
+                            .to_owned(),
+                    );
+                    continue;
+                }
                 ruling.doubts.push(UNGRADED.to_owned());
                 return Some(at);
             };

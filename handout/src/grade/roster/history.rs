@@ -23,12 +23,13 @@ impl History {
     pub(super) fn own(&self, export: &Cells) -> Cells {
         let agreement =
             |book: &Cells| export.iter().filter(|(key, cell)| book.get(*key) == Some(cell)).count();
+        let shows = |book: &Cells, other: &Cells| {
+            export.iter().any(|(key, cell)| book.get(key) == Some(cell) && other.get(key) != Some(cell))
+        };
         // One cell does not show that an older gradebook was imported: a person may have taken a penalty back.
-        let imported = self
-            .books
-            .iter()
-            .rev()
-            .reduce(|newer, older| if agreement(older) > agreement(newer) + 1 { older } else { newer });
+        let imported = self.books.iter().rev().reduce(|newer, older| {
+            if agreement(older) > agreement(newer) + 1 && !shows(newer, older) { older } else { newer }
+        });
         // An import since the last export has replaced all of its cells.
         let is_imported = |(key, cell)| {
             self.replaceable.get(key) != Some(cell)

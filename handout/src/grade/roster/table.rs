@@ -31,7 +31,7 @@ pub(super) enum Role {
 }
 
 impl Role {
-    fn of(heading: &str) -> Self {
+    pub(super) fn of(heading: &str) -> Self {
         match folded(heading).as_str() {
             "id" | "sid" | "uid" | "netid" | "userid" | "studentid" | "studentnumber" | "idnumber"
             | "sisuserid" | "sisloginid" | "canvasid" | "canvasuserid" | "identifier"

@@ -214,6 +214,7 @@ fn a_regrade_asks_about_options_and_doubts_that_it_would_lose() {
         r#""conditions":{"isolation":"","memory_mib":1,"suite_seconds":1,"compile_seconds":1,"seed":7},"#;
     for (before, field, tests, points, reason) in [
         (r#""test":"t01""#, r#""hidden":true,"#, None, "40", "`--hidden` may be missing"),
+        (r#""schema""#, r#""hidden":"1f","#, Some("--tests=t02"), "40", "`--hidden` may be missing"),
         (r#""schema""#, seed, None, "40", "`--seed` may be missing"),
         (r#""part2":"#, r#""part9":[],"#, None, "40", "`--suites` may be missing"),
         (
@@ -381,7 +382,7 @@ fn an_export_that_lacks_teams_or_times_is_listed() {
         for _ in 0..2 {
             out.mark().gives("40 0", &format!("lacks the column `{column}`"));
         }
-        out.roster = roster;
+        out.roster = roster.replace("team", "Team");
         out.mark().gives(points, "");
     }
 }
@@ -408,4 +409,23 @@ fn the_marks_of_a_team_do_not_decide_which_upload_is_better() {
             .grade(&[(PUNCTUAL, 30), (&late, 30)])
             .gives(points, reason);
     }
+}
+
+#[test]
+fn an_ungraded_attempt_that_a_newer_download_lacks_is_listed() {
+    let mut out = Folder::new("login\na", "");
+    out.grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, 20)]);
+    out.marks += LATE;
+    out.grade(&[(TWO_DAYS_LATE, 20)]).gives("16?", "never graded");
+}
+
+#[test]
+fn a_restored_team_does_not_outvote_the_last_import() {
+    let roster = |red, other| format!("id,team,Grade\na,Red,{red}\nb,Red,{red}\nc,Red,{red}\nd,,{other}");
+    let mut out = Folder::new(roster("", ""), "");
+    out.grade(&[("a.zip", 40), ("d.zip", 40)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a', 'd']\npoints = 5\nwhy = ''\n";
+    out.mark().gives("35 35 35 35", "");
+    out.roster = roster("40", "35");
+    out.mark().gives("? ? ? 35", "its 40 stays");
 }
