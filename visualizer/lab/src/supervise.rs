@@ -38,9 +38,8 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
     }
     let supervised = supervisor.run(&mut command);
     drop(line);
-    let is_timed = args.iter().any(|arg| arg.as_encoded_bytes().starts_with(b"--max-time"));
     match supervised {
-        Ok(supervised) => show(&supervised, is_timed, &cancel, console),
+        Ok(supervised) => show(&supervised, &cancel, console),
         Err(error) => {
             console.error(format_args!("cannot start `{}`: {error}", driver.display()));
             ExitCode::Internal
@@ -60,12 +59,7 @@ fn listen_for_interrupts(cancel: &CancelToken) {
     });
 }
 
-fn show(
-    supervised: &Supervised,
-    is_timed: bool,
-    cancel: &CancelToken,
-    console: &mut Console<'_>,
-) -> ExitCode {
+fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
     let answer = match &supervised.result {
         Ok(bytes) => {
             serde_json::from_slice::<Answer<shell::Answer>>(bytes).map_err(|error| error.to_string())
@@ -103,27 +97,40 @@ fn show(
             shell::program()
         );
     }
-    if let Some(death) = supervised.unrepeated.as_ref().filter(|death| death.cause.is_shortage()) {
-        let _nobody_reads = writeln!(
-            console.err,
-            "note: the first attempt {}; this result is from a second one with one thread. Try fewer `--threads`, or another `--max-memory`",
+    account_for_deaths(supervised, code, console)
+}
+
+/// Names a death of an earlier attempt that the result may lack, and returns the final exit code. Only an attempt that has passed shows that
+/// a death does not repeat; any other may have ended before it.
+fn account_for_deaths(supervised: &Supervised, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+    let is_of_search = |death: &&Death| {
+        death.at.as_ref().is_none_or(|at| matches!(at.activity, Activity::Handler | Activity::Predicate))
+    };
+    let unrepeated = supervised.unrepeated.as_ref();
+    let Some(death) = unrepeated.or(supervised.deaths.iter().rfind(is_of_search)) else { return code };
+    let what = text::one_line(&death.to_string());
+    let note = match (code, unrepeated) {
+        (_, Some(_)) if death.cause.is_shortage() => format!(
+            "the first attempt {}; this result is from a second one with one thread, which accepts no bound. Try fewer `--threads`, or another `--max-memory`",
             death.cause
-        );
-    } else if let Some(death) = supervised.deaths.last().filter(|_| is_timed && code == ExitCode::BudgetSpent)
-    {
-        let death = text::one_line(&death.to_string());
-        console.error(format_args!(
-            "{death} in an earlier attempt. The slower one that looks for its trace has reached its limit, so this is not a pass; \
-             use `--max-states` instead of `--max-time`"
-        ));
-    } else if let Some(death) = &supervised.unrepeated {
-        let death = text::one_line(&death.to_string());
-        console.error(format_args!(
-            "{death} in one run, and not in another: the code is not deterministic, and the result above is not to be \
-             relied on; look for a static or shared variable, the clock, or randomness"
-        ));
-        return ExitCode::Nondeterministic;
-    }
+        ),
+        (ExitCode::Success, Some(_)) => {
+            console.error(format_args!(
+                "{what} in one run, and not in another: the code is not deterministic, and the result above is not to be \
+                 relied on; look for a static or shared variable, the clock, or randomness"
+            ));
+            return ExitCode::Nondeterministic;
+        }
+        (
+            ExitCode::Success | ExitCode::HandlerDied | ExitCode::HandlerHung | ExitCode::PredicatePanicked,
+            None,
+        ) => return code,
+        _ => format!(
+            "{what} in an earlier attempt, so no bound is accepted. If that has no trace above, this attempt has ended too early, \
+             only the reduction has tried that input, or the code is not deterministic"
+        ),
+    };
+    let _nobody_reads = writeln!(console.err, "note: {note}");
     code
 }
 
@@ -181,9 +188,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_death_need_not_repeat_after_a_shortage_or_within_a_time_limit() {
+    fn a_death_need_not_repeat_after_a_shortage_or_in_a_search_that_ends_early() {
         for (cause, answer, code, text) in [
             (Cause::OutOfMemory, 0, ExitCode::Success, "the first attempt ran out of memory"),
+            (Cause::Exited(0), 10, ExitCode::Violated, "in an earlier attempt"),
             (Cause::Exited(0), 20, ExitCode::BudgetSpent, "in an earlier attempt"),
             (Cause::Exited(0), 0, ExitCode::Nondeterministic, "not deterministic"),
         ] {

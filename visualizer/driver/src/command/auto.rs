@@ -214,8 +214,8 @@ mod tests {
     }
 
     #[test]
-    fn after_deaths_no_time_limit_is_accepted_and_no_drawn_system_is_reduced() {
-        let args = ["--strategy", "auto", "--accept-bound", "--max-time", "1s"].map(Into::into);
+    fn after_deaths_no_bound_is_accepted_and_no_drawn_system_is_reduced() {
+        let args = ["--strategy", "auto", "--accept-bound"].map(Into::into);
         let request = crate::options::parse(&Stepped, "search", &args).unwrap();
         let input =
             FatalInput { digest: 0, activity: Activity::Handler, problem: String::new(), hangs: false };

@@ -35,8 +35,8 @@ impl<'a> Job<'a> {
         query.settings.delivery = delivery;
         query.settings.check_addresses(&nodes).map_err(NoScenario::Refused)?;
         (query.settings.cancel, query.settings.supervision) = (process.cancel.clone(), process.supervision);
-        // After a death, a search that runs out of time may not have got back to its cause.
-        query.accept_bound &= request.max_time.is_none() || !is_repeated(process.supervision);
+        // After a death, the search is slower and has fewer reductions, so a limit may end it before it gets back to the cause.
+        query.accept_bound &= !is_repeated(process.supervision);
         query.require(&set_up::requirements(lab, &request.lab)?);
         validate(lab, &request, &scenario, &query).map_err(NoScenario::Refused)?;
         query.guidance = set_up::guidance(lab, &request.lab, &scenario)?;
