@@ -38,8 +38,9 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
     }
     let supervised = supervisor.run(&mut command);
     drop(line);
+    let ends_at_goal = args.iter().any(|arg| arg == "--until-goal");
     match supervised {
-        Ok(supervised) => show(&supervised, &cancel, console),
+        Ok(supervised) => show(&supervised, ends_at_goal, &cancel, console),
         Err(error) => {
             console.error(format_args!("cannot start `{}`: {error}", driver.display()));
             ExitCode::Internal
@@ -59,7 +60,12 @@ fn listen_for_interrupts(cancel: &CancelToken) {
     });
 }
 
-fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
+fn show(
+    supervised: &Supervised,
+    ends_at_goal: bool,
+    cancel: &CancelToken,
+    console: &mut Console<'_>,
+) -> ExitCode {
     let answer = match &supervised.result {
         Ok(bytes) => {
             serde_json::from_slice::<Answer<shell::Answer>>(bytes).map_err(|error| error.to_string())
@@ -97,12 +103,17 @@ fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>
             shell::program()
         );
     }
-    account_for_deaths(supervised, code, console)
+    account_for_deaths(supervised, code, ends_at_goal, console)
 }
 
-/// Names a death of an earlier attempt that the result may lack, and returns the final exit code. Only an attempt that has passed shows that
+/// Names a death of an earlier attempt that the result may lack, and returns the final exit code. Only an attempt that has passed without ending at a goal shows that
 /// a death does not repeat; any other may have ended before it.
-fn account_for_deaths(supervised: &Supervised, code: ExitCode, console: &mut Console<'_>) -> ExitCode {
+fn account_for_deaths(
+    supervised: &Supervised,
+    code: ExitCode,
+    ends_at_goal: bool,
+    console: &mut Console<'_>,
+) -> ExitCode {
     let is_of_search = |death: &&Death| {
         death.at.as_ref().is_none_or(|at| matches!(at.activity, Activity::Handler | Activity::Predicate))
     };
@@ -114,7 +125,7 @@ fn account_for_deaths(supervised: &Supervised, code: ExitCode, console: &mut Con
             "the first attempt {}; this result is from a second one with one thread, which accepts no bound. Try fewer `--threads`, or another `--max-memory`",
             death.cause
         ),
-        (ExitCode::Success, Some(_)) => {
+        (ExitCode::Success, Some(_)) if !ends_at_goal => {
             console.error(format_args!(
                 "{what} in one run, and not in another: the code is not deterministic, and the result above is not to be \
                  relied on; look for a static or shared variable, the clock, or randomness"
@@ -206,13 +217,15 @@ mod tests {
             assert_eq!(
                 show(
                     &supervised,
-                    true,
+                    false,
                     &CancelToken::default(),
                     &mut Console::buffered(&mut out, &mut err, ".".into())
                 ),
                 code
             );
-            assert!(String::from_utf8(err).unwrap().contains(text));
+            assert!(String::from_utf8_lossy(&err).contains(text));
+            let console = &mut Console::buffered(&mut out, &mut err, ".".into());
+            assert_eq!(show(&supervised, true, &CancelToken::default(), console).number(), answer);
         }
     }
 }

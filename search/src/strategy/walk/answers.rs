@@ -97,9 +97,11 @@ impl Answers {
 
     /// Returns the first invariant that fails or panics, if there is one.
     pub(crate) fn violation(&mut self, plan: &Plan, world: &World<'_>) -> Option<Finding> {
-        // With notes for each predicate, they are asked one by one.
-        if plan.settings.supervision.thorough {
-            return first_violated(&plan.settings, world);
+        // With notes for each predicate, they are asked one by one first. That does not record what they read.
+        if plan.settings.supervision.thorough
+            && let Some(finding) = first_violated(&plan.settings, world)
+        {
+            return Some(finding);
         }
         (guard::catch(|| self.invariants_hold(plan, world)) != Ok(true)).then(|| {
             first_violated(&plan.settings, world).unwrap_or_else(|| {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use everyorder::foreign::Identity;
 use everyorder::linearizability::{Monitor, Specification};
+use everyorder::search::supervisor::Supervision;
 use everyorder::search::{Conclusion, ObligationKind, Omission, Status};
 use everyorder::testing::Healing;
 use everyorder::trace::TraceFile;
@@ -108,6 +109,14 @@ fn the_reduction_spends_a_shared_budget_exactly() {
 fn a_reduced_search_of_one_state_sees_a_vacuous_invariant() {
     let check = |top| Check::new(chatty(8, top).invariant(below(2))).strict().reduce().run().conclusion();
     assert_eq!([check(0), check(1)], [Conclusion::Vacuous, Conclusion::Passed]);
+}
+
+#[test]
+fn walks_that_look_for_a_death_see_what_invariants_read() {
+    let thorough: &Supervision =
+        Box::leak(Box::new(Supervision { thorough: true, ..Supervision::default() }));
+    let check = Check::new(chatty(8, 5).invariant(below(6))).guided(0).max_states(2_000).accept_bound();
+    check.strict().configure(|settings| settings.supervision = thorough).assert_ok();
 }
 
 #[test]
