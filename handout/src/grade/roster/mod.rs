@@ -198,8 +198,9 @@ impl Roster {
         let is_lost = |(_, role): &(&String, &Role)| is_used(**role) && !self.table.roles.contains(role);
         self.kept.lost.extend(header.iter().zip(roles).filter(is_lost).map(|(heading, _)| heading.clone()));
         self.kept.lost.retain(|heading| {
-            !self.table.header.contains(heading)
-                && !(Role::of(heading).affects_points() && self.table.roles.contains(&Role::of(heading)))
+            let role = Role::of(heading);
+            !(self.table.header.contains(heading)
+                || role.affects_points() && self.table.roles.contains(&role))
         });
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
