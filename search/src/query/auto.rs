@@ -166,11 +166,12 @@ impl Query {
             let settings = self.settings.clone().max_states(self.budget());
             Run { query, start, settings, report }.reach_goals()?;
         }
-        // The limit of one strategy does not matter if the other has decided the goal.
-        if report.ledger.own().all(|(key, _, entry)| {
-            key.kind != Kind::Goal || entry.status == Status::Reached || entry.is_unreachable()
-        }) && matches!(report.results.verdict, Verdict::BudgetSpent(_))
-        {
+        // The limit of one strategy does not matter if the other has reached the goal, or if another goal is unreachable.
+        let goals =
+            || report.ledger.own().filter(|(key, ..)| key.kind == Kind::Goal).map(|(.., entry)| entry);
+        let is_decided =
+            goals().all(|goal| goal.status == Status::Reached) || goals().any(|goal| goal.is_unreachable());
+        if is_decided && matches!(report.results.verdict, Verdict::BudgetSpent(_)) {
             report.results = results;
         }
         Ok(())

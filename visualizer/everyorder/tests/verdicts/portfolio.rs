@@ -228,10 +228,9 @@ fn walks_look_for_a_better_way_to_a_goal_whose_search_was_cut() {
 }
 
 #[test]
-fn a_missed_goal_keeps_its_report_beside_one_that_walks_reach() {
-    let model = chatty(40, 50).goal(below(51).not()).goal(unreduced("eight", below(8).not()));
+fn a_missed_goal_keeps_its_report_beside_one_whose_search_was_cut() {
+    let model = chatty(40, 50).goal(below(51).not()).goal(unreduced("twelve", below(12).not()));
     let report = Check::new(model).auto().max_states(30_000).run().to_string();
-    assert!(report.contains("goal reached: eight"), "{report}");
     assert!(report.contains("every reachable state was visited"), "{report}");
 }
 
