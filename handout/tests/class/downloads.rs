@@ -58,8 +58,11 @@ fn a_download_becomes_a_gradebook() {
 
     let marks = "[late]\npercent = 10\n[[extension]]\nsubmissions = ['Bob B', 'dee']\n[[team]]\nsubmission = 'dee'\nmembers = ['Dee', '6']\n";
     fs::write(class.path("out/marks.toml"), marks).unwrap();
-    let printed = succeeds(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
+    let (code, printed) = shell(here, &format!("rm class/eve* class/notes*; {grade} --resume"));
     assert!(printed.contains("no longer among the submissions: eve"), "{printed}");
+    assert!(code == 1 && printed.contains("needs a person: 1\n  eve is no longer among"), "{printed}");
+    fs::write(class.path("out/marks.toml"), format!("{marks}[[reviewed]]\nreasons = ['eve is no longer']\n"))
+        .unwrap();
     // The late policy needs Cyd's punctual attempt, and nothing is graded twice.
     let graded = Vec::from_iter(printed.lines().filter(|line| line.contains("points, graded")));
     assert!(
