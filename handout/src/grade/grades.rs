@@ -478,11 +478,15 @@ impl Graded {
         self.deductions.extend((points > 0.0).then(|| Adjustment { points, why: why.to_owned() }));
     }
 
-    /// Takes off a share of the points of its tests.
+    /// Returns the points of the tests, for the version that counts.
+    pub(crate) fn tested(&self) -> f64 {
+        let latest = total(self.tests().map(|(_, record)| record.earned));
+        self.versions.iter().find(|version| version.counts).map_or(latest, Version::earned)
+    }
+
+    /// Takes off a share of those points.
     pub(crate) fn deduct_percent(&mut self, percent: f64, why: &str) {
-        let earned = total(self.tests().map(|(_, record)| record.earned));
-        let earned = self.versions.iter().find(|version| version.counts).map_or(earned, Version::earned);
-        self.deduct(cents(earned * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
+        self.deduct(cents(self.tested() * percent / 100.0), &format!("{why} ({} %)", cents(percent)));
     }
 
     /// Returns all that reports say about it as a whole.

@@ -138,7 +138,10 @@ impl Questions<'_> {
     }
 
     fn team(&self, roster: &Roster, matches: &Matches, problem: &Problem) -> String {
-        let Some((at, others)) = problem.submissions.split_last() else { return String::new() };
+        // A file without a time was added by hand, probably to replace an upload.
+        let mut submissions = problem.submissions.clone();
+        submissions.sort_by_key(|at| self.class[*at].origin.order() == (None, None));
+        let Some((at, others)) = submissions.split_last() else { return String::new() };
         let name = |row: &usize| roster.identifiers(*row).next().unwrap_or_else(|| roster.student(*row));
         let rows_of = |at: &usize| -> BTreeSet<usize> {
             matches
@@ -153,8 +156,15 @@ impl Questions<'_> {
             rows.extend(roster.with_teams(&problem.rows));
         }
         let mut members = Vec::from_iter(rows.iter().map(name));
+        let stranded =
+            matches.entries.iter().filter(|(_, entry)| entry.candidates.is_empty() && !entry.team.is_empty());
+        let stranded = Vec::from_iter(stranded.map(|(row, _)| name(row)));
         let advice = match problem.rows.len() {
             _ if !others.is_empty() => "Give the members to the submission that counts.".to_owned(),
+            0 if members.is_empty() && !stranded.is_empty() => format!(
+                "If its uploader has dropped the course, add the teammates. These have a team but no submission: {}.",
+                paste::list(stranded)
+            ),
             0 => "Add its students, unless they have dropped the course.".to_owned(),
             1 => {
                 "Check this guess. If its students have dropped the course, write `members = []`.".to_owned()

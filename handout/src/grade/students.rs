@@ -48,11 +48,20 @@ pub(crate) fn decide(
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
     if let Some(matched) = matched {
-        notice_returns(teams.keys().map(|at| &class.graded[*at]), matched, ties, &mut applied);
+        notice_returns(
+            teams.iter().map(|(at, members)| (&class.graded[*at], members.is_empty())),
+            matched,
+            ties,
+            &mut applied,
+        );
     }
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
+    for target in ties.outdated_awards(marks, &names, &class.graded, &rulings) {
+        let doubt = "its `[[award]]` may make up for earlier work, but that difference has changed";
+        applied.doubts.entry(target).or_default().insert(doubt.to_owned());
+    }
 
     let lapsed = reviews.iter().flat_map(|name| names.candidates(name).0).collect();
     let mut review =
@@ -119,22 +128,31 @@ pub(crate) fn decide(
     Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
 }
 
-/// Notes a doubt about each author of these submissions who has entered the roster since `[[team]]` left them out.
+/// Notes a doubt about each possible author of these submissions who has entered the roster since `[[team]]` left them out. Each comes with
+/// whether it has no members.
 fn notice_returns<'a>(
-    named: impl Iterator<Item = &'a Graded>,
+    named: impl Iterator<Item = (&'a Graded, bool)>,
     (roster, matches): (&Roster, &Matches),
     ties: &mut Ties,
     applied: &mut Applied,
 ) {
     let mut before = std::mem::take(&mut ties.authors);
-    for graded in named {
+    for (graded, is_disowned) in named {
         let mut rows = roster.matches(&mut [graded.clone()], &BTreeMap::new()).entries;
-        rows.retain(|_, entry| entry.submission.is_some());
+        // A file whose name fits no row may be anybody's.
+        let is_unnamed = is_disowned && graded.origin.people.is_empty();
+        rows.retain(|_, entry| {
+            entry.submission.is_some() || entry.problem.is_some() || is_unnamed && !entry.doubts.is_empty()
+        });
         let known =
             before.remove(&graded.name).unwrap_or_else(|| rows.keys().map(|row| roster.key(*row)).collect());
-        for row in rows.keys().filter(|row| !known.contains(&roster.key(**row))) {
-            let doubt =
-                format!("{} now matches the roster; to count it, correct its `[[team]]`", graded.name);
+        for (row, entry) in rows.iter().filter(|(row, _)| !known.contains(&roster.key(**row))) {
+            let fit = if entry.submission.is_some() {
+                "now matches the roster"
+            } else {
+                "may be by a student who is new in the roster"
+            };
+            let doubt = format!("{} {fit}; to count it, correct its `[[team]]`", graded.name);
             if let target @ Target::Absent(_) = matches.target(*row) {
                 applied.doubts.entry(target).or_default().insert(doubt);
             }
@@ -245,6 +263,9 @@ impl Review<'_> {
         }
         let mut doubts = entry.doubts.clone();
         doubts.extend(roster.contradiction(row, entry));
+        doubts.extend(roster.undone_grade(row).map(|grade| {
+            format!("{IN_ROSTER} is the grader's own again, but a person had given {grade}; export again if this export is older")
+        }));
         let Some(at) = entry.submission else {
             let is_extended =
                 self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some();

@@ -13,11 +13,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::grade::dates::Written;
 use crate::grade::grades::Graded;
-use crate::grade::late::Time;
+use crate::grade::late::{Ruling, Time};
 use crate::grade::marks::Marks;
 use crate::grade::names::{Names, Target};
 use crate::grade::roster::{Entry, Matches, Roster};
 use crate::grade::stored;
+use crate::grade::versions::is_shortfall;
 
 /// The file's name, in the folder of results.
 const FILE: &str = "ties.json";
@@ -44,7 +45,7 @@ struct Tie {
     count: usize,
     /// The things that it may be about, one a line.
     about: String,
-    /// The questions that a review answers.
+    /// The questions that a review answers, or that an award may answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     answers: Option<BTreeSet<String>>,
 }
@@ -92,6 +93,27 @@ impl Ties {
             Some(tie) => tie.answers.get_or_insert_with(questions).clone(),
             None => BTreeSet::new(),
         }
+    }
+
+    /// Returns the submissions with an award that was written while earlier work earned more, if that difference has changed since.
+    pub(crate) fn outdated_awards(
+        &mut self,
+        marks: &Marks,
+        names: &Names,
+        class: &[Graded],
+        rulings: &[Ruling],
+    ) -> Vec<Target> {
+        let is_outdated = |(table, content, name): (&str, String, &str)| {
+            let tie =
+                self.statements.get_mut(&statement(table, &content, name)).filter(|_| table == "award")?;
+            let at = names.submission(name).ok()?;
+            let asked = self.asked.iter().filter_map(|asked| asked.get(&class[at].name)).flatten();
+            let then = tie
+                .answers
+                .get_or_insert_with(|| asked.filter(|doubt| is_shortfall(doubt)).cloned().collect());
+            then.iter().any(|doubt| !rulings[at].doubts.contains(doubt)).then_some(Target::Submission(at))
+        };
+        marks.statements().into_keys().filter_map(is_outdated).collect()
     }
 
     /// Ties new statements to the current uploads, forgets those that are gone, and returns the stale ones.

@@ -69,6 +69,13 @@ pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>
     is_reverted.then(|| REVERTED.to_owned())
 }
 
+/// Returns whether a doubt names points that earlier work would add, which an award may then make up for.
+pub(super) fn is_shortfall(doubt: &str) -> bool {
+    ["work that was authored", "the work within its extension", "the late upload counts"]
+        .iter()
+        .any(|start| doubt.starts_with(start))
+}
+
 /// The late policy as it applies to one submission.
 pub(super) struct Comparison<'a> {
     pub(super) rules: &'a Rules<'a>,
@@ -76,6 +83,8 @@ pub(super) struct Comparison<'a> {
     pub(super) grading: &'a Grading,
     /// Whether a person has replaced the download's time, which puts its other times in doubt.
     pub(super) is_overruled: bool,
+    /// The percentage that `[[deduct]]` takes off later. It costs a version with more points more.
+    pub(super) deducted: f64,
 }
 
 impl Comparison<'_> {
@@ -97,7 +106,9 @@ impl Comparison<'_> {
             let version = &graded.versions[at];
             let after_penalty =
                 |points: f64| total([points, -cents(points * percent.unwrap_or(0.0) / 100.0)]);
-            if after_penalty(all) <= graded.earned() {
+            let best = self.after_deductions(graded.earned(), graded.tested());
+            let is_better = |tested: f64| self.after_deductions(after_penalty(tested), tested) > best;
+            if !is_better(all) {
                 continue;
             }
             let Some(suites) = &version.suites else {
@@ -115,7 +126,7 @@ impl Comparison<'_> {
             if !version.is_replaced && self.is_undecided(suites) {
                 ruling.doubts.push(format!("some tests of its earlier work ({time}) are undecided"));
             }
-            if points <= graded.earned() {
+            if !is_better(version.earned()) {
                 continue;
             }
             if version.is_rewritten {
@@ -143,6 +154,10 @@ impl Comparison<'_> {
         graded.notes.extend(counted.iter().map(|why| format!("{why}, whose tests are shown")));
         ruling.doubts.extend(counted);
         None
+    }
+
+    fn after_deductions(&self, points: f64, tested: f64) -> f64 {
+        total([points, -cents(tested * self.deducted / 100.0)]).max(0.0)
     }
 
     fn penalty(&self, time: Time) -> Option<f64> {

@@ -194,6 +194,17 @@ impl Marks {
         rulings
     }
 
+    fn deducted_percent(&self, names: &Names) -> BTreeMap<Target, f64> {
+        let mut sums = BTreeMap::new();
+        for mark in &self.deduct {
+            for target in Applied::default().each("deduct", names, &mark.submissions) {
+                *sums.entry(target).or_default() +=
+                    mark.percent.filter(|it| (0.0..=100.0).contains(it)).unwrap_or(0.0);
+            }
+        }
+        sums
+    }
+
     fn apply_policy(
         &self,
         class: &mut Class,
@@ -218,6 +229,7 @@ impl Marks {
             applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
         }
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
+        let deducted = self.deducted_percent(names);
         let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
         for (at, graded) in class.graded.iter_mut().enumerate() {
             if applied.disowned.contains(&at) {
@@ -249,6 +261,7 @@ impl Marks {
                     extensions: &clues.extensions,
                     grading: &class.grading,
                     is_overruled,
+                    deducted: deducted.get(&Target::Submission(at)).copied().unwrap_or_default(),
                 };
                 let wanted = comparison.apply(graded, &mut ruling);
                 applied.wanted.extend(wanted.map(|version| (graded.name.clone(), version)));

@@ -16,6 +16,9 @@ pub(crate) struct History {
     books: Vec<Cells>,
     /// The cells of the last export that were found to be replaceable.
     replaceable: Cells,
+    /// The last grade that a person gave each student, until its cell is emptied.
+    #[serde(default)]
+    pub(super) typed: Cells,
 }
 
 impl History {
@@ -50,6 +53,12 @@ impl History {
     /// Adds the grades that were written over an export.
     pub(super) fn add(&mut self, heading: &str, mut export: Cells, written: Cells) {
         let own = self.own(&export);
+        self.typed.retain(|key, _| own.contains_key(key));
+        for (key, cell) in &export {
+            if !own.contains_key(key) && !written.contains_key(key) && !self.has(key, cell) {
+                self.typed.insert(key.clone(), cell.clone());
+            }
+        }
         export.retain(|key, _| own.contains_key(key) || written.contains_key(key));
         self.replaceable = export;
         heading.clone_into(&mut self.heading);

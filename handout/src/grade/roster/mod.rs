@@ -304,6 +304,13 @@ impl Roster {
             .filter(|grade| self.own.get(&self.key(row)) != Some(grade) && number(grade) != Some(points))
     }
 
+    /// Returns a grade that a person gave in an earlier export, if this one has the grader's own in its place.
+    pub(crate) fn undone_grade(&self, row: usize) -> Option<&String> {
+        let key = self.key(row);
+        let own = self.own.get(&key)?;
+        self.kept.history.as_ref()?.typed.get(&key).filter(|typed| *typed != own)
+    }
+
     /// Returns the identifiers that fit only this row.
     pub(crate) fn identifiers(&self, row: usize) -> impl Iterator<Item = String> {
         let all = self.table.cells(row, Role::Id).map(str::to_owned).chain(self.table.name(row));

@@ -55,3 +55,15 @@ fn a_time_has_to_be_filled_in() {
     out.marks = out.marks.replace("YYYY-MM-DD HH:MM", "2026-02-12 12:00");
     out.mark().gives("32 16", "");
 }
+
+#[test]
+fn the_lines_name_possible_teammates_and_prefer_a_file_that_was_added_by_hand() {
+    let mut out = Folder::new("id,team\nbo,Red\ncy,", "");
+    let answer = &out.grade(&[("ada.zip", 30)]).attention[0].answer;
+    assert!(answer.contains("a team but no submission: [\"bo\"]"), "{answer}");
+
+    let mut out = Folder::new(format!("{CANVAS}\nA,1,ada,X"), "");
+    out.grade(&[("a_1_5_a.zip", 20)]);
+    out.grade(&[("ada.zip", 30)]).gives("?", "several submissions");
+    out.paste().gives("30 ", "");
+}

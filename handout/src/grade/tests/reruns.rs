@@ -429,3 +429,47 @@ fn a_restored_team_does_not_outvote_the_last_import() {
     out.roster = roster("40", "35");
     out.mark().gives("? ? ? 35", "its 40 stays");
 }
+
+#[test]
+fn the_best_version_is_the_one_that_earns_most_after_deductions() {
+    let marks = format!("{LATE}[[deduct]]\nsubmissions = ['a']\npercent = 50\nwhy = ''");
+    Folder::new("login\na", marks).grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, 40)]).gives("15?", "earlier work");
+}
+
+#[test]
+fn an_award_that_made_up_for_earlier_work_is_listed_after_an_extension() {
+    let mut out = Folder::new("login\na", LATE);
+    out.grade(&[(PUNCTUAL, 30)]);
+    out.grade(&[(TWO_DAYS_LATE, 30)]).gives("24?", "30 against 24");
+    out.marks += "[[award]]\nsubmissions = ['a']\npoints = 6\nwhy = ''\n";
+    out.paste().gives("30", "");
+    out.marks += "[[extension]]\nsubmissions = ['a']\n";
+    for _ in 0..2 {
+        out.mark().gives("36?", "that difference has changed");
+    }
+    out.paste().gives("36", "");
+}
+
+#[test]
+fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.roster = export("38", "EX");
+    out.mark().gives("? ", "its 38 stays");
+    out.roster = export("20", "30");
+    for _ in 0..2 {
+        out.mark().gives("20? 30?", "a person had given 38");
+    }
+    out.paste().gives("20 30", "");
+}
+
+#[test]
+fn a_new_student_may_be_the_author_of_a_file_without_members() {
+    for file in ["lab-bo-final.zip", "solution.zip"] {
+        let mut out = Folder::new("id\nada", "");
+        out.grade(&[("ada.zip", 20), (file, 30)]);
+        out.paste().gives("20 ", "");
+        out.roster += "\nbo";
+        out.mark().gives("20 ? ", "new in the roster");
+    }
+}
