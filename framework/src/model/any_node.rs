@@ -140,6 +140,11 @@ pub trait AnyNode: Send + Sync {
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         None
     }
+    /// Makes a node that has not started restart without a choice of its downtime, as in older traces. Returns whether it had that choice.
+    #[doc(hidden)]
+    fn omit_downtimes(&mut self) -> bool {
+        false
+    }
     /// Whether a simulation may draw this option of a choice. It must allow at least one.
     #[doc(hidden)]
     fn is_drawn_in_runs(&self, _option: &Payload) -> bool {

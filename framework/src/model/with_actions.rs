@@ -90,6 +90,9 @@ impl AnyNode for WithActions {
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         Some(Box::new(Self { node: self.node.crashed()?, actions: Arc::clone(&self.actions) }))
     }
+    fn omit_downtimes(&mut self) -> bool {
+        self.node.omit_downtimes()
+    }
     fn is_drawn_in_runs(&self, option: &Payload) -> bool {
         self.node.is_drawn_in_runs(option)
     }

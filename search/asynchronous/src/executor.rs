@@ -4,21 +4,20 @@
 //! precedes parking decides everything: if it wakes the future of `block_on`, the run ends with the clock where it is; otherwise
 //! time passes.
 
-use std::cell::OnceCell;
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll, Waker};
+use std::task::{Poll, Waker};
 use std::time::Duration;
 
 use framework::testing::guard::{self, Panic, UNSUPPORTED};
-use isolation::Environment;
 use tokio::runtime::{Builder, EnterGuard, Handle, LocalOptions, LocalRuntime, RngSeed, TaskMeta};
 use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::Instant;
 
 use crate::blocking::Gate;
+use crate::time::{self, advance, synchronize};
 
 /// The time after which a node is taken to have no timers. tokio does not reveal its next deadline.
 const HORIZON: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -58,6 +57,12 @@ const LIMITS: [(&[&str], &str); 3] = [
     ),
 ];
 
+const STOPPED: &str =
+    "a task yields in a loop that ended only once the clock ran; do not use `Clock::Stopped`";
+
+/// The beginning of the panic of `tokio::time::advance` while the clock is released.
+const NOT_PAUSED: &str = "time is not frozen";
+
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -65,35 +70,6 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// Spawns a task for an entry point of the service. Its location tells it from the tasks that the service spawns.
 pub(crate) fn spawn(task: impl Future<Output = ()> + 'static) -> AbortHandle {
     spawn_local(task).abort_handle()
-}
-
-/// Advances the clock of the current runtime. It then looks for due timers before it parks.
-fn advance(time: Duration) {
-    let _yields = pin!(tokio::time::advance(time)).poll(&mut Context::from_waker(Waker::noop()));
-    synchronize();
-}
-
-thread_local! {
-    /// The runtime of the node that has this isolated thread. Its code may enter another.
-    static OWN: OnceCell<Handle> = const { OnceCell::new() };
-}
-
-/// Makes that runtime catch up with `std::time`, unless the thread is ending.
-fn follow(time: Duration) {
-    if let Ok(Some(own)) = OWN.try_with(|own| own.get().cloned())
-        && Handle::try_current().is_ok()
-    {
-        let _context = own.enter();
-        advance(time);
-    }
-}
-
-/// Makes `std::time` catch up with the current runtime.
-fn synchronize() {
-    if let Some(environment) = Environment::current() {
-        let lead = Instant::now().into_std().saturating_duration_since(std::time::Instant::now());
-        isolation::advance_to(environment.now() + lead);
-    }
 }
 
 /// The end of a run. It always lasts until all tasks wait.
@@ -154,27 +130,23 @@ impl Run {
     }
 
     fn after_poll(&mut self, task: &TaskMeta<'_>) {
+        time::pause();
         let place = task.spawned_at();
         let is_tolerated = || self.options.tolerates_panics && place.file() != file!();
         if let Some(panic) = guard::take_swallowed().and_then(|panic| judged(panic, is_tolerated())) {
             self.fail(panic);
         }
         self.polls += 1;
-        isolation::note_progress();
-        if self.polls == POLLS_MAX {
-            let clock = if self.options.is_clock_running {
-                format!("the clock advanced by {:?}", POLLS_MAX / 2 * MILLISECOND)
-            } else {
-                "the clock stood still (`Clock::Stopped`)".to_owned()
-            };
+        // A stopped clock runs only beyond the limit, to tell a wait for it from a busy loop.
+        let spin_begins = if self.options.is_clock_running { POLLS_MAX / 2 } else { POLLS_MAX };
+        if self.polls == spin_begins + POLLS_MAX / 2 {
             let text = format!(
-                "busy loop: a task is still ready after {POLLS_MAX} polls in one event, in which {clock}, at {place}"
+                "busy loop: a task is still ready after {} polls in one event, in which the clock advanced by {:?}, at {place}",
+                self.polls,
+                POLLS_MAX / 2 * MILLISECOND
             );
             self.fail(Panic { text });
-        } else if self.polls > POLLS_MAX / 2
-            && self.polls.is_multiple_of(SPIN)
-            && self.options.is_clock_running
-        {
+        } else if self.polls > spin_begins && self.polls.is_multiple_of(SPIN) {
             advance(SPIN * MILLISECOND);
         }
     }
@@ -188,7 +160,9 @@ impl Run {
             Until::Output => has_output() || closures() > self.closures,
             Until::Elapsed(_) => false,
         };
-        if is_done || self.ticks >= TICKS_MAX {
+        if self.polls > POLLS_MAX {
+            self.fail(Panic { text: format!("{UNSUPPORTED}{STOPPED}") });
+        } else if is_done || self.ticks >= TICKS_MAX {
             self.end();
         } else if closures() > 0 {
             // tokio does not jump while a closure is queued, so the clock looks for the next timer in growing steps.
@@ -207,7 +181,8 @@ fn judged(panic: Panic, is_tolerated: bool) -> Option<Panic> {
         let place = panic.text.rfind(", at ").map_or("", |at| &panic.text[at..]);
         return Some(Panic { text: format!("{UNSUPPORTED}{cure}{place}") });
     }
-    (!is_tolerated || panic.text.starts_with(UNSUPPORTED)).then_some(panic)
+    (!is_tolerated || [UNSUPPORTED, NOT_PAUSED].iter().any(|text| panic.text.starts_with(text)))
+        .then_some(panic)
 }
 
 pub(crate) struct Executor {
@@ -217,22 +192,30 @@ pub(crate) struct Executor {
     run: Arc<Mutex<Run>>,
     gate: Arc<Gate>,
     started: Instant,
+    sets_clock: Arc<AtomicBool>,
 }
 
 impl Executor {
     pub(crate) fn new(
         seed: u32,
         options: Options,
+        sets_clock: Arc<AtomicBool>,
         has_output: impl Fn() -> bool + Send + Sync + 'static,
     ) -> Self {
         let run = Arc::<Mutex<Run>>::default();
         let [polled, parked] = [&run; 2].map(Arc::clone);
+        let stays_paused = Arc::clone(&sets_clock);
         let mut builder = Builder::new_current_thread();
         let gate = Gate::install(&mut builder);
         let runtime = builder
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
+            .on_before_task_poll(move |_| {
+                if !stays_paused.load(Relaxed) {
+                    time::release();
+                }
+            })
             .on_after_task_poll(move |task| lock(&polled).after_poll(task))
             .on_thread_park(move || lock(&parked).before_park(&has_output))
             .on_thread_unpark(synchronize)
@@ -242,10 +225,8 @@ impl Executor {
             let _context = runtime.enter();
             Instant::now()
         };
-        if Environment::current().is_some() && OWN.with(|own| own.set(runtime.handle().clone())).is_ok() {
-            isolation::set_follower(follow);
-        }
-        Self { runtime: Some(runtime), options, run, gate, started }
+        time::adopt(runtime.handle());
+        Self { runtime: Some(runtime), options, run, gate, started, sets_clock }
     }
 
     fn runtime(&self) -> &LocalRuntime {
@@ -268,12 +249,13 @@ impl Executor {
 
     /// Runs the oldest of them, and resumes its panic.
     pub(crate) fn run_closure(&self, was_stuck: &AtomicBool) {
-        // The time that the closure takes passes for the runtime too.
-        let _context = self.enter();
-        if self.closures() > 0
-            && let Some(panic) =
-                self.gate.run_one(was_stuck).and_then(|panic| judged(panic, self.options.tolerates_panics))
-        {
+        if self.closures() == 0 {
+            return;
+        }
+        time::release();
+        let panic = self.gate.run_one(was_stuck);
+        time::pause();
+        if let Some(panic) = panic.and_then(|panic| judged(panic, self.options.tolerates_panics)) {
             guard::resume(panic);
         }
     }
@@ -309,6 +291,10 @@ impl Executor {
             })
         });
         let panic = lock(&self.run).panic.take();
+        if panic.as_ref().is_some_and(|panic| panic.text.starts_with(NOT_PAUSED)) {
+            self.sets_clock.store(true, Relaxed);
+            guard::resume(Panic { text: format!("{UNSUPPORTED}{}", foreign::AGAIN) });
+        }
         panic.map_or(ran, Err).unwrap_or_else(|panic| guard::resume(panic))
     }
 
@@ -333,6 +319,8 @@ impl Executor {
 
 impl Drop for Executor {
     fn drop(&mut self) {
+        // Queued closures still run, and one may wait for the clock.
+        time::release();
         // An ordinary drop would wait for the closures, of which one may never return.
         if let Some(runtime) = self.runtime.take() {
             runtime.shutdown_background();

@@ -15,6 +15,7 @@ mod io;
 mod live;
 mod node;
 mod service;
+mod time;
 mod wire;
 
 pub use caller::Caller;

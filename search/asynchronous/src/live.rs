@@ -201,7 +201,7 @@ impl<S: Service> Foreign for Async<S> {
         let mut live = Live {
             node: Rc::default(),
             backlog: self.queues(out.seed()).then(Vec::new),
-            executor: Executor::new(out.seed(), options, io.has_output()),
+            executor: Executor::new(out.seed(), options, Arc::clone(&self.sets_clock), io.has_output()),
             io: io.clone(),
             began,
             is_ticking: false,

@@ -29,6 +29,8 @@ pub struct Async<S> {
     pub(crate) seen: Mutex<BTreeSet<Seen>>,
     /// Whether a blocking closure has failed to return.
     pub(crate) was_stuck: AtomicBool,
+    /// Whether the service calls `tokio::time::advance`, for which the clock has to stay paused.
+    pub(crate) sets_clock: Arc<AtomicBool>,
 }
 
 impl<S: Service> Async<S> {
@@ -44,6 +46,7 @@ impl<S: Service> Async<S> {
             wants_isolation: true,
             seen: Mutex::default(),
             was_stuck: AtomicBool::new(false),
+            sets_clock: Arc::default(),
         }
     }
 

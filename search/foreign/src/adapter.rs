@@ -96,6 +96,10 @@ pub enum Void {
     Rest,
 }
 
+/// The reason of a refusal after which the call is repeated, once, on another object.
+#[doc(hidden)]
+pub const AGAIN: &str = "the adapter has changed how it runs the node";
+
 /// The outputs of a call, and the view after them. An isolated object has none after an ignored input.
 pub(crate) type Reaction<F> = Result<(Outputs<F>, Option<<F as Foreign>::View>), guard::Panic>;
 

@@ -30,8 +30,10 @@ impl Downtime {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Calendar {
     pub(crate) now: Duration,
-    /// Whether the time of a crash matters.
-    pub(crate) matters: bool,
+    /// Whether the node can measure the time across a crash.
+    pub(crate) knows_date: bool,
+    /// Whether a start on the next day could set its date back.
+    pub(crate) is_off_schedule: bool,
 }
 
 impl Calendar {
@@ -40,8 +42,14 @@ impl Calendar {
         time.as_secs() / DAY.as_secs() > self.now.as_secs() / DAY.as_secs()
     }
 
+    /// Returns whether a start on the next day could give a false finding, and not only miss one.
+    pub(crate) fn would_notice_setback(self) -> bool {
+        self.knows_date && self.is_off_schedule
+    }
+
     /// Returns the time of a crash, in whole milliseconds, if it matters.
     pub(crate) fn crash(self) -> Option<Duration> {
-        self.matters.then(|| Duration::new(self.now.as_secs(), self.now.subsec_millis() * 1_000_000))
+        (self.knows_date || self.is_off_schedule)
+            .then(|| Duration::new(self.now.as_secs(), self.now.subsec_millis() * 1_000_000))
     }
 }

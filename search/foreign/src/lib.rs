@@ -65,7 +65,7 @@ mod point;
 mod rehearsal;
 mod shared;
 
-pub use adapter::{Foreign, Outputs, Void};
+pub use adapter::{AGAIN, Foreign, Outputs, Void};
 pub use audit::Audit;
 pub use check::{CheckError, Checked, Identity, check};
 pub use configuration::build_isolated;

@@ -22,7 +22,7 @@ use crate::point::Point;
 use crate::shared::Shared;
 
 /// The usual causes of an event of an async node that does not end.
-const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs and `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`. Under isolation, `std::time` needs 1,000 reads for a millisecond";
+const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs, and without isolation `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`";
 
 /// An option of the choice at a start.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -45,11 +45,13 @@ thread_local! {
 pub(crate) struct Hosted<F: Foreign> {
     point: Arc<Point<F>>,
     is_rebuilt: bool,
+    /// See [`AnyNode::omit_downtimes`].
+    omits_downtimes: bool,
 }
 
 impl<F: Foreign> Hosted<F> {
     pub(crate) fn new(shared: Arc<Shared<F>>) -> Self {
-        Self { point: Point::unstarted(shared, None), is_rebuilt: false }
+        Self { point: Point::unstarted(shared, None), is_rebuilt: false, omits_downtimes: false }
     }
 
     fn start(&mut self, address: Address, disk: Option<Durable>) -> Effects {
@@ -120,10 +122,10 @@ pub(crate) fn short_name<T>() -> &'static str {
 
 impl<F: Foreign> AnyNode for Hosted<F> {
     fn boxed(&self) -> Box<dyn AnyNode> {
-        Box::new(Self { point: Arc::clone(&self.point), is_rebuilt: self.is_rebuilt })
+        Box::new(Self { point: Arc::clone(&self.point), ..*self })
     }
     fn rebuild(&self, bytes: &[u8]) -> Result<Box<dyn AnyNode>, DecodeError> {
-        Ok(Box::new(Self { point: self.decoded(bytes)?, is_rebuilt: true }))
+        Ok(Box::new(Self { point: self.decoded(bytes)?, is_rebuilt: true, ..*self }))
     }
     fn encode_into(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
         out.extend_from_slice(&self.prefix(self.point.is_resting, self.point.has_crashed()));
@@ -170,8 +172,17 @@ impl<F: Foreign> AnyNode for Hosted<F> {
         self.point.shared.unmodeled(actions)
     }
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
-        let point = Point::unstarted(Arc::clone(&self.point.shared), Some(self.point.calendar.crash()?));
-        Some(Box::new(Self { point, is_rebuilt: false }))
+        let Point { shared, calendar, .. } = &*self.point;
+        let crash = calendar.crash().filter(|_| !self.omits_downtimes || calendar.would_notice_setback())?;
+        Some(Box::new(Self {
+            point: Point::unstarted(Arc::clone(shared), Some(crash)),
+            is_rebuilt: false,
+            ..*self
+        }))
+    }
+    fn omit_downtimes(&mut self) -> bool {
+        self.omits_downtimes = true;
+        self.point.shared.has_calendar()
     }
     fn is_drawn_in_runs(&self, option: &Payload) -> bool {
         // The run has kept the node down for a time of its own, which a quick restart would take back.

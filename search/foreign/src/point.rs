@@ -9,7 +9,7 @@ use framework::testing::{AnyEffect, EncodeError, Value, encode, encode_into, gua
 use search::record::{is_recording, unrecorded};
 use xxhash_rust::xxh3::{xxh3_64_with_seed, xxh3_128};
 
-use crate::adapter::{Foreign, Outputs, Void};
+use crate::adapter::{AGAIN, Foreign, Outputs, Void};
 use crate::cache;
 use crate::calendar::Calendar;
 use crate::history::{History, Input};
@@ -47,7 +47,11 @@ impl<F: Foreign> Point<F> {
             shared,
             view,
             clock,
-            calendar: Calendar { now: crash.unwrap_or_default(), matters: crash.is_some() },
+            calendar: Calendar {
+                now: crash.unwrap_or_default(),
+                knows_date: crash.is_some(),
+                is_off_schedule: crash.is_some(),
+            },
             is_resting: false,
             history: None,
             bytes: crash.and_then(|time| encode(&time).ok()).unwrap_or_default(),
@@ -58,7 +62,7 @@ impl<F: Foreign> Point<F> {
 
     /// Returns whether its bytes are the time of a crash.
     pub(crate) fn has_crashed(&self) -> bool {
-        self.history.is_none() && self.calendar.matters
+        self.history.is_none() && self.calendar.is_off_schedule
     }
 
     pub(crate) fn resting(&self) -> Arc<Self> {
@@ -116,14 +120,23 @@ impl<F: Foreign> Point<F> {
         }
         let (mut out, view) = reaction.unwrap_or_else(|panic| guard::resume(panic));
         note_calls(out.calls.take().unwrap_or_default());
-        let matters = shared.has_calendar()
-            && (self.calendar.matters
+        let is_restart = matches!(input, Input::Restart(..));
+        let is_off_schedule = shared.has_calendar()
+            && (self.calendar.is_off_schedule
+                || is_restart
+                || before.is_some() && self.calendar.is_later_day(now));
+        let knows_date = shared.has_calendar()
+            && (self.calendar.knows_date
+                || is_restart
                 || shared.configuration.has_instant
-                || matches!(input, Input::Restart(..))
-                || before.is_some() && self.calendar.is_later_day(now)
                 // A lazy static, or a line that is logged only for a trace, does not read the date again.
                 || has_read_date && unrecorded(|| self.perform(work(), None).1.has_read_date));
-        Ok((live, out, view.unwrap_or_else(|| self.view.clone()), Calendar { now, matters }))
+        Ok((
+            live,
+            out,
+            view.unwrap_or_else(|| self.view.clone()),
+            Calendar { now, knows_date, is_off_schedule },
+        ))
     }
 
     /// Compares a call with its rehearsal. If it extends the history, the spare objects of this state follow it, and are compared too.
@@ -175,7 +188,10 @@ impl<F: Foreign> Point<F> {
         if let Some((ledger, before)) = ledger.as_ref().zip(before) {
             ledger.tried(before, input);
         }
-        let (live, mut out, view, calendar) = self.call(input, fresh)?;
+        let (live, mut out, view, calendar) = match guard::catch(|| self.call(input, fresh)) {
+            Err(panic) if panic.text.strip_prefix(UNSUPPORTED) == Some(AGAIN) => self.call(input, fresh)?,
+            called => called.unwrap_or_else(|panic| guard::resume(panic))?,
+        };
         if let Some(void) = out.void.take() {
             unrecorded(|| drop(live));
             let (after, more) = match void {

@@ -4,7 +4,7 @@ use framework::Address;
 use framework::testing::{Event, Pace, PendingTimer};
 use search::record::{Asked, network, system_of};
 use search::{CancelToken, Delivery, Faults, HandlerFault, Settings, State, StepError};
-use trace::file::{Network, NodeState, Origin, Timer, TraceFile};
+use trace::file::{Network, NodeState, Origin, Step, Timer, TraceFile};
 use trace::question::{Job, Stuck};
 
 use super::resolve::Resolver;
@@ -39,6 +39,19 @@ impl Walk {
     /// The last state.
     pub(super) fn end(&self) -> &State {
         self.states.last().expect("there is a state before the first event")
+    }
+
+    /// Returns the number of steps that happened without leaving a choice open that the trace does not have.
+    fn steps_without_new_choice(&self, way: &TraceFile) -> usize {
+        let is_as_saved = |(step, state): &(&Step, &State)| {
+            let was_open = step
+                .after
+                .as_ref()
+                .map_or(step.fault.is_none(), |saved| saved.timers.iter().any(Timer::is_choice));
+            was_open || way.node(way.node_of(&step.event)).is_none_or(|node| !state.local(node).is_choosing())
+        };
+        way.steps.iter().zip(&self.states[1..]).filter(is_as_saved).count()
+            + usize::from(self.failed.is_some())
     }
 
     /// Whether a client waits for an invocation exactly in those of the saved states in which it did before.
@@ -77,8 +90,26 @@ impl Ground {
     /// Repeats the events of a job's path, preceded by those of the earlier stages.
     pub(super) fn walk(&self, job: &Job) -> Result<Walk, String> {
         self.check_nodes(&job.way)?;
-        let mut best = self.walk_from(self.start.clone(), job);
-        if (0..self.start.addresses().len()).all(|node| self.start.local(node).node.as_worker().is_none()) {
+        let fit = |walk: &Result<Walk, String>| {
+            walk.as_ref().ok().map(|walk| walk.steps_without_new_choice(&job.way))
+        };
+        let walk = self.walk_at_any_pace(&self.start, job);
+        let mut system = system_of(&self.start);
+        let is_over = |walk: &Walk| {
+            walk.failed.is_some() || walk.steps_without_new_choice(&job.way) == job.way.steps.len()
+        };
+        // In older traces, async nodes restart without choosing a downtime.
+        if walk.as_ref().is_ok_and(is_over) || !system.omit_downtimes() {
+            return walk;
+        }
+        let start = State::supervised(&system, self.asked.supervision).map_err(|error| error.to_string());
+        let older = start.and_then(|start| self.walk_at_any_pace(&start, job));
+        if fit(&older) > fit(&walk) { older } else { walk }
+    }
+
+    fn walk_at_any_pace(&self, start: &State, job: &Job) -> Result<Walk, String> {
+        let mut best = self.walk_from(start.clone(), job);
+        if (0..start.addresses().len()).all(|node| start.local(node).node.as_worker().is_none()) {
             return best;
         }
         // A trace does not state the pace of its clients: older ones are eager, and a query may have made them lazy.
@@ -89,7 +120,7 @@ impl Ground {
             if best.as_ref().is_ok_and(|walk| walk.stuck.is_none() && walk.agrees_with(&job.way)) {
                 break;
             }
-            let mut system = system_of(&self.start);
+            let mut system = system_of(start);
             system.set_pace(pace);
             let start = State::supervised(&system, self.asked.supervision).map_err(|error| error.to_string());
             let other = start.and_then(|start| self.walk_from(start, job));

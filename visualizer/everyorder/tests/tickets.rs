@@ -7,6 +7,8 @@ mod protocol;
 mod released;
 #[path = "../../../tests/compat/src/fourth/asynchronous.rs"]
 mod released_fourth;
+#[cfg(feature = "isolation")]
+mod restarts;
 
 use everyorder::{Check, Options};
 

@@ -108,3 +108,18 @@ fn a_simulation_can_wait_out_a_lease() {
         run.run_for(ms(1_000)).unwrap();
     }
 }
+
+/// A search with lazy clients and a replay both begin with the system of a state.
+#[test]
+fn the_system_of_a_state_has_not_crashed() {
+    let system = alone(node(async |stage| stage.notes.add(date())), 0);
+    let again = search::record::system_of(&search::State::initial(&system).unwrap());
+    assert_eq!(views(&again, crashes(0)), views(&system, crashes(0)));
+}
+
+#[test]
+fn the_restarts_of_older_traces_do_not_set_the_date_back_either() {
+    let mut system = alone(node(weekly).with_idle_times([]), 0);
+    assert!(system.omit_downtimes());
+    assert_eq!(views(&system, crashes(1)).concat(), [1, DAY]);
+}

@@ -51,7 +51,57 @@ fn both_clocks_advance_while_a_task_or_a_closure_waits() {
 }
 
 #[test]
-fn a_wait_for_the_clock_of_tokio_is_named() {
+fn the_clock_of_tokio_advances_within_a_poll_and_a_closure() {
+    for (pause, is_closure) in PAUSES.into_iter().flat_map(|pause| [(pause, false), (pause, true)]) {
+        let waiter = node(move |stage| async move {
+            let began = tokio::time::Instant::now();
+            let wait = move || {
+                while began.elapsed() < ms(20) {
+                    pause();
+                }
+            };
+            if is_closure {
+                spawn_blocking(wait).await.unwrap()
+            } else {
+                wait()
+            }
+            assert_eq!(Instant::now(), tokio::time::Instant::now().into_std());
+            stage.notes.add(began.elapsed().as_millis() as u64);
+        });
+        assert_eq!(noted(&alone(waiter.with_idle_times([]), 0)), [20]);
+    }
+}
+
+#[test]
+fn a_service_may_advance_the_clock_itself() {
+    let jumper = node(async |mut stage| {
+        let began = tokio::time::Instant::now();
+        while stage.calls.recv().await.is_some() {
+            tokio::time::advance(ms(5_000)).await;
+            stage.notes.add(began.elapsed().as_secs());
+        }
+    });
+    assert_eq!(noted(&alone(jumper.with_idle_times([]).tolerating_panics(), 2)), [5, 10]);
+}
+
+#[test]
+fn a_wait_for_a_stopped_clock_is_refused() {
+    for (length, word) in [(ms(10), "refused"), (Duration::MAX, "handler-panicked")] {
+        let waiter = node(move |mut stage| async move {
+            stage.calls.recv().await;
+            let began = tokio::time::Instant::now();
+            while began.elapsed() < length {
+                tokio::task::yield_now().await;
+            }
+        });
+        let system = alone(waiter.with_clock(asynchronous::Clock::Stopped).without_isolation(), 1);
+        let verdict = search(&system, Settings::default(), Strategy::Bfs).verdict;
+        assert_eq!(verdict.word(), word, "{verdict}");
+    }
+}
+
+#[test]
+fn without_isolation_a_wait_for_the_clock_of_tokio_is_named() {
     for strategy in [Strategy::Bfs, Strategy::Guided] {
         let waiter = node(async |mut stage| {
             stage.calls.recv().await;
@@ -62,7 +112,7 @@ fn a_wait_for_the_clock_of_tokio_is_named() {
             }
         });
         let settings = Settings { handler_time: ms(500), ..Settings::default() };
-        let text = search(&alone(waiter, 1), settings, strategy).verdict.to_string();
+        let text = search(&alone(waiter.without_isolation(), 1), settings, strategy).verdict.to_string();
         assert!(text.contains("`tokio::time::Instant` stands still") && !text.contains("infinite"), "{text}");
     }
 }

@@ -13,7 +13,7 @@ use framework::Address;
 use framework::linearizability::Monitor;
 use framework::testing::{
     Delivery, EncodeError, Envelope, Event, Local, Outcome, Payload, PendingTimer, Predicate, StepPredicate,
-    Stimulus, System, View, guard,
+    System, View, guard,
 };
 use supervisor::{Activity, Supervision};
 use tracefile::file::{
@@ -470,10 +470,8 @@ pub fn system_of(state: &State) -> System {
     state.drift().into_iter().for_each(|drift| system.set_drift(drift));
     state.picture.iter().for_each(|picture| system.set_picture(picture.clone()));
     for (address, initial) in state.addresses().iter().zip(state.initial_locals()) {
-        let mut local = Local::clone(initial);
-        local.handle(*address, Stimulus::Crash(None)).expect("a crash encodes nothing");
         let add = if initial.up { System::add_any } else { System::add_down };
-        add(&mut system, *address, local.node).expect("the nodes were in a system before");
+        add(&mut system, *address, initial.unstarted().node).expect("the nodes were in a system before");
     }
     system
 }
