@@ -29,15 +29,16 @@ impl<'a> Facts<'a> {
         // Opening the log reports any damage.
         let resumed = log::read(&out.join(log::FILE)).ok().map(|(grading, _)| grading);
         let earlier = match &options.since {
-            Some(path) => {
-                let earlier = Earlier::read(path, options.is_partial())?;
-                marks::take_along(&earlier.folder, out)?;
-                Some(earlier)
-            }
+            Some(path) => Some(Earlier::read(path, options.is_partial())?),
             None if resumed.is_some() => Earlier::kept(out)?,
             None => None,
         };
-        let marks = Marks::read(out)?.unwrap_or_default();
+        // They are copied only when the log begins, so that a failed run leaves no copy that can become outdated.
+        let marks = match (Marks::read(out)?, &earlier) {
+            (None, Some(earlier)) if options.since.is_some() => Marks::read(&earlier.folder)?,
+            (own, _) => own,
+        };
+        let marks = marks.unwrap_or_default();
         let before = earlier.as_ref().map(|earlier| resumed.as_ref().unwrap_or(&earlier.grading));
         let deadline = match (&options.deadline, before.and_then(|grading| grading.deadline.as_ref())) {
             (Some(text), _) => Some(marks.deadline(text).context("`--deadline`")?),

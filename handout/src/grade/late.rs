@@ -7,6 +7,7 @@
 //! is more than a term from the deadline is mistyped or misread, so it is left out and needs a person.
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use anyhow::{Context, Result, ensure};
 use jiff::tz::{Offset, TimeZone};
@@ -213,6 +214,13 @@ fn in_possible_zones(due: Zoned) -> Vec<Zoned> {
 }
 
 impl Rules<'_> {
+    /// Returns the rules of `--deadline` alone: later work earns nothing.
+    pub(crate) fn of_cut_off(cut_off: &Zoned) -> Self {
+        static POLICY: LazyLock<Policy> =
+            LazyLock::new(|| Policy { due: Some(Typed::default()), percent: 100.0, ..Policy::default() });
+        Self { policy: &POLICY, dues: vec![cut_off.clone()] }
+    }
+
     /// Returns the deadline, if the policy states one.
     pub(crate) fn due(&self) -> Option<&Zoned> {
         self.policy.due.as_ref().and(self.dues.first())

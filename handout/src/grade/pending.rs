@@ -17,7 +17,7 @@ use crate::grade::log::Log;
 use crate::grade::one::Task;
 use crate::grade::parallel::{self, locked};
 use crate::grade::ties::Ties;
-use crate::grade::{publish, report, shard, students, versions};
+use crate::grade::{marks, publish, report, shard, students, versions};
 
 /// A run of `grade` with its open log.
 pub(super) struct Pending<'a> {
@@ -59,6 +59,9 @@ impl<'a> Pending<'a> {
                 options.only.join(" or ")
             );
             counted = earlier.grading_with(&selected);
+        }
+        if let Some(earlier) = facts.earlier.as_ref().filter(|_| options.since.is_some()) {
+            marks::take_along(&earlier.folder, out)?;
         }
         publish::tie_before_grading(out, facts.earlier.as_ref().map(|earlier| &*earlier.folder))?;
         let mut log = Log::open(out, &selected, options.resume)?;
@@ -121,7 +124,8 @@ impl<'a> Pending<'a> {
         let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
         let knows_versions = new.origin.has_history();
         let Ok(mut content) = content else {
-            return self.add(Graded { versions, knows_versions, ..new }, started);
+            let doubts = Vec::from_iter(versions::loss_by_refusal(&versions));
+            return self.add(Graded { doubts, versions, knows_versions, ..new }, started);
         };
         content.doubts.extend(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
         if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {

@@ -161,6 +161,13 @@ fn notice_returns<'a>(
     }
 }
 
+fn undone_grade(roster: &Roster, row: usize) -> Option<String> {
+    let grade = roster.undone_grade(row)?;
+    Some(format!(
+        "{IN_ROSTER} may be outdated, since a person had given {grade}; export again, or give that up with a review"
+    ))
+}
+
 /// Everything that is known about a marked class.
 struct Review<'a> {
     class: &'a Class,
@@ -201,7 +208,14 @@ impl Review<'_> {
             doubts.retain(|doubt| !asks_to_resume(doubt) && !doubt.starts_with(IN_ROSTER));
         }
         for (name, targets) in &self.applied.reviewed {
-            let answers = ties.answers(name, &Vec::from_iter(targets.iter().map(subject)), &presumed);
+            let subjects = Vec::from_iter(targets.iter().map(subject));
+            let mut none = BTreeSet::new();
+            let answers = ties.answers(name, &subjects, &presumed).unwrap_or(&mut none);
+            // If a question about a cell comes back, a person has changed the cell again.
+            let is_asked = |doubt: &String| {
+                subjects.iter().filter_map(|it| asked.get(it)).any(|all| all.contains(doubt))
+            };
+            answers.retain(|doubt| !doubt.starts_with(IN_ROSTER) || is_asked(doubt));
             for target in targets {
                 self.answered.entry(*target).or_default().extend(answers.iter().cloned());
             }
@@ -263,9 +277,7 @@ impl Review<'_> {
         }
         let mut doubts = entry.doubts.clone();
         doubts.extend(roster.contradiction(row, entry));
-        doubts.extend(roster.undone_grade(row).map(|grade| {
-            format!("{IN_ROSTER} is the grader's own again, but a person had given {grade}; export again if this export is older")
-        }));
+        doubts.extend(undone_grade(roster, row));
         let Some(at) = entry.submission else {
             let is_extended =
                 self.applied.extended.contains(&Target::Absent(row)) || roster.extension(row).is_some();
@@ -361,6 +373,9 @@ impl Review<'_> {
             if student.is_absent && is_free {
                 student.points = Some(total(awards.copied()));
             }
+        }
+        if undone_grade(roster, row).is_some_and(|doubt| student.doubts.contains(&doubt)) {
+            student.points = None;
         }
         if roster.is_excused(row) {
             (student.points, student.deadline) = (None, "excused in the roster".to_owned());

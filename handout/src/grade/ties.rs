@@ -85,14 +85,16 @@ impl Ties {
 
     /// Returns the questions that the review of a name answers: those that had been asked about its subjects when it was written.
     /// Without a record of these, they are the `presumed` ones.
-    pub(crate) fn answers(&mut self, name: &str, subjects: &[String], presumed: &Asked) -> BTreeSet<String> {
+    pub(crate) fn answers(
+        &mut self,
+        name: &str,
+        subjects: &[String],
+        presumed: &Asked,
+    ) -> Option<&mut BTreeSet<String>> {
         let asked = self.asked.as_ref().unwrap_or(presumed);
         let questions =
             || subjects.iter().filter_map(|subject| asked.get(subject)).flatten().cloned().collect();
-        match self.statements.get_mut(&statement("reviewed", "", name)) {
-            Some(tie) => tie.answers.get_or_insert_with(questions).clone(),
-            None => BTreeSet::new(),
-        }
+        Some(self.statements.get_mut(&statement("reviewed", "", name))?.answers.get_or_insert_with(questions))
     }
 
     /// Returns the submissions with an award that was written while earlier work earned more, if that difference has changed since.

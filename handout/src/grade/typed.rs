@@ -6,7 +6,7 @@ use serde::Deserialize;
 use toml_edit::Datetime;
 
 /// See the module.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 #[serde(from = "Value")]
 pub(crate) struct Typed(String);
 

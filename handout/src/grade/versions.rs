@@ -69,6 +69,12 @@ pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>
     is_reverted.then(|| REVERTED.to_owned())
 }
 
+/// Returns a doubt if an upload that cannot be read takes the place of one with points.
+pub(super) fn loss_by_refusal(versions: &[Version]) -> Option<String> {
+    let last = versions.iter().rfind(|version| version.is_replaced && version.earned() > 0.0)?;
+    Some(format!("an earlier run has graded another upload, with {} points", last.earned()))
+}
+
 /// Returns whether a doubt names points that earlier work would add, which an award may then make up for.
 pub(super) fn is_shortfall(doubt: &str) -> bool {
     ["work that was authored", "the work within its extension", "the late upload counts"]
@@ -79,6 +85,8 @@ pub(super) fn is_shortfall(doubt: &str) -> bool {
 /// The late policy as it applies to one submission.
 pub(super) struct Comparison<'a> {
     pub(super) rules: &'a Rules<'a>,
+    /// The times of the latest work.
+    pub(super) times: &'a [Clue<Time>],
     pub(super) extensions: &'a [Clue<Extension>],
     pub(super) grading: &'a Grading,
     /// Whether a person has replaced the download's time, which puts its other times in doubt.
@@ -98,9 +106,10 @@ impl Comparison<'_> {
         let mut counted = None;
         let less_late = self
             .candidates(&graded.versions, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
-        // An extension must not cost the points of the work that was punctual without it.
-        let mut unextended =
-            Self { extensions: &[], ..*self }.candidates(&graded.versions, f64::MIN_POSITIVE);
+        // An extension must not cost the points of work that was less late without it.
+        let plain = Self { extensions: &[], ..*self };
+        let penalties = self.times.iter().filter_map(|clue| plain.penalty(clue.value.clone()));
+        let mut unextended = plain.candidates(&graded.versions, penalties.fold(f64::MIN_POSITIVE, f64::max));
         unextended.retain(|one| !self.extensions.is_empty() && !less_late.contains(one));
         for &(at, percent) in less_late.iter().chain(&unextended) {
             let version = &graded.versions[at];

@@ -10,7 +10,7 @@ use super::{Applied, Marks};
 use crate::console::listed;
 use crate::grade::class::Class;
 use crate::grade::grades::{Adjustment, Graded, total};
-use crate::grade::late::{self, Clue, Clues, Ruling, Time};
+use crate::grade::late::{self, Clue, Clues, Rules, Ruling, Time};
 use crate::grade::names::{Names, Target};
 use crate::grade::origin::Origin;
 use crate::grade::typed::Typed;
@@ -229,6 +229,7 @@ impl Marks {
             applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
         }
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
+        let of_cut_off = cut_off.as_ref().filter(|_| rules.is_none()).map(Rules::of_cut_off);
         let deducted = self.deducted_percent(names);
         let (mut rulings, mut failed) = (Vec::new(), BTreeMap::<String, Vec<&str>>::new());
         for (at, graded) in class.graded.iter_mut().enumerate() {
@@ -255,9 +256,11 @@ impl Marks {
                     .doubts
                     .extend(doubt_about_age(commit, graded.origin.late, cut_off, due).map(str::to_owned));
             }
-            if let Some(Ok(rules)) = &rules {
+            let valid = rules.as_ref().and_then(|rules| rules.as_ref().ok());
+            if let Some(rules) = valid.or(of_cut_off.as_ref().filter(|_| graded.origin.commit.is_some())) {
                 let comparison = Comparison {
                     rules,
+                    times: &clues.times,
                     extensions: &clues.extensions,
                     grading: &class.grading,
                     is_overruled,

@@ -1,6 +1,6 @@
 //! Remembers the gradebooks that were written, to tell the grader's own grades in a fresh export from those of a person.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,14 @@ pub(crate) struct History {
     replaceable: Cells,
     /// The last grade that a person gave each student, until its cell is emptied.
     #[serde(default)]
-    pub(super) typed: Cells,
+    typed: Cells,
+    /// The hashes of the cells of all exports. An empty cell in one that comes again was not emptied by a person.
+    #[serde(default)]
+    exports: BTreeSet<String>,
+}
+
+fn hash(cells: &Cells) -> String {
+    format::hash(serde_json::json!(cells).to_string().as_bytes())
 }
 
 impl History {
@@ -45,6 +52,14 @@ impl History {
         own
     }
 
+    /// Returns the grades that a person gave in earlier exports, and that this one may lack because it is older.
+    pub(super) fn undone(&self, export: &Cells) -> Cells {
+        let (own, is_repeated) = (self.own(export), self.exports.contains(&hash(export)));
+        let mut undone = self.typed.clone();
+        undone.retain(|key, typed| export.get(key) != Some(typed) && (is_repeated || own.contains_key(key)));
+        undone
+    }
+
     /// Returns whether any gradebook gave a student this grade.
     pub(super) fn has(&self, student: &str, grade: &String) -> bool {
         self.books.iter().any(|book| book.get(student) == Some(grade))
@@ -53,10 +68,11 @@ impl History {
     /// Adds the grades that were written over an export.
     pub(super) fn add(&mut self, heading: &str, mut export: Cells, written: Cells) {
         let own = self.own(&export);
-        self.typed.retain(|key, _| own.contains_key(key));
+        self.typed = self.undone(&export);
+        self.exports.insert(hash(&export));
         for (key, cell) in &export {
             if !own.contains_key(key) && !written.contains_key(key) && !self.has(key, cell) {
-                self.typed.insert(key.clone(), cell.clone());
+                self.typed.entry(key.clone()).or_insert_with(|| cell.clone());
             }
         }
         export.retain(|key, _| own.contains_key(key) || written.contains_key(key));

@@ -24,7 +24,7 @@ const MOST_BYTES: u64 = 32 << 20;
 /// The contents of [`KEPT`].
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Kept {
-    schema: u32,
+    pub(super) schema: u32,
     pub(super) text: String,
     pub(super) column: Option<String>,
     pub(super) out_of: Option<f64>,
@@ -32,7 +32,7 @@ pub(super) struct Kept {
     pub(super) history: Option<History>,
     /// The columns of teams and times that only earlier rosters had.
     #[serde(default)]
-    lost: BTreeSet<String>,
+    pub(super) lost: BTreeSet<String>,
 }
 
 impl Kept {
@@ -120,16 +120,15 @@ impl Roster {
             "it has no grades, but the last export had some that were changed on the platform; export again, or leave out `--roster`"
         );
         let Table { header, roles, .. } = &before.table;
-        let is_used = |role: Role| {
-            role.affects_points()
-                && before.table.students().any(|row| before.table.cells(row, role).next().is_some())
+        let is_used = |table: &Table, role: Role| {
+            role.affects_points() && table.students().any(|row| table.cells(row, role).next().is_some())
         };
-        let is_lost = |(_, role): &(&String, &Role)| is_used(**role) && !self.table.roles.contains(role);
+        let is_lost =
+            |(_, role): &(&String, &Role)| is_used(&before.table, **role) && !is_used(&self.table, **role);
         self.kept.lost.extend(header.iter().zip(roles).filter(is_lost).map(|(heading, _)| heading.clone()));
         self.kept.lost.retain(|heading| {
-            let role = Role::of(heading);
-            !(self.table.header.contains(heading)
-                || role.affects_points() && self.table.roles.contains(&role))
+            let at = self.table.header.iter().position(|other| other == heading);
+            !is_used(&self.table, at.map_or(Role::of(heading), |at| self.table.roles[at]))
         });
         let stated = self.stated_maximum();
         let has_changed = stated.is_some() && stated != before.stated_maximum() && stated != self.kept.out_of;
@@ -143,7 +142,7 @@ impl Roster {
     pub(crate) fn lost_columns(&self) -> impl Iterator<Item = String> {
         self.kept.lost.iter().map(|heading| {
             format!(
-                "the roster lacks the column `{heading}` of an earlier one; add it again if it still applies"
+                "the roster lacks the column `{heading}` of an earlier one, or its cells; add it again if it still applies"
             )
         })
     }

@@ -62,6 +62,7 @@ pub(crate) struct Roster {
     question: Option<String>,
     /// The filled cells that are the grader's own.
     own: Cells,
+    undone: Cells,
 }
 
 /// A filled roster.
@@ -117,9 +118,19 @@ impl Roster {
         }
         importer.restore(&mut table);
         let (index, is_new_column) = (Index::new(&table), found.is_none());
-        let roster = Self { kept, index, table, column, is_new_column, question, own: Cells::new() };
-        let own = roster.kept.history.as_ref().map(|history| history.own(&roster.grades()));
-        Ok(Self { own: own.unwrap_or_default(), ..roster })
+        let roster = Self {
+            kept,
+            index,
+            table,
+            column,
+            is_new_column,
+            question,
+            own: Cells::new(),
+            undone: Cells::new(),
+        };
+        let Some(history) = &roster.kept.history else { return Ok(roster) };
+        let grades = roster.grades();
+        Ok(Self { own: history.own(&grades), undone: history.undone(&grades), ..roster })
     }
 
     fn grade(&self, row: usize) -> Option<String> {
@@ -149,11 +160,9 @@ impl Roster {
             .filter(|grade| self.own.get(&self.key(row)) != Some(grade) && number(grade) != Some(points))
     }
 
-    /// Returns a grade that a person gave in an earlier export, if this one has the grader's own in its place.
+    /// Returns a grade that a person gave in an earlier export, if this one may lack it because it is older.
     pub(crate) fn undone_grade(&self, row: usize) -> Option<&String> {
-        let key = self.key(row);
-        let own = self.own.get(&key)?;
-        self.kept.history.as_ref()?.typed.get(&key).filter(|typed| *typed != own)
+        self.undone.get(&self.key(row))
     }
 
     /// Returns the identifiers that fit only this row.
@@ -306,6 +315,13 @@ impl Roster {
             problems.push(format!("the roster's maximum is {stated} and the tests have {all} points; `--out-of {stated}` scales them, `--out-of {all}` keeps them"));
         }
         problems.extend(importer.refusal(&table, column));
+        for row in
+            self.table.students().filter(|row| self.is_ungraded(*row) || self.own_grade(*row).is_some())
+        {
+            if let Some(grade) = self.undone_grade(row) {
+                table.rows[row][column] = number(grade).map_or_else(|| grade.clone(), cell);
+            }
+        }
         let mut skipped = BTreeMap::new();
         for (row, points) in points {
             table.rows[*row][column] = cell(points * scale);

@@ -378,8 +378,8 @@ fn an_export_that_lacks_teams_or_times_is_listed() {
         let roster = format!("id,group,{column}\na,Tue,{cell}\nb,Tue,{}", cell.replace('0', ""));
         let mut out = Folder::new(&roster, "");
         out.grade(&[("a.zip", 40)]);
-        out.roster = "id,group\na,Tue\nb,Tue".to_owned();
-        for _ in 0..2 {
+        for export in ["id,group\na,Tue\nb,Tue".to_owned(), format!("id,{column}\na,\nb,")] {
+            out.roster = export;
             out.mark().gives("40 0", &format!("lacks the column `{column}`"));
         }
         out.roster = roster.replace("team", "Team");
@@ -452,14 +452,17 @@ fn an_award_that_made_up_for_earlier_work_is_listed_after_an_extension() {
 
 #[test]
 fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
-    let mut out = Folder::new(export("", ""), "");
+    let mut out = Folder::new(export("", "0"), "").with("--column=Lab");
     out.grade(&[("a.zip", 20), ("b.zip", 30)]);
     out.roster = export("38", "EX");
     out.mark().gives("? ", "its 38 stays");
-    out.roster = export("20", "30");
-    for _ in 0..2 {
-        out.mark().gives("20? 30?", "a person had given 38");
+    for (a, b) in [("20", "30"), ("20", "30"), ("", "0"), ("", "0")] {
+        out.roster = export(a, b);
+        let book = out.mark().gives("? ?", "a person had given 38").last_column("gradebook.csv");
+        assert_eq!(book[0], "38");
     }
+    out.roster = export("20", "30");
+    assert_eq!(out.mark().last_column("gradebook.csv"), ["38", "EX"]);
     out.paste().gives("20 30", "");
 }
 
@@ -472,4 +475,52 @@ fn a_new_student_may_be_the_author_of_a_file_without_members() {
         out.roster += "\nbo";
         out.mark().gives("20 ? ", "new in the roster");
     }
+}
+
+#[test]
+fn a_damaged_upload_does_not_replace_its_replacement_in_silence() {
+    let mut out = Folder::new("login\na", "");
+    out.grade(&[(PUNCTUAL, 0)]);
+    out.paste().gives("0", "");
+    out.grade(&[("a.zip", 30)]).gives("30", "");
+    out.regrade().with("--tests=t02").grade(&[(PUNCTUAL, 0)]).gives("0?", "with 30 points");
+    for _ in 0..2 {
+        out.grade(&[(PUNCTUAL, 0)]).gives("0?", "with 30 points");
+    }
+}
+
+#[test]
+fn an_extension_that_moves_to_a_worse_commit_is_listed() {
+    for (policy, script, before) in
+        [("", "work 09 40; work 13 20", "40"), (LATE, "work 11 40; work 13 20", "36")]
+    {
+        let (clones, deadline) = (clones(script), "--deadline=2026-02-11 18:00 Europe/Berlin");
+        let mut out = Folder::new("login\nada", policy).with(deadline);
+        out.grade_path(clones.path()).gives(before, "");
+        out.marks += "[[extension]]\nsubmissions = ['ada']\ndays = 3";
+        out.grade_path(clones.path()).gives("20?", &format!("earns more: {before} against 20"));
+    }
+}
+
+#[test]
+fn a_grade_that_is_restored_a_second_time_is_asked_about_again() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
+    for _ in 0..2 {
+        out.mark().gives("15 30", "");
+        out.roster = export("20", "30");
+        out.mark().gives("? 30", "its 20 stays");
+        out.paste().gives("15 30", "");
+        out.roster = export("15", "30");
+    }
+}
+
+#[test]
+fn a_regrade_that_does_not_begin_leaves_no_copy_of_the_marks() {
+    let mut old = Folder::new("login\na", LATE);
+    let new = old.grade(&[(PUNCTUAL, 30)]).regrade();
+    let (options, copy) = (new.prepare(), new.path().join("marks.toml"));
+    fs::remove_file(&copy).unwrap();
+    assert!(Facts::read(&options).unwrap().marks.has_late_policy() && !copy.exists());
 }
