@@ -7,9 +7,10 @@ use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
 use crate::console::note;
-use crate::grade::grades::{Graded, LACKING};
+use crate::grade::grades::{Graded, LACKING, Version};
 use crate::grade::intake::Intake;
 use crate::grade::log::Log;
+use crate::grade::origin::Origin;
 use crate::grade::stored;
 
 /// The file's name, in the folder of results.
@@ -21,7 +22,10 @@ const SCHEMA: u32 = 1;
 pub(super) struct Downloads {
     schema: u32,
     /// Each question, with the paths of the run that raised it.
-    pub(super) questions: BTreeMap<String, BTreeSet<String>>,
+    questions: BTreeMap<String, BTreeSet<String>>,
+    /// The paths of all runs.
+    #[serde(default)]
+    paths: BTreeSet<String>,
     /// The submissions with points that were taken out of the log, by name.
     #[serde(default)]
     withdrawn: BTreeMap<String, Withdrawn>,
@@ -32,9 +36,21 @@ pub(super) struct Downloads {
 struct Withdrawn {
     points: f64,
     hash: String,
-    at: Option<String>,
+    #[serde(default)]
+    origin: Origin,
+    /// All its uploads, which count as earlier work of its authors' next submission.
+    #[serde(default)]
+    versions: Vec<Version>,
     /// The submissions that had the same files already.
     copies: BTreeSet<String>,
+}
+
+fn add_missing(versions: &mut Vec<Version>, others: &[Version]) {
+    for other in others {
+        if versions.iter().all(|one| (&one.id, &one.at) != (&other.id, &other.at)) {
+            versions.push(other.clone());
+        }
+    }
 }
 
 impl Downloads {
@@ -71,27 +87,66 @@ impl Downloads {
         let is_all = log.all().all(|old| intake.downloads.contains(&old.origin.download));
         self.questions.retain(|_, of| if of.is_empty() { !is_all } else { !of.is_subset(&paths) });
         self.questions.extend(intake.attention().into_iter().map(|line| (line, paths.clone())));
+        self.paths.extend(paths);
         Ok(())
+    }
+
+    /// Adds what the shards of a class know.
+    pub(super) fn merge(&mut self, shards: Vec<Self>) {
+        self.questions.retain(|_, of| shards.iter().all(|shard| !of.is_subset(&shard.paths)));
+        for shard in shards {
+            self.questions.extend(shard.questions);
+            shard.withdrawn.into_iter().for_each(|(name, old)| self.remember(name, old));
+        }
+    }
+
+    fn remember(&mut self, name: String, mut withdrawn: Withdrawn) {
+        add_missing(
+            &mut withdrawn.versions,
+            &self.withdrawn.remove(&name).map(|old| old.versions).unwrap_or_default(),
+        );
+        self.withdrawn.insert(name, withdrawn);
+    }
+
+    /// Gives each submission the uploads that its authors had in withdrawn ones.
+    pub(super) fn add_earlier_work(&self, class: &mut [Graded]) {
+        for new in class.iter_mut().filter(|new| new.origin.commit.is_none()) {
+            for (name, old) in &self.withdrawn {
+                if new.name == *name
+                    || old.origin.people.iter().any(|person| new.origin.people.contains(person))
+                {
+                    let mut versions = old.versions.clone();
+                    versions.retain(|one| {
+                        (&one.id, &one.at, one.late) != (&new.hash, &new.origin.at, new.origin.late)
+                    });
+                    add_missing(&mut new.versions, &versions);
+                }
+            }
+        }
     }
 
     pub(super) fn write(self, out: &Path) -> Result<()> {
         stored::write(&out.join(FILE), &Self { schema: SCHEMA, ..self })
     }
 
-    /// Returns all questions, given the submissions that have results.
-    pub(super) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = String> {
+    /// Returns all questions, given the submissions that have results. Each comes with names of its students.
+    pub(super) fn all_questions(&self, class: &[Graded]) -> impl Iterator<Item = (String, Vec<String>)> {
         let is_back = |name: &String, old: &Withdrawn| {
             class.iter().any(|new| {
-                let is_renamed =
-                    (&new.hash, &new.origin.at) == (&old.hash, &old.at) && !old.copies.contains(&new.name);
+                let is_renamed = (&new.hash, &new.origin.at) == (&old.hash, &old.origin.at)
+                    && !old.copies.contains(&new.name);
                 new.name == *name || new.origin.uploads.contains(name) || is_renamed
             })
         };
         let gone = self.withdrawn.iter().filter(move |(name, old)| !is_back(name, old));
         let gone = gone.map(|(name, old)| {
-            format!("{name} is no longer among the submissions, so its {} points do not count", old.points)
+            let text = format!(
+                "{name} is no longer among the submissions, so its {} points do not count",
+                old.points
+            );
+            (text, old.origin.aliases().chain([name.clone()]).collect())
         });
-        self.questions.keys().cloned().chain(gone)
+        self.questions.keys().map(|text| (text.clone(), Vec::new())).chain(gone)
     }
 
     /// Takes submissions out of the log, once this file remembers them. Returns their names.
@@ -101,11 +156,17 @@ impl Downloads {
         out: &Path,
         is_gone: impl Fn(&Graded) -> bool,
     ) -> Result<Vec<String>> {
-        for old in log.all().filter(|old| is_gone(old) && old.earned() > 0.0) {
+        for old in log.all().filter(|old| is_gone(old) && (old.earned() > 0.0 || !old.versions.is_empty())) {
             let copies =
                 log.all().filter(|other| other.hash == old.hash).map(|other| other.name.clone()).collect();
-            let (hash, at) = (old.hash.clone(), old.origin.at.clone());
-            self.withdrawn.insert(old.name.clone(), Withdrawn { points: old.earned(), hash, at, copies });
+            let (hash, origin) = (old.hash.clone(), old.origin.clone());
+            let last = Version { suites: Some(old.suites.clone()), ..Version::of(hash.clone(), &origin) };
+            let versions = old.versions.iter().cloned().chain([last]);
+            let versions = versions.map(|one| Version { is_replaced: true, ..one }).collect();
+            self.remember(
+                old.name.clone(),
+                Withdrawn { points: old.earned(), hash, origin, versions, copies },
+            );
         }
         self.write(out)?;
         log.withdraw(is_gone)

@@ -45,14 +45,12 @@ pub(crate) fn run(folders: &[PathBuf], out: &Path, resume: bool, outcome: &Outco
         .flat_map(|part| part.graded.iter().map(move |(name, one)| (name, (part, one))))
         .collect();
     let mut downloads = Downloads::read(&[out])?;
-    downloads.questions.clear();
-    for part in &parts {
-        downloads.questions.extend(Downloads::read(&[&part.folder])?.questions);
-    }
+    downloads.merge(parts.iter().map(|part| Downloads::read(&[&part.folder])).collect::<Result<_>>()?);
     downloads.withdraw(&mut log, out, |old| !graded.contains_key(&old.name))?;
     shard::keep_class(graded.keys().map(|name| name.as_str()), out)?;
     for (name, (part, one)) in graded {
         let mut one = one.clone();
+        one.versions = versions::carry_over(one.versions.clone(), &one, None, log.get(name));
         let doubt = versions::reversion(&one, &one.versions, log.get(name));
         one.doubts.extend(doubt.filter(|doubt| !one.doubts.contains(doubt)));
         if log.get(name) != Some(&one) {

@@ -123,11 +123,11 @@ impl<'a> Pending<'a> {
         let is_known = earlier.is_some_and(|old| old.hash == new.hash && self.covers(old));
         let versions = versions::carry_over(submission.versions(self.course), &new, logged.as_ref(), earlier);
         let knows_versions = new.origin.has_history();
+        let doubts = Vec::from_iter(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
         let Ok(mut content) = content else {
-            let doubts = Vec::from_iter(versions::loss_by_refusal(&versions));
             return self.add(Graded { doubts, versions, knows_versions, ..new }, started);
         };
-        content.doubts.extend(versions::reversion(&new, &versions, logged.as_ref().or(earlier)));
+        content.doubts.extend(doubts);
         if let Some(old) = logged.filter(|old| self.is_current(old, &content, is_known)) {
             // The same files may have been uploaded again, later.
             let mut same = Graded { origin: new.origin, versions, knows_versions, ..old.clone() };

@@ -37,11 +37,17 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
     // The roster and the marks fit once all shards are merged.
     let is_whole = class.grading.shard.is_none();
     let mut ties = Ties::read(out)?;
-    let Decided { students, marks, gradebook, recipients, mut attention, asked } =
-        students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
     let downloads = Downloads::read(&[out])?;
-    let others = downloads.all_questions(&class.graded).chain(forgotten_options(&class));
-    let others = others.chain(roster.into_iter().flat_map(Roster::lost_columns));
+    downloads.add_earlier_work(&mut class.graded);
+    let Decided { mut students, marks, gradebook, recipients, mut attention, asked } =
+        students::decide(&mut class, &decisions, roster.filter(|_| is_whole), &mut ties, waiting.is_empty())?;
+    for (text, names) in downloads.all_questions(&class.graded) {
+        let rows = roster.iter().flat_map(|roster| names.iter().flat_map(|name| roster.rows_named(name).0));
+        let question = Question::unless_settled(text, &decisions);
+        attention.extend(question.map(|question| question.about_rows(&rows.collect(), &mut students)));
+    }
+    let others =
+        forgotten_options(&class).into_iter().chain(roster.into_iter().flat_map(Roster::lost_columns));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
     if is_whole {

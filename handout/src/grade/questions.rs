@@ -34,6 +34,17 @@ impl Question {
         (!marks.settles(&text)).then(|| Self { answer: paste::settle([&text]), ..Self::new(text) })
     }
 
+    /// Lists the students of some rows with this question.
+    pub(super) fn about_rows(mut self, rows: &BTreeSet<usize>, students: &mut [Student]) -> Self {
+        for (at, student) in students.iter_mut().enumerate() {
+            if student.row.is_some_and(|row| rows.contains(&row)) {
+                student.doubts.push(self.text.clone());
+                self.students.push(at);
+            }
+        }
+        self
+    }
+
     pub(crate) fn line(&self) -> String {
         self.subject.as_ref().map_or(self.text.clone(), |subject| format!("{subject}: {}", self.text))
     }

@@ -1,5 +1,6 @@
 //! Random classes on each platform, from the download to the gradebook. Each student's true points are known.
 
+mod exports;
 mod folder;
 mod imports;
 mod pasting;

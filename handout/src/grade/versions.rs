@@ -48,6 +48,9 @@ const REWRITTEN: &str = "an earlier run has graded a commit that its history no 
 
 /// Returns a doubt if work with these versions takes the place of graded work that it does not follow.
 pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>) -> Option<String> {
+    if new.refused.is_some() {
+        return loss_by_refusal(versions);
+    }
     let old = old?;
     let known = |doubt| old.doubts.iter().any(|other| other == doubt);
     if let Some((before, now)) = old.origin.commit.as_ref().zip(new.origin.commit.as_ref()) {
@@ -70,7 +73,7 @@ pub(super) fn reversion(new: &Graded, versions: &[Version], old: Option<&Graded>
 }
 
 /// Returns a doubt if an upload that cannot be read takes the place of one with points.
-pub(super) fn loss_by_refusal(versions: &[Version]) -> Option<String> {
+fn loss_by_refusal(versions: &[Version]) -> Option<String> {
     let last = versions.iter().rfind(|version| version.is_replaced && version.earned() > 0.0)?;
     Some(format!("an earlier run has graded another upload, with {} points", last.earned()))
 }

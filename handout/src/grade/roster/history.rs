@@ -65,13 +65,24 @@ impl History {
         self.books.iter().any(|book| book.get(student) == Some(grade))
     }
 
-    /// Adds the grades that were written over an export.
-    pub(super) fn add(&mut self, heading: &str, mut export: Cells, written: Cells) {
-        let own = self.own(&export);
-        self.typed = self.undone(&export);
-        self.exports.insert(hash(&export));
+    /// Adds the grades that were written over an export with these students.
+    pub(super) fn add(
+        &mut self,
+        heading: &str,
+        students: &BTreeSet<String>,
+        mut export: Cells,
+        written: Cells,
+    ) {
+        let (own, undone) = (self.own(&export), self.undone(&export));
+        self.typed.retain(|key, typed| {
+            undone.contains_key(key)
+                || !students.contains(key)
+                || export.get(key) == Some(typed) && !written.contains_key(key)
+        });
+        let is_new = self.exports.insert(hash(&export));
         for (key, cell) in &export {
-            if !own.contains_key(key) && !written.contains_key(key) && !self.has(key, cell) {
+            let is_changed = is_new && self.replaceable.get(key).is_some_and(|before| before != cell);
+            if !own.contains_key(key) && !written.contains_key(key) && (is_changed || !self.has(key, cell)) {
                 self.typed.entry(key.clone()).or_insert_with(|| cell.clone());
             }
         }

@@ -143,7 +143,8 @@ impl Roster {
 
     fn history_with(&self, written: Cells) -> History {
         let mut history = self.kept.history.clone().unwrap_or_default();
-        history.add(&self.table.header[self.column], self.grades(), written);
+        let students = self.table.students().map(|row| self.key(row)).collect();
+        history.add(&self.table.header[self.column], &students, self.grades(), written);
         history
     }
 

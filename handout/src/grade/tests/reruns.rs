@@ -11,10 +11,6 @@ use crate::grade::merge;
 const PUNCTUAL: &str = "Lab_a_attempt_2026-02-10-12-00-00_a.zip";
 const TWO_DAYS_LATE: &str = "Lab_a_attempt_2026-02-12-12-00-00_a.zip";
 
-fn export(a: &str, b: &str) -> String {
-    format!("{CANVAS},Lab (7)\nA,1,a,X,{a}\nB,2,b,X,{b}")
-}
-
 #[test]
 fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
     let attempts = [(PUNCTUAL, 30), (TWO_DAYS_LATE, 20)];
@@ -49,62 +45,6 @@ fn punctual_work_that_only_an_older_download_had_is_remembered() {
             out.grade(&[("a_LATE_1_6_a.zip", late)]).gives(points, reason);
         }
     }
-}
-
-#[test]
-fn a_grade_that_was_changed_on_the_platform_stays() {
-    for is_old_folder in [false, true] {
-        let mut out = Folder::new(export("", ""), "").with("--out-of=100");
-        out.grade(&[("a.zip", 20)]).gives("20 0", "");
-        if is_old_folder {
-            let mut kept: serde_json::Value = serde_json::from_str(&out.read("roster.json")).unwrap();
-            kept.as_object_mut().unwrap().remove("history").unwrap();
-            fs::write(out.path().join("roster.json"), kept.to_string()).unwrap();
-        }
-        out.roster = export("90.00", "0.00");
-        let uploads = [("a.zip", 20), ("b.zip", 30)];
-        out.grade(&uploads).gives("? 30", "its 90 stays; to give 50");
-        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["90.00", "75"]);
-        out.regrade().grade(&uploads).gives("? 31", "its 90 stays; to give 52.5");
-        out.roster = export("", "75");
-        out.mark().gives("20 30", "");
-    }
-}
-
-#[test]
-fn a_grade_of_an_older_gradebook_is_replaced_only_if_that_was_imported() {
-    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
-        let mut out = Folder::new(export("", ""), "");
-        out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-        out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
-        out.mark().gives("15 25", "");
-        out.roster = export("20", b);
-        out.mark().gives(points, reason);
-        out.paste().gives("15 25", "");
-    }
-}
-
-#[test]
-fn the_graders_own_grade_does_not_outlast_its_submission() {
-    let mut out = Folder::new("id,team,Grade\na,Red,\nb,Red,", "");
-    out.grade(&[("a.zip", 40)]).gives("40 40", "");
-    out.roster = "id,team,Grade\na,Red,40\nb,Blue,40".to_owned();
-    out.mark().gives("40 ?", "an earlier run's 40");
-    assert_eq!(out.paste().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
-}
-
-#[test]
-fn the_chosen_column_is_remembered() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20)]);
-    for heading in ["Lab (7)", "Echo (7)"] {
-        out.roster = format!("{CANVAS},{heading},Next (8)\nA,1,a,X,20,\nB,2,b,X,0,\n");
-        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), out.roster);
-    }
-    out.roster = export("", "").replace("Lab (7)", "Next (8)");
-    let error = format!("{:#}", Facts::read(&out.prepare()).unwrap_err());
-    assert!(error.contains("lacks the column `Echo (7)`"), "{error}");
-    out.with("--column=Next").mark().gives("20 0", "");
 }
 
 #[test]
@@ -243,26 +183,6 @@ fn a_new_upload_after_a_withdrawal_is_listed() {
 }
 
 #[test]
-fn a_grade_that_is_restored_after_an_import_stays() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
-    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
-        out.roster = export("20", b);
-        out.mark().gives(points, reason);
-        out.mark().gives(points, reason);
-    }
-}
-
-#[test]
-fn another_column_keeps_its_grades() {
-    let mut out = Folder::new(format!("{CANVAS},Lab (7),Next (8)\nA,1,a,X,,35"), "").with("--column=Lab");
-    out.grade(&[("a.zip", 20)]);
-    out.options.pop();
-    out.with("--column=Next").mark().gives("?", "its 35 stays");
-}
-
-#[test]
 fn an_outdated_download_is_listed() {
     for (older, newer) in [("a.zip", "a.zip"), (PUNCTUAL, "a.zip"), (PUNCTUAL, TWO_DAYS_LATE)] {
         let mut out = Folder::new("login\na", "");
@@ -283,7 +203,7 @@ fn a_submission_that_leaves_its_download_is_listed_unless_it_was_renamed() {
     out.grade_path(uploads.path()).gives("30 0 30", "");
     fs::remove_file(path("a.zip")).unwrap();
     out.grade_path(uploads.path());
-    out.mark().gives("0 0 30", "a is no longer among the submissions, so its 30 points");
+    out.mark().gives("0? 0 30", "a is no longer among the submissions, so its 30 points");
     out.paste().gives("0 0 30", "");
 }
 
@@ -303,18 +223,6 @@ fn an_older_log_does_not_rule_out_earlier_work() {
     out.marks += LATE;
     out.mark().gives("16?", "run `grade` again");
     out.grade(&attempts).gives("30?", "earlier work earns more");
-}
-
-#[test]
-fn a_changed_grade_outlasts_equal_points_and_an_outdated_export() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 40)]);
-    (out.roster, out.marks) = (export("40", "40"), "[[waive]]\ntest = 'part2 t02'\nwhy = ''".to_owned());
-    out.mark().gives("40 40", "");
-    out.marks.clear();
-    out.mark().gives("? 40", "its 40 stays");
-    out.roster = export("", "EX");
-    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("it has no grades"));
 }
 
 #[test]
@@ -364,30 +272,6 @@ fn a_student_who_returns_to_the_roster_is_listed() {
 }
 
 #[test]
-fn a_kept_scale_ends_when_the_maximum_changes() {
-    let mut out = Folder::new("id,Grade,Max Points\na,,100", "").with("--out-of=100");
-    out.grade(&[("a.zip", 20)]).gives("20", "");
-    out.options.pop();
-    out.roster = out.roster.replace("100", "200");
-    out.mark().gives("20", "`--out-of 200` scales them");
-}
-
-#[test]
-fn an_export_that_lacks_teams_or_times_is_listed() {
-    for (column, cell, points) in [("team", "Red", "40 40"), ("days late", "0", "40 0")] {
-        let roster = format!("id,group,{column}\na,Tue,{cell}\nb,Tue,{}", cell.replace('0', ""));
-        let mut out = Folder::new(&roster, "");
-        out.grade(&[("a.zip", 40)]);
-        for export in ["id,group\na,Tue\nb,Tue".to_owned(), format!("id,{column}\na,\nb,")] {
-            out.roster = export;
-            out.mark().gives("40 0", &format!("lacks the column `{column}`"));
-        }
-        out.roster = roster.replace("team", "Team");
-        out.mark().gives(points, "");
-    }
-}
-
-#[test]
 fn the_extension_of_a_team_covers_its_earlier_upload() {
     let later = TWO_DAYS_LATE.replace("_a_", "_b_").replace("12-00-00", "13-00-00");
     let marks = format!("{LATE}[[extension]]\nsubmissions = ['Red']\ndays = 2");
@@ -420,17 +304,6 @@ fn an_ungraded_attempt_that_a_newer_download_lacks_is_listed() {
 }
 
 #[test]
-fn a_restored_team_does_not_outvote_the_last_import() {
-    let roster = |red, other| format!("id,team,Grade\na,Red,{red}\nb,Red,{red}\nc,Red,{red}\nd,,{other}");
-    let mut out = Folder::new(roster("", ""), "");
-    out.grade(&[("a.zip", 40), ("d.zip", 40)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a', 'd']\npoints = 5\nwhy = ''\n";
-    out.mark().gives("35 35 35 35", "");
-    out.roster = roster("40", "35");
-    out.mark().gives("? ? ? 35", "its 40 stays");
-}
-
-#[test]
 fn the_best_version_is_the_one_that_earns_most_after_deductions() {
     let marks = format!("{LATE}[[deduct]]\nsubmissions = ['a']\npercent = 50\nwhy = ''");
     Folder::new("login\na", marks).grade(&[(PUNCTUAL, 30), (TWO_DAYS_LATE, 40)]).gives("15?", "earlier work");
@@ -448,22 +321,6 @@ fn an_award_that_made_up_for_earlier_work_is_listed_after_an_extension() {
         out.mark().gives("36?", "that difference has changed");
     }
     out.paste().gives("36", "");
-}
-
-#[test]
-fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
-    let mut out = Folder::new(export("", "0"), "").with("--column=Lab");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.roster = export("38", "EX");
-    out.mark().gives("? ", "its 38 stays");
-    for (a, b) in [("20", "30"), ("20", "30"), ("", "0"), ("", "0")] {
-        out.roster = export(a, b);
-        let book = out.mark().gives("? ?", "a person had given 38").last_column("gradebook.csv");
-        assert_eq!(book[0], "38");
-    }
-    out.roster = export("20", "30");
-    assert_eq!(out.mark().last_column("gradebook.csv"), ["38", "EX"]);
-    out.paste().gives("20 30", "");
 }
 
 #[test]
@@ -503,24 +360,46 @@ fn an_extension_that_moves_to_a_worse_commit_is_listed() {
 }
 
 #[test]
-fn a_grade_that_is_restored_a_second_time_is_asked_about_again() {
-    let mut out = Folder::new(export("", ""), "");
-    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
-    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
-    for _ in 0..2 {
-        out.mark().gives("15 30", "");
-        out.roster = export("20", "30");
-        out.mark().gives("? 30", "its 20 stays");
-        out.paste().gives("15 30", "");
-        out.roster = export("15", "30");
-    }
-}
-
-#[test]
 fn a_regrade_that_does_not_begin_leaves_no_copy_of_the_marks() {
     let mut old = Folder::new("login\na", LATE);
     let new = old.grade(&[(PUNCTUAL, 30)]).regrade();
     let (options, copy) = (new.prepare(), new.path().join("marks.toml"));
     fs::remove_file(&copy).unwrap();
     assert!(Facts::read(&options).unwrap().marks.has_late_policy() && !copy.exists());
+}
+
+#[test]
+fn earlier_work_outlasts_a_change_of_submitters() {
+    let (mut out, place) = (Folder::new("SID\n1\n2", LATE), tempfile::tempdir().unwrap());
+    let (path, metadata) = (place.path(), place.path().join("submission_metadata.yml"));
+    for (authors, points, day) in [(&[1, 2][..], 40, "-09 "), (&[1], 20, "-11 "), (&[1, 2], 20, "-11 ")] {
+        fs::remove_dir_all(path).unwrap();
+        fs::rename(gradescope(&[(authors, points)]).path(), path).unwrap();
+        fs::write(&metadata, fs::read_to_string(&metadata).unwrap().replace("-11 ", day)).unwrap();
+        out.grade_path(path);
+    }
+    out.gives("18? 18?", "40 against 18");
+}
+
+#[test]
+fn a_merge_keeps_what_the_class_and_the_shards_knew() {
+    let new = || Folder::new("login\na\nb", LATE);
+    let (mut class, first) = (new(), download(&[(PUNCTUAL, 40)]));
+    fs::write(first.path().join("c.txt"), "struct Tally;").unwrap();
+    class.grade_path(first.path());
+    let other = PUNCTUAL.replace("_a_", "_b_");
+    let second = download(&[(TWO_DAYS_LATE, 30), (&other, 20)]);
+    let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
+    let mut grade = || shards.each_mut().map(|shard| shard.grade_path(second.path()).path().to_owned());
+    grade();
+    fs::remove_file(second.path().join(other)).unwrap();
+    merge(&grade(), class.path(), true, &Default::default()).unwrap();
+    for reason in ["40 against 24", "c.txt: not graded", "b is no longer among"] {
+        class.mark().gives("24? 0?", reason);
+    }
+
+    let mut shards = ["--shard=1/2", "--shard=2/2"].map(|shard| new().with(shard));
+    let outdated = shards.each_mut().map(|shard| shard.grade_path(first.path()).path().to_owned());
+    merge(&outdated, class.path(), true, &Default::default()).unwrap();
+    class.mark().gives("40? 0?", "out of date");
 }

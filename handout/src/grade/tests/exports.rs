@@ -1,0 +1,176 @@
+//! A fresh or an outdated export loses no grade, column or scale.
+
+use std::fs;
+
+use super::folder::{CANVAS, Folder};
+use crate::grade::facts::Facts;
+
+fn export(a: &str, b: &str) -> String {
+    format!("{CANVAS},Lab (7)\nA,1,a,X,{a}\nB,2,b,X,{b}")
+}
+
+#[test]
+fn a_grade_that_was_changed_on_the_platform_stays() {
+    for is_old_folder in [false, true] {
+        let mut out = Folder::new(export("", ""), "").with("--out-of=100");
+        out.grade(&[("a.zip", 20)]).gives("20 0", "");
+        if is_old_folder {
+            let mut kept: serde_json::Value = serde_json::from_str(&out.read("roster.json")).unwrap();
+            kept.as_object_mut().unwrap().remove("history").unwrap();
+            fs::write(out.path().join("roster.json"), kept.to_string()).unwrap();
+        }
+        out.roster = export("90.00", "0.00");
+        let uploads = [("a.zip", 20), ("b.zip", 30)];
+        out.grade(&uploads).gives("? 30", "its 90 stays; to give 50");
+        assert_eq!(out.paste().gives(" 30", "").last_column("gradebook.csv"), ["90.00", "75"]);
+        out.regrade().grade(&uploads).gives("? 31", "its 90 stays; to give 52.5");
+        out.roster = export("", "75");
+        out.mark().gives("20 30", "");
+    }
+}
+
+#[test]
+fn a_grade_of_an_older_gradebook_is_replaced_only_if_that_was_imported() {
+    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
+        let mut out = Folder::new(export("", ""), "");
+        out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+        out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
+        out.mark().gives("15 25", "");
+        out.roster = export("20", b);
+        out.mark().gives(points, reason);
+        out.paste().gives("15 25", "");
+    }
+}
+
+#[test]
+fn the_graders_own_grade_does_not_outlast_its_submission() {
+    let mut out = Folder::new("id,team,Grade\na,Red,\nb,Red,", "");
+    out.grade(&[("a.zip", 40)]).gives("40 40", "");
+    out.roster = "id,team,Grade\na,Red,40\nb,Blue,40".to_owned();
+    out.mark().gives("40 ?", "an earlier run's 40");
+    assert_eq!(out.paste().gives("40 0", "").last_column("gradebook.csv"), ["40", "0"]);
+}
+
+#[test]
+fn the_chosen_column_is_remembered() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20)]);
+    for heading in ["Lab (7)", "Echo (7)"] {
+        out.roster = format!("{CANVAS},{heading},Next (8)\nA,1,a,X,20,\nB,2,b,X,0,\n");
+        assert_eq!(out.mark().gives("20 0", "").read("gradebook.csv"), out.roster);
+    }
+    out.roster = export("", "").replace("Lab (7)", "Next (8)");
+    let error = format!("{:#}", Facts::read(&out.prepare()).unwrap_err());
+    assert!(error.contains("lacks the column `Echo (7)`"), "{error}");
+    out.with("--column=Next").mark().gives("20 0", "");
+}
+
+#[test]
+fn a_grade_that_is_restored_after_an_import_stays() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a', 'b']\npoints = 5\nwhy = ''\n";
+    for (b, points, reason) in [("30", "15 25", ""), ("25", "? 25", "its 20 stays")] {
+        out.roster = export("20", b);
+        out.mark().gives(points, reason);
+        out.mark().gives(points, reason);
+    }
+}
+
+#[test]
+fn another_column_keeps_its_grades() {
+    let mut out = Folder::new(format!("{CANVAS},Lab (7),Next (8)\nA,1,a,X,,35"), "").with("--column=Lab");
+    out.grade(&[("a.zip", 20)]);
+    out.options.pop();
+    out.with("--column=Next").mark().gives("?", "its 35 stays");
+}
+
+#[test]
+fn a_changed_grade_outlasts_equal_points_and_an_outdated_export() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 40)]);
+    (out.roster, out.marks) = (export("40", "40"), "[[waive]]\ntest = 'part2 t02'\nwhy = ''".to_owned());
+    out.mark().gives("40 40", "");
+    out.marks.clear();
+    out.mark().gives("? 40", "its 40 stays");
+    out.roster = export("", "EX");
+    assert!(format!("{:#}", Facts::read(&out.prepare()).unwrap_err()).contains("it has no grades"));
+}
+
+#[test]
+fn a_kept_scale_ends_when_the_maximum_changes() {
+    let mut out = Folder::new("id,Grade,Max Points\na,,100", "").with("--out-of=100");
+    out.grade(&[("a.zip", 20)]).gives("20", "");
+    out.options.pop();
+    out.roster = out.roster.replace("100", "200");
+    out.mark().gives("20", "`--out-of 200` scales them");
+}
+
+#[test]
+fn an_export_that_lacks_teams_or_times_is_listed() {
+    for (column, cell, points) in [("team", "Red", "40 40"), ("days late", "0", "40 0")] {
+        let roster = format!("id,group,{column}\na,Tue,{cell}\nb,Tue,{}", cell.replace('0', ""));
+        let mut out = Folder::new(&roster, "");
+        out.grade(&[("a.zip", 40)]);
+        for export in ["id,group\na,Tue\nb,Tue".to_owned(), format!("id,{column}\na,\nb,")] {
+            out.roster = export;
+            out.mark().gives("40 0", &format!("lacks the column `{column}`"));
+        }
+        out.roster = roster.replace("team", "Team");
+        out.mark().gives(points, "");
+    }
+}
+
+#[test]
+fn a_restored_team_does_not_outvote_the_last_import() {
+    let roster = |red, other| format!("id,team,Grade\na,Red,{red}\nb,Red,{red}\nc,Red,{red}\nd,,{other}");
+    let mut out = Folder::new(roster("", ""), "");
+    out.grade(&[("a.zip", 40), ("d.zip", 40)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a', 'd']\npoints = 5\nwhy = ''\n";
+    out.mark().gives("35 35 35 35", "");
+    out.roster = roster("40", "35");
+    out.mark().gives("? ? ? 35", "its 40 stays");
+}
+
+#[test]
+fn an_older_export_does_not_undo_a_changed_grade_in_silence() {
+    let mut out = Folder::new(export("", "0"), "").with("--column=Lab");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.roster = export("38", "EX");
+    out.mark().gives("? ", "its 38 stays");
+    for (a, b) in [("20", "30"), ("20", "30"), ("", "0"), ("", "0")] {
+        out.roster = export(a, b);
+        let book = out.mark().gives("? ?", "a person had given 38").last_column("gradebook.csv");
+        assert_eq!(book[0], "38");
+    }
+    out.roster = export("20", "30");
+    assert_eq!(out.mark().last_column("gradebook.csv"), ["38", "EX"]);
+    out.paste().gives("20 30", "");
+}
+
+#[test]
+fn a_grade_that_is_restored_a_second_time_is_asked_about_again() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
+    for _ in 0..2 {
+        out.mark().gives("15 30", "");
+        out.roster = export("20", "30");
+        out.mark().gives("? 30", "its 20 stays");
+        out.paste().gives("15 30", "");
+        out.roster = export("15", "30");
+    }
+}
+
+#[test]
+fn a_restored_grade_outlasts_an_export_without_its_row() {
+    let mut out = Folder::new(export("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    out.marks += "[[deduct]]\nsubmissions = ['a']\npoints = 5\nwhy = ''\n";
+    let section = format!("{CANVAS},Lab (7)\nB,2,b,X,30");
+    for roster in [export("", ""), export("15", "30"), export("20", "30"), section, export("15", "30")] {
+        out.roster = roster;
+        out.mark();
+    }
+    assert_eq!(out.gives("? 30", "a person had given 20").last_column("gradebook.csv"), ["20", "30"]);
+}
