@@ -102,7 +102,8 @@ impl Gate {
     /// Lets the thread of a node that is dropped run to its end.
     pub(crate) fn remove(&self) {
         let mut state = lock(&self.state);
-        (state.position, state.environment) = (Position::Removed, None);
+        (state.position, state.environment) =
+            (Position::Removed, Environment::current().map(|own| own.child(0)));
         self.changed.notify_all();
     }
 

@@ -57,8 +57,7 @@ const LIMITS: [(&[&str], &str); 3] = [
     ),
 ];
 
-const STOPPED: &str =
-    "a task yields in a loop that ended only once the clock ran; do not use `Clock::Stopped`";
+const STOPPED: &str = "a task has yielded over 100,000 times in one event; if it waits for the clock, do not use `Clock::Stopped`";
 
 /// The beginning of the panic of `tokio::time::advance` while the clock is released.
 const NOT_PAUSED: &str = "time is not frozen";
@@ -211,11 +210,11 @@ impl Executor {
             .enable_time()
             .start_paused(true)
             .rng_seed(RngSeed::from_bytes(&seed.to_le_bytes()))
-            .on_before_task_poll(move |_| {
-                if !stays_paused.load(Relaxed) {
-                    time::release();
-                }
-            })
+            .on_before_task_poll(
+                move |_| {
+                    if stays_paused.load(Relaxed) { synchronize() } else { time::release() }
+                },
+            )
             .on_after_task_poll(move |task| lock(&polled).after_poll(task))
             .on_thread_park(move || lock(&parked).before_park(&has_output))
             .on_thread_unpark(synchronize)
@@ -252,12 +251,23 @@ impl Executor {
         if self.closures() == 0 {
             return;
         }
-        time::release();
+        if !self.sets_clock.load(Relaxed) {
+            time::release();
+        }
         let panic = self.gate.run_one(was_stuck);
         time::pause();
         if let Some(panic) = panic.and_then(|panic| judged(panic, self.options.tolerates_panics)) {
-            guard::resume(panic);
+            self.resume(panic);
         }
+    }
+
+    /// Resumes a panic. If the service only wanted to advance the clock, its call is repeated.
+    fn resume(&self, panic: Panic) -> ! {
+        if panic.text.starts_with(NOT_PAUSED) {
+            self.sets_clock.store(true, Relaxed);
+            guard::resume(Panic { text: format!("{UNSUPPORTED}{}", foreign::AGAIN) });
+        }
+        guard::resume(panic)
     }
 
     /// Calls `input` within the runtime, and runs the tasks.
@@ -291,11 +301,7 @@ impl Executor {
             })
         });
         let panic = lock(&self.run).panic.take();
-        if panic.as_ref().is_some_and(|panic| panic.text.starts_with(NOT_PAUSED)) {
-            self.sets_clock.store(true, Relaxed);
-            guard::resume(Panic { text: format!("{UNSUPPORTED}{}", foreign::AGAIN) });
-        }
-        panic.map_or(ran, Err).unwrap_or_else(|panic| guard::resume(panic))
+        panic.map_or(ran, Err).unwrap_or_else(|panic| self.resume(panic))
     }
 
     async fn end_of_run(&self, until: Until) -> bool {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use trace::file::{Happening, Interrupted, Message, MessageId, NodeState, Step, Timer, TraceFile};
+use trace::question::Job;
 use trace::values::ValueId;
 
 /// Copies from one file into another.
@@ -162,9 +163,15 @@ pub(crate) fn way(
     let is_needed = !history.is_empty() || file.start.encoded.is_some();
     let network = if is_needed { &file.start.network[..] } else { &[] };
     let network = network.iter().map(|id| splice.message(*id)).collect();
-    // It shows whether a client's last step has also invoked its next command.
-    let last =
-        steps.last().and_then(|step| step.after.as_ref()).map(|after| (steps.len() - 1, splice.state(after)));
+    // The last outcome shows whether a client's step has also invoked its next command.
+    let kept = steps
+        .iter()
+        .enumerate()
+        .filter(|(at, step)| at + 1 == steps.len() || Job::needs_outcome(&step.event));
+    let outcomes =
+        Vec::from_iter(kept.map(|(at, step)| {
+            (at, step.after.as_ref().map(|after| splice.state(after)), step.fault.clone())
+        }));
     // A run loses single copies, which a state of the model cannot tell apart.
     let mut dropped = |at: usize, lost: &[MessageId]| -> Vec<MessageId> {
         let lost = lost.iter().filter(|id| !file.is_of_run() && !is_put_back(**id, &steps[at..], next));
@@ -175,8 +182,8 @@ pub(crate) fn way(
     let events = steps.iter().map(|step| &step.event).chain(next).zip(lost.into_iter().chain([Vec::new()]));
     let mut steps: Vec<Step> =
         events.map(|(event, lost)| Step { lost, ..Step::of(splice.happening(event)) }).collect();
-    if let Some((place, after)) = last {
-        steps[place].after = Some(after);
+    for (place, after, fault) in outcomes {
+        (steps[place].after, steps[place].fault) = (after, fault);
     }
     let messages = messages.into_iter().map(|id| splice.message(id)).collect();
     (into.history, into.start.network, into.steps) = (history, network, steps);

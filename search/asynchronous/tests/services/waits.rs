@@ -1,5 +1,6 @@
 //! Code that waits for the clock without an `.await` gets a clock that moves, or a message that names the cause.
 
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
@@ -73,11 +74,33 @@ fn the_clock_of_tokio_advances_within_a_poll_and_a_closure() {
 }
 
 #[test]
+fn the_closure_of_a_dropped_node_gets_a_clock_that_moves() {
+    static RUNNING: std::sync::Mutex<Option<mpsc::Sender<()>>> = std::sync::Mutex::new(None);
+    let (sender, all_ended) = mpsc::channel();
+    *RUNNING.lock().unwrap() = Some(sender);
+    let waiter = node(async |stage| {
+        let running = RUNNING.lock().unwrap().clone();
+        let closure = spawn_blocking(move || {
+            let (_running, began) = (running, tokio::time::Instant::now());
+            while began.elapsed() < ms(2) {
+                thread::sleep(ms(1));
+            }
+        });
+        stage.notes.add(closure.await.is_ok());
+    });
+    // The end of the thread drops its cached nodes.
+    assert_eq!(thread::spawn(|| noted(&alone(waiter, 0))).join().unwrap(), [1]);
+    RUNNING.lock().unwrap().take();
+    assert_eq!(all_ended.recv_timeout(ms(60_000)), Err(RecvTimeoutError::Disconnected));
+}
+
+#[test]
 fn a_service_may_advance_the_clock_itself() {
     let jumper = node(async |mut stage| {
         let began = tokio::time::Instant::now();
         while stage.calls.recv().await.is_some() {
             tokio::time::advance(ms(5_000)).await;
+            assert_eq!(Instant::now(), tokio::time::Instant::now().into_std());
             stage.notes.add(began.elapsed().as_secs());
         }
     });

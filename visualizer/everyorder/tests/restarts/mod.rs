@@ -59,7 +59,7 @@ fn each_prefix_replays_as_it_was_recorded() {
     };
     assert!(views(&file)[6].contains("1735862400"));
     while !file.steps.is_empty() {
-        let job = Job { way: file.clone(), ..Job::of_events(&file, 0..0) };
+        let job = Job::of_events(&file, 0..file.steps.len());
         let reply = replayer::perform(&ground, &job, &CancelToken::default());
         let Ok(Reply::Ran { trace, stuck: None }) = reply else { panic!("{reply:?}") };
         assert_eq!(views(&trace), views(&file));
