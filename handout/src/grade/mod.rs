@@ -9,6 +9,7 @@ mod cluster;
 mod dates;
 mod downloads;
 mod earlier;
+mod enrollment;
 mod exam;
 mod facts;
 mod grades;

@@ -61,6 +61,8 @@ pub(super) struct Questions<'a> {
     pub(super) students: &'a [Student],
     pub(super) names: &'a Names<'a>,
     pub(super) marks: &'a Marks,
+    /// The submission that counted for a row until a teammate left the roster.
+    pub(super) former: BTreeMap<usize, String>,
 }
 
 impl Questions<'_> {
@@ -100,7 +102,11 @@ impl Questions<'_> {
             submission.clone().or_else(|| roster.identifiers(row).find(is_exact))
         };
         let names: Option<BTreeSet<String>> = students.iter().map(name).collect();
-        let answer = names.filter(|_| takes_names).map_or_else(|| paste::settle([doubt]), paste::review);
+        let mut answer = names.filter(|_| takes_names).map_or_else(|| paste::settle([doubt]), paste::review);
+        // A review by name would answer that request too.
+        if students.iter().flat_map(|at| &self.students[*at].doubts).any(|doubt| asks_to_resume(doubt)) {
+            answer = paste::alternative("After grading again:", &answer);
+        }
         let subject = Some(listed(rows.iter().map(|row| roster.student(*row))));
         Question { subject, text: doubt.to_owned(), students, answer }
     }
@@ -166,12 +172,18 @@ impl Questions<'_> {
         if problem.rows.len() == 1 {
             rows.extend(roster.with_teams(&problem.rows));
         }
+        let is_former = |(_, name): &(&usize, &String)| others.is_empty() && **name == self.class[*at].name;
+        let teammates = Vec::from_iter(self.former.iter().filter(is_former).map(|(row, _)| *row));
+        rows.extend(&teammates);
         let mut members = Vec::from_iter(rows.iter().map(name));
         let stranded =
             matches.entries.iter().filter(|(_, entry)| entry.candidates.is_empty() && !entry.team.is_empty());
         let stranded = Vec::from_iter(stranded.map(|(row, _)| name(row)));
         let advice = match problem.rows.len() {
             _ if !others.is_empty() => "Give the members to the submission that counts.".to_owned(),
+            0 if !teammates.is_empty() => {
+                "It counted for these students until a teammate left the roster.".to_owned()
+            }
             0 if members.is_empty() && !stranded.is_empty() => format!(
                 "If its uploader has dropped the course, add the teammates. These have a team but no submission: {}.",
                 paste::list(stranded)

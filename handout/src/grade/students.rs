@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 
 use crate::grade::class::Class;
-use crate::grade::grades::{Graded, cents, total};
+use crate::grade::enrollment::{notice_departures, notice_returns};
+use crate::grade::grades::{Graded, Version, cents, total};
 use crate::grade::late::{Clues, Ruling};
 use crate::grade::marks::{Applied, Marks};
 use crate::grade::names::{Names, Target};
@@ -44,14 +45,25 @@ pub(crate) fn decide(
     let matches = roster.map(|roster| roster.matches(&mut class.graded, &teams));
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
-    let Stale { reviews, doubts } =
+    let Stale { reviews, doubts, first_times } =
         ties.update(Uploads { class: &class.graded, matched, is_complete }, marks, &names);
     applied.doubts = doubts;
+    for (at, time) in first_times {
+        let graded = &mut class.graded[at];
+        let (at, suites) = (Some(time), Some(graded.suites.clone()));
+        graded.versions.push(Version {
+            id: graded.hash.clone(),
+            at,
+            suites,
+            is_replaced: true,
+            ..Version::default()
+        });
+    }
     if let Some(matched) = matched {
         notice_returns(
             teams.iter().map(|(at, members)| (&class.graded[*at], members.is_empty())),
             matched,
-            ties,
+            &mut ties.authors,
             &mut applied,
         );
     }
@@ -62,6 +74,9 @@ pub(crate) fn decide(
         let doubt = "its `[[award]]` may make up for earlier work, but that difference has changed";
         applied.doubts.entry(target).or_default().insert(doubt.to_owned());
     }
+    let departures = matched
+        .map(|matched| notice_departures(&class.graded, &rulings, matched, &mut ties.teams, &mut applied));
+    let former = departures.unwrap_or_default();
 
     let lapsed = reviews.iter().flat_map(|name| names.candidates(name).0).collect();
     let mut review =
@@ -104,7 +119,7 @@ pub(crate) fn decide(
     let recipients =
         matched.map(|(roster, matches)| Recipients::of(class, roster, matches)).unwrap_or_default();
 
-    let questions = Questions { class: &class.graded, students: &students, names: &names, marks };
+    let questions = Questions { class: &class.graded, students: &students, names: &names, marks, former };
     let mut attention = Vec::new();
     for at in 0..class.graded.len() {
         let concerns = review.open(Target::Submission(at), review.concerns(at));
@@ -126,39 +141,6 @@ pub(crate) fn decide(
         );
     }
     Ok(Decided { students, marks: applied, gradebook, recipients, attention, asked })
-}
-
-/// Notes a doubt about each possible author of these submissions who has entered the roster since `[[team]]` left them out. Each comes with
-/// whether it has no members.
-fn notice_returns<'a>(
-    named: impl Iterator<Item = (&'a Graded, bool)>,
-    (roster, matches): (&Roster, &Matches),
-    ties: &mut Ties,
-    applied: &mut Applied,
-) {
-    let mut before = std::mem::take(&mut ties.authors);
-    for (graded, is_disowned) in named {
-        let mut rows = roster.matches(&mut [graded.clone()], &BTreeMap::new()).entries;
-        // A file whose name fits no row may be anybody's.
-        let is_unnamed = is_disowned && graded.origin.people.is_empty();
-        rows.retain(|_, entry| {
-            entry.submission.is_some() || entry.problem.is_some() || is_unnamed && !entry.doubts.is_empty()
-        });
-        let known =
-            before.remove(&graded.name).unwrap_or_else(|| rows.keys().map(|row| roster.key(*row)).collect());
-        for (row, entry) in rows.iter().filter(|(row, _)| !known.contains(&roster.key(**row))) {
-            let fit = if entry.submission.is_some() {
-                "now matches the roster"
-            } else {
-                "may be by a student who is new in the roster"
-            };
-            let doubt = format!("{} {fit}; to count it, correct its `[[team]]`", graded.name);
-            if let target @ Target::Absent(_) = matches.target(*row) {
-                applied.doubts.entry(target).or_default().insert(doubt);
-            }
-        }
-        ties.authors.insert(graded.name.clone(), known);
-    }
 }
 
 fn undone_grade(roster: &Roster, row: usize) -> Option<String> {

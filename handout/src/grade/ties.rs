@@ -12,6 +12,7 @@ use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 
 use crate::grade::dates::Written;
+use crate::grade::enrollment::Team;
 use crate::grade::grades::Graded;
 use crate::grade::late::{Ruling, Time};
 use crate::grade::marks::Marks;
@@ -37,6 +38,9 @@ pub(crate) struct Ties {
     /// For each submission with a `[[team]]`, the rows that it matched by itself when that was written.
     #[serde(default)]
     pub(crate) authors: BTreeMap<String, BTreeSet<String>>,
+    /// By student.
+    #[serde(default)]
+    pub(crate) teams: BTreeMap<String, Team>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -57,6 +61,8 @@ pub(crate) struct Stale {
     pub(crate) reviews: BTreeSet<String>,
     /// The doubts about all other statements, which still apply.
     pub(crate) doubts: BTreeMap<Target, BTreeSet<String>>,
+    /// The time that the column `submitted` first had for the files of a submission, if it has another now.
+    pub(crate) first_times: BTreeMap<usize, String>,
 }
 
 impl Ties {
@@ -242,6 +248,11 @@ impl Update<'_> {
         } else if self.is_stale(format!("upload {hash}: {key}"), 1, roster.modified(row).map(instant)) {
             self.new.remove(&time);
             self.doubt(target, "the roster shows a new upload, but the download has the same files");
+        } else if is_time_used && !origin.is_dated() {
+            let files = format!("files {hash}: {key}");
+            if self.is_stale(files.clone(), 1, roster.submitted(row).map(str::to_owned)) {
+                self.stale.first_times.insert(at, self.new[&files].about.clone());
+            }
         }
     }
 }

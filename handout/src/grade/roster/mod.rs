@@ -231,6 +231,10 @@ impl Roster {
         self.table.cells(row, Role::Modified).next()
     }
 
+    pub(crate) fn submitted(&self, row: usize) -> Option<&str> {
+        self.table.cells(row, Role::Submitted).next().filter(|cell| Written::parse(cell).is_ok())
+    }
+
     fn status(&self, row: usize) -> &str {
         self.table.cells(row, Role::Status).next().unwrap_or_default()
     }

@@ -67,3 +67,26 @@ fn the_lines_name_possible_teammates_and_prefer_a_file_that_was_added_by_hand() 
     out.grade(&[("ada.zip", 30)]).gives("?", "several submissions");
     out.paste().gives("30 ", "");
 }
+
+#[test]
+fn a_team_keeps_the_upload_of_a_member_who_leaves() {
+    let upload = |login, hour| format!("Lab_{login}_attempt_2026-02-10-{hour}-00-00_a.zip");
+    let mut out = Folder::new("login,team\nada,Red\nbo,Red\ncy,Red", "");
+    out.grade(&[(&upload("bo", 10), 20), (&upload("ada", 12), 40)]).gives("40 40 40", "");
+    out.roster = out.roster.replace("ada,Red\n", "");
+    for _ in 0..2 {
+        out.mark().gives("20? 20? 40?", "ada gave 40 points until a teammate left");
+    }
+    out.paste().gives("40 40 20?", "it counts for no student");
+    out.paste().gives("40 40 ", "");
+}
+
+#[test]
+fn the_lines_for_a_cell_do_not_dismiss_a_request_to_grade_again() {
+    let upload = |day| format!("Lab_a_attempt_2026-02-{day}-12-00-00_a.zip");
+    let mut out = Folder::new("login,team,Grade\na,Red,\nb,Red,", "");
+    out.grade(&[(&upload(10), 40), (&upload(12), 20)]);
+    (out.roster, out.marks) = (out.roster.clone() + "33", LATE.to_owned());
+    out.mark();
+    out.paste().gives("16? ?", "run `grade` again");
+}

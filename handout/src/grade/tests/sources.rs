@@ -197,3 +197,11 @@ fn a_fence_or_a_total_is_no_student() {
         Folder::new(format!("```csv\nname,id\nA,1\n{last}"), "").grade(&[("1.zip", 40)]).gives(points, "");
     }
 }
+
+#[test]
+fn the_same_files_do_not_become_late_in_silence() {
+    let mut out = Folder::new("id,submitted\na,2026-02-10 12:00", LATE);
+    out.grade(&[("a.zip", 40)]).gives("40", "");
+    out.roster = out.roster.replace("-10", "-12");
+    out.grade(&[("a.zip", 40)]).gives("32?", "40 against 32");
+}
