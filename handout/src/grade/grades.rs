@@ -191,7 +191,7 @@ pub(crate) struct Version {
     /// The time of the latest commit that builds directly on it, on any branch, or that at which it was rewritten.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) until: Option<String>,
-    /// Whether its time is that at which it was authored, before it was amended or rebased.
+    /// Whether its time is that at which it was authored, before it was amended or rebased, or it is on another branch.
     #[serde(skip_serializing_if = "is_default")]
     pub(crate) is_rewritten: bool,
     /// Whether only an older download had it.
@@ -361,7 +361,8 @@ impl Grading {
             })
             .or_else(|| {
                 let [old, new] = [old, self].map(|grading| grading.deadline.as_deref().unwrap_or("none"));
-                differs("`--deadline`", old, new)
+                // The name of its zone may have been corrected.
+                differs("`--deadline`", old, new).filter(|_| old.split('[').next() != new.split('[').next())
             })
             .or_else(|| self.other_conditions(old).into_iter().next())
     }

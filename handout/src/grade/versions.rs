@@ -25,9 +25,14 @@ pub(super) fn carry_over(
         // The log of a regrade has only some tests.
         let is_fuller =
             |other: &&Graded| other.hash == old.hash && other.tests().count() > old.tests().count();
-        let old = earlier.filter(is_fuller).unwrap_or(old);
-        known
-            .push(Version { suites: Some(old.suites.clone()), ..Version::of(old.hash.clone(), &old.origin) });
+        let mut suites = earlier.filter(is_fuller).unwrap_or(old).suites.clone();
+        for SuiteGrade { suite, tests, .. } in &mut suites {
+            let regraded =
+                Vec::from_iter(old.tests().filter(|(of, _)| of == suite).map(|(_, record)| record.clone()));
+            tests.retain(|record| regraded.iter().all(|new| new.test != record.test));
+            tests.extend(regraded);
+        }
+        known.push(Version { suites: Some(suites), ..Version::of(old.hash.clone(), &old.origin) });
     }
     // The results of an earlier grading are those of other tests.
     for version in versions.iter_mut().filter(|_| logged.is_some()) {
@@ -88,7 +93,7 @@ pub(super) fn is_shortfall(doubt: &str) -> bool {
 /// The late policy as it applies to one submission.
 pub(super) struct Comparison<'a> {
     pub(super) rules: &'a Rules<'a>,
-    /// The times of the latest work.
+    /// The times of the latest work, also those that a person has replaced.
     pub(super) times: &'a [Clue<Time>],
     pub(super) extensions: &'a [Clue<Extension>],
     pub(super) grading: &'a Grading,
@@ -109,11 +114,12 @@ impl Comparison<'_> {
         let mut counted = None;
         let less_late = self
             .candidates(&graded.versions, self.penalty_of_revert(graded).unwrap_or(0.0).max(ruling.percent));
-        // An extension must not cost the points of work that was less late without it.
+        // An extension or a stated time must not cost the points of work that was less late without it.
         let plain = Self { extensions: &[], ..*self };
         let penalties = self.times.iter().filter_map(|clue| plain.penalty(clue.value.clone()));
         let mut unextended = plain.candidates(&graded.versions, penalties.fold(f64::MIN_POSITIVE, f64::max));
-        unextended.retain(|one| !self.extensions.is_empty() && !less_late.contains(one));
+        unextended
+            .retain(|one| (self.is_overruled || !self.extensions.is_empty()) && !less_late.contains(one));
         for &(at, percent) in less_late.iter().chain(&unextended) {
             let version = &graded.versions[at];
             let after_penalty =
@@ -142,10 +148,10 @@ impl Comparison<'_> {
                 continue;
             }
             if version.is_rewritten {
-                ruling.doubts.push(format!("work that was authored earlier ({time}), and then amended or rebased, would earn {points}"));
+                ruling.doubts.push(format!("work that was authored earlier ({time}), and is on another branch or was amended or rebased, would earn {points}"));
                 continue;
             }
-            if unextended.contains(&(at, percent)) {
+            if !self.extensions.is_empty() && unextended.contains(&(at, percent)) {
                 ruling.doubts.push(format!("the work within its extension counts, but earlier work earns more: {points} against {latest}"));
                 continue;
             }
@@ -165,6 +171,9 @@ impl Comparison<'_> {
         }
         graded.notes.extend(counted.iter().map(|why| format!("{why}, whose tests are shown")));
         ruling.doubts.extend(counted);
+        if let Some(version) = graded.versions.iter().find(|version| version.counts) {
+            ruling.time += &format!("; the earlier work that counts: {}", self.rules.show(&time(version)));
+        }
         None
     }
 

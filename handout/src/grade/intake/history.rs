@@ -65,7 +65,7 @@ pub(super) fn choose(
 }
 
 /// Returns the ancestors of a commit that have other work in the graded labs, the oldest first. Those that were rewritten follow
-/// once more, with the times at which they were authored.
+/// once more, with the times at which they were authored, together with the earlier commits of other branches.
 pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Result<Vec<Version>> {
     let labs = Vec::from_iter(course.needed.iter().map(|lab| format!("*{lab}/src/*")));
     let labs = Vec::from_iter(labs.iter().map(String::as_str));
@@ -95,6 +95,13 @@ pub(super) fn versions(folder: &Path, commit: &Commit, course: &Course) -> Resul
         is_rewritten: true,
         ..version(one, one.authored)
     });
+    // A squash or a cherry-pick leaves the original on its branch.
+    let beside = git::revisions(folder, &["--branches", "--remotes", "--tags", "--not", &commit.id], &labs)?;
+    let beside = beside.iter().filter(|one| one.committed < since);
+    let beside =
+        beside.map(|one| Version { until: time(since), is_rewritten: true, ..version(one, one.committed) });
+    let mut rewritten = Vec::from_iter(rewritten.chain(beside));
+    rewritten.sort_by_key(|one| one.at.clone());
     Ok(committed.chain(rewritten).collect())
 }
 

@@ -260,7 +260,7 @@ impl Marks {
             if let Some(rules) = valid.or(of_cut_off.as_ref().filter(|_| graded.origin.commit.is_some())) {
                 let comparison = Comparison {
                     rules,
-                    times: &clues.times,
+                    times: &Vec::from_iter(times(&graded.origin).chain(clues.times.clone())),
                     extensions: &clues.extensions,
                     grading: &class.grading,
                     is_overruled,

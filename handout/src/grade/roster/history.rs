@@ -52,11 +52,14 @@ impl History {
         own
     }
 
-    /// Returns the grades that a person gave in earlier exports, and that this one may lack because it is older.
-    pub(super) fn undone(&self, export: &Cells) -> Cells {
+    /// Returns the grades that a person gave in earlier exports, and that this one may lack because it is older or shows only other `students`.
+    pub(super) fn undone(&self, students: &BTreeSet<String>, export: &Cells) -> Cells {
         let (own, is_repeated) = (self.own(export), self.exports.contains(&hash(export)));
         let mut undone = self.typed.clone();
-        undone.retain(|key, typed| export.get(key) != Some(typed) && (is_repeated || own.contains_key(key)));
+        undone.retain(|key, typed| {
+            export.get(key) != Some(typed)
+                && (is_repeated || own.contains_key(key) || !students.contains(key))
+        });
         undone
     }
 
@@ -73,11 +76,9 @@ impl History {
         mut export: Cells,
         written: Cells,
     ) {
-        let (own, undone) = (self.own(&export), self.undone(&export));
+        let (own, undone) = (self.own(&export), self.undone(students, &export));
         self.typed.retain(|key, typed| {
-            undone.contains_key(key)
-                || !students.contains(key)
-                || export.get(key) == Some(typed) && !written.contains_key(key)
+            undone.contains_key(key) || export.get(key) == Some(typed) && !written.contains_key(key)
         });
         let is_new = self.exports.insert(hash(&export));
         for (key, cell) in &export {

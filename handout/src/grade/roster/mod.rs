@@ -130,7 +130,7 @@ impl Roster {
         };
         let Some(history) = &roster.kept.history else { return Ok(roster) };
         let grades = roster.grades();
-        Ok(Self { own: history.own(&grades), undone: history.undone(&grades), ..roster })
+        Ok(Self { own: history.own(&grades), undone: history.undone(&roster.shown(), &grades), ..roster })
     }
 
     fn grade(&self, row: usize) -> Option<String> {
@@ -141,10 +141,16 @@ impl Roster {
         self.table.students().filter_map(|row| Some((self.key(row), self.grade(row)?))).collect()
     }
 
+    /// Returns the students whose cells show whether they have a grade. Blackboard's `Needs Grading` hides it.
+    fn shown(&self) -> BTreeSet<String> {
+        let rows =
+            self.table.students().filter(|row| !column::awaits_grade(&self.table.rows[*row][self.column]));
+        rows.map(|row| self.key(row)).collect()
+    }
+
     fn history_with(&self, written: Cells) -> History {
         let mut history = self.kept.history.clone().unwrap_or_default();
-        let students = self.table.students().map(|row| self.key(row)).collect();
-        history.add(&self.table.header[self.column], &students, self.grades(), written);
+        history.add(&self.table.header[self.column], &self.shown(), self.grades(), written);
         history
     }
 

@@ -174,3 +174,14 @@ fn a_restored_grade_outlasts_an_export_without_its_row() {
     }
     assert_eq!(out.gives("? 30", "a person had given 20").last_column("gradebook.csv"), ["20", "30"]);
 }
+
+#[test]
+fn a_new_attempt_on_blackboard_does_not_empty_a_changed_grade() {
+    let roster = |a, b| format!("Username,Lab [Total Pts: 40 Score] |7\na,{a}\nb,{b}");
+    let mut out = Folder::new(roster("", ""), "");
+    out.grade(&[("a.zip", 20), ("b.zip", 30)]);
+    for (cell, reason) in [("38", "its 38 stays"), ("Needs Grading", "a person had given 38")] {
+        out.roster = roster(cell, "30");
+        out.mark().gives("? 30", reason);
+    }
+}

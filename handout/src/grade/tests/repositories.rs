@@ -58,6 +58,11 @@ fn work_is_as_old_as_its_graded_files() {
             "earlier work earns more",
         ),
         ("work 09 40; on 12 commit --amend -m again", "32?", "amended or rebased, would earn 40"),
+        (
+            "work 05 20; git switch -c side; work 09 40; git switch main; git merge --squash side; on 12 commit -m all",
+            "32?",
+            "would earn 40",
+        ),
         ("work 07 40; on 08 commit --amend -m again; work 09 20; work 12 30", "24", ""),
         ("work 07 30; work 09 40; work 12 30", "40?", "earlier work earns more"),
         ("work 07 30; work 08 40; work 09 30; note 12 README.md", "30", ""),

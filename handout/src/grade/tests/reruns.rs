@@ -29,6 +29,7 @@ fn a_late_attempt_is_compared_with_the_punctual_one_under_all_marks() {
         ("[[deduct]]\nsubmissions = ['a']\npercent = 10\nwhy = ''", "27", ""),
         ("[[waive]]\ntest = 'part2 t02'\nwhy = ''", "40?", "earlier work earns more"),
         ("[[extension]]\nsubmissions = ['a']\ndays = 2", "20?", "earlier work earns more: 30 against 20"),
+        ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-10T13:00:00", "20?", "30 against 20"),
         ("[[submitted]]\nsubmission = 'a'\nat = 2026-02-12T12:00:00", "16?", "the late upload counts"),
     ] {
         out.marks = format!("{reviewed}{mark}");
@@ -114,6 +115,8 @@ fn a_regrade_keeps_the_deadline() {
         let mut out = Folder::new("login\nada", "").with(&format!("--deadline=2026-02-10 18:00 {zone}"));
         out.grade_path(clones.path()).gives("30", "");
         out.regrade().grade_path(clones.path()).gives("31", "");
+        out.options[1] = out.options[1].replace("Berlin", "Paris");
+        out.grade_path(clones.path()).gives("30", "");
     }
 }
 
@@ -402,4 +405,12 @@ fn a_merge_keeps_what_the_class_and_the_shards_knew() {
     let outdated = shards.each_mut().map(|shard| shard.grade_path(first.path()).path().to_owned());
     merge(&outdated, class.path(), true, &Default::default()).unwrap();
     class.mark().gives("40? 0?", "out of date");
+}
+
+#[test]
+fn an_upload_that_is_replaced_after_a_regrade_keeps_its_new_points() {
+    let mut old = Folder::new("login\na", LATE);
+    let mut new = old.grade(&[(PUNCTUAL, 32)]).regrade().with("--tests=t02");
+    new.grade(&[(PUNCTUAL, 32)]).gives("33", "");
+    new.grade(&[(TWO_DAYS_LATE, 40)]).gives("32?", "33 against 32");
 }
