@@ -35,6 +35,13 @@ const POLLS_MAX: u32 = 100_000;
 /// The clock of a spinning node advances by this many milliseconds in as many polls.
 const SPIN: u32 = 50;
 
+/// A loop of `.await`s that are ready, such as `sleep(0)`, yields only when tokio's budget of 128 is spent. So a poll that reads the clock
+/// this often may be part of a wait.
+const EAGER_READS: u64 = 64;
+
+/// The number of such polls after which each further one advances the clock, by a step that grows from a millisecond.
+const EAGER_POLLS: u32 = 64;
+
 /// The most ticks in one run.
 const TICKS_MAX: u32 = 64;
 
@@ -103,6 +110,8 @@ struct Run {
     options: Options,
     until: Until,
     polls: u32,
+    /// The polls with [`EAGER_READS`] since all tasks last waited.
+    eager_polls: u32,
     /// The number of times that timers woke tasks, and the polls up to the last of them.
     ticks: u32,
     polls_at_tick: u32,
@@ -129,7 +138,12 @@ impl Run {
     }
 
     fn after_poll(&mut self, task: &TaskMeta<'_>) {
+        let is_eager = isolation::reads_in_a_row() >= EAGER_READS;
         time::pause();
+        self.eager_polls += u32::from(is_eager);
+        if is_eager && self.eager_polls > EAGER_POLLS {
+            advance((self.eager_polls / EAGER_POLLS).min(32).pow(3) * MILLISECOND);
+        }
         let place = task.spawned_at();
         let is_tolerated = || self.options.tolerates_panics && place.file() != file!();
         if let Some(panic) = guard::take_swallowed().and_then(|panic| judged(panic, is_tolerated())) {
@@ -140,7 +154,7 @@ impl Run {
         let spin_begins = if self.options.is_clock_running { POLLS_MAX / 2 } else { POLLS_MAX };
         if self.polls == spin_begins + POLLS_MAX / 2 {
             let text = format!(
-                "busy loop: a task is still ready after {} polls in one event, in which the clock advanced by {:?}, at {place}",
+                "busy loop: a task is still ready after {} polls in one event, in which the clock advanced by at least {:?}, at {place}",
                 self.polls,
                 POLLS_MAX / 2 * MILLISECOND
             );
@@ -151,6 +165,7 @@ impl Run {
     }
 
     fn before_park(&mut self, has_output: impl Fn() -> bool) {
+        self.eager_polls = 0;
         self.ticks += u32::from(std::mem::replace(&mut self.polls_at_tick, self.polls) < self.polls);
         let closures = || Handle::current().metrics().blocking_queue_depth();
         let is_done = match self.until {

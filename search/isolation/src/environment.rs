@@ -115,6 +115,11 @@ pub fn note_progress() {
     PATIENCE.set(RESTED);
 }
 
+/// Returns how often this thread has read the clock since it last made progress.
+pub fn reads_in_a_row() -> u64 {
+    PATIENCE.get().reads
+}
+
 /// Returns the reads of this thread since the last call.
 pub fn take_reads() -> Reads {
     READS.take()

@@ -43,7 +43,7 @@ impl Fault {
     pub(crate) const fn advice(self) -> &'static str {
         match self {
             Self::Nondeterministic => {
-                "a handler must be a function of its node's fields and the event: use `BTreeMap` instead of `HashMap`, and no clocks, random numbers or statics"
+                "a handler must be a function of its node's fields and the event: use no statics. Unless it is an isolated foreign or async node, use `BTreeMap` instead of `HashMap`, and no clocks or random numbers"
             }
             Self::Panics => "a handler must accept every message and timer at any time",
             Self::Hangs => "a handler must not block or busy-wait",

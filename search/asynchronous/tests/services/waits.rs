@@ -95,6 +95,26 @@ fn the_closure_of_a_dropped_node_gets_a_clock_that_moves() {
 }
 
 #[test]
+fn a_loop_whose_awaits_are_ready_gets_a_clock_that_moves() {
+    for sleeps in [true, false] {
+        let holder = node(move |stage| async move {
+            let date = || UNIX_EPOCH.elapsed().unwrap().as_millis() as u64;
+            sleep(ms(10)).await;
+            let expiry = date() + 1_000;
+            while date() <= expiry {
+                if sleeps {
+                    sleep(ms(expiry.saturating_sub(date()))).await;
+                } else {
+                    tokio::task::coop::consume_budget().await;
+                }
+            }
+            stage.notes.add(date() - expiry < 50);
+        });
+        assert_eq!(noted(&alone(holder.with_idle_times([]), 0)), [1]);
+    }
+}
+
+#[test]
 fn a_service_may_advance_the_clock_itself() {
     let jumper = node(async |mut stage| {
         let began = tokio::time::Instant::now();
