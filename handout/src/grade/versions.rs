@@ -185,14 +185,15 @@ impl Comparison<'_> {
         self.rules.least_penalty(time, self.extensions).ok()
     }
 
-    /// A commit that restores older files has their time. Returns the penalty of its own time, before which other work stood.
+    /// A commit that restores or merges older files has their time. Returns the penalty of the last time at which other work stood.
     fn penalty_of_revert(&self, graded: &Graded) -> Option<f64> {
-        let commit = graded.origin.commit.as_ref()?;
-        let since = Timestamp::from_second(commit.unchanged_since?).ok()?;
-        let mut times =
-            graded.versions.iter().filter_map(|version| version.at.as_ref()?.parse::<Timestamp>().ok());
-        times.find(|at| *at > since)?;
-        self.penalty(Time::At(Timestamp::from_second(commit.time).ok()?.to_string()))
+        graded.origin.commit.as_ref()?.unchanged_since?;
+        let ends = graded
+            .versions
+            .iter()
+            .filter(|version| !version.is_rewritten)
+            .filter_map(|version| version.until.clone());
+        self.penalty(Time::At(ends.max()?))
     }
 
     /// Returns the versions to compare, each with its penalty if that is known, the smallest first.

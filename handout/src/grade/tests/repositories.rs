@@ -63,6 +63,16 @@ fn work_is_as_old_as_its_graded_files() {
             "32?",
             "would earn 40",
         ),
+        (
+            "work 07 40; git switch -c next; work 09 20; git switch main; on 12 merge --no-ff --no-edit next",
+            "40?",
+            "earlier work earns more",
+        ),
+        (
+            "work 07 40; git switch -c next; work 08 20; git switch main; on 09 merge --no-ff --no-edit next; note 12 README.md",
+            "20",
+            "",
+        ),
         ("work 07 40; on 08 commit --amend -m again; work 09 20; work 12 30", "24", ""),
         ("work 07 30; work 09 40; work 12 30", "40?", "earlier work earns more"),
         ("work 07 30; work 08 40; work 09 30; note 12 README.md", "30", ""),
