@@ -50,6 +50,9 @@ pub(crate) struct Origin {
     pub(crate) commit: Option<Commit>,
 }
 
+/// The refusal of a repository whose first commit is too late.
+pub(crate) const NO_COMMIT: &str = "it has no commit before the deadline";
+
 /// The last commit before a deadline. Times are Unix times.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Commit {

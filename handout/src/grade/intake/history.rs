@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use super::git::{self, Revision};
 use super::layout::{self, Course};
 use crate::grade::grades::Version;
-use crate::grade::origin::Commit;
+use crate::grade::origin::{Commit, NO_COMMIT};
 
 /// The most ancestors, and the most other lines of commits, that are compared.
 const MOST_COMMITS: usize = 200;
@@ -28,7 +28,7 @@ pub(super) fn choose(
     let is_in_time = |seconds: i64| deadline.is_none_or(|deadline| seconds <= deadline.as_second());
     let branch = git::revisions(folder, &["--first-parent", "HEAD"], &[])?;
     let at = branch.iter().position(|one| is_in_time(one.committed));
-    let (later, rest) = branch.split_at(at.context("it has no commit before the deadline")?);
+    let (later, rest) = branch.split_at(at.context(NO_COMMIT)?);
     let chosen = &rest[0];
     let mut history = History::of(folder, &chosen.id, course)?;
     let commit = Commit {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use serde::Deserialize;
 
-use super::commit::{check_commit, doubt_about_age};
+use super::commit::{check_commit, doubt_about_age, doubts_without_commit};
 use super::{Applied, Marks};
 use crate::console::listed;
 use crate::grade::class::Class;
@@ -256,6 +256,7 @@ impl Marks {
                     .doubts
                     .extend(doubt_about_age(commit, graded.origin.late, cut_off, due).map(str::to_owned));
             }
+            ruling.doubts.extend(doubts_without_commit(graded, &clues.extensions));
             let valid = rules.as_ref().and_then(|rules| rules.as_ref().ok());
             if let Some(rules) = valid.or(of_cut_off.as_ref().filter(|_| graded.origin.commit.is_some())) {
                 let comparison = Comparison {

@@ -3,8 +3,9 @@
 use jiff::Zoned;
 
 use crate::grade::dates;
-use crate::grade::late::Ruling;
-use crate::grade::origin::Commit;
+use crate::grade::grades::Graded;
+use crate::grade::late::{Clue, Extension, Ruling};
+use crate::grade::origin::{Commit, NO_COMMIT};
 
 /// Checks that a commit is still the last one before its deadline, since extensions may have changed after grading.
 pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zoned>>, ruling: &mut Ruling) {
@@ -12,21 +13,23 @@ pub(super) fn check_commit(commit: &Commit, deadline: anyhow::Result<Option<Zone
         Ok(deadline) => {
             let is_in_time =
                 |time: i64| deadline.as_ref().is_none_or(|deadline| time <= deadline.timestamp().as_second());
+            let until = deadline.as_ref().map_or("now".to_owned(), dates::show);
             if !is_in_time(commit.time) || commit.next.is_some_and(is_in_time) {
-                ruling.doubts.push(
-                    "another commit is the last before its deadline; run `grade` again with `--resume`"
-                        .to_owned(),
-                );
+                ruling.doubts.push(format!("another commit is the last before its deadline ({until}); run `grade` again with `--resume`"));
             }
-            let shown = format!(
-                "commits until {} (`--deadline` and extensions)",
-                deadline.as_ref().map_or("now".to_owned(), dates::show)
-            );
+            let shown = format!("commits until {until} (`--deadline` and extensions)");
             ruling.deadline =
                 if ruling.deadline.is_empty() { shown } else { format!("{}; {shown}", ruling.deadline) };
         }
         Err(error) => ruling.error = Some(format!("{error:#}")),
     }
+}
+
+/// Returns a doubt for each extension of a repository that had no commit in time.
+pub(super) fn doubts_without_commit(graded: &Graded, extensions: &[Clue<Extension>]) -> Vec<String> {
+    let has_none = graded.refused.as_ref().is_some_and(|why| why.contains(NO_COMMIT));
+    let sources = extensions.iter().filter(|_| has_none).map(|clue| &clue.source);
+    sources.map(|source| format!("if its {source} is new, run `grade` again with `--resume`")).collect()
 }
 
 /// Returns a reason to doubt that a commit was chosen by the right deadline, or that its work is late.

@@ -414,3 +414,19 @@ fn an_upload_that_is_replaced_after_a_regrade_keeps_its_new_points() {
     new.grade(&[(PUNCTUAL, 32)]).gives("33", "");
     new.grade(&[(TWO_DAYS_LATE, 40)]).gives("32?", "33 against 32");
 }
+
+#[test]
+fn a_review_does_not_hide_a_longer_extension() {
+    let clones = clones("work 03 20; work 06 40");
+    for (day, points) in [("01-31", "0"), ("02-02", "10")] {
+        let mut out = Folder::new("login\nada", "").with(&format!("--deadline=2026-{day} 18:00 UTC"));
+        out.grade_path(clones.path());
+        for days in [1, 9] {
+            out.marks += &format!("[[extension]]\nsubmissions = ['ada']\ndays = {days}\n");
+            out.mark().gives(&format!("{points}?"), "run `grade` again");
+            out.marks += "[[reviewed]]\nsubmissions = ['ada']\n";
+            out.mark().gives(points, "");
+        }
+        out.grade_path(clones.path()).gives("40", "");
+    }
+}
