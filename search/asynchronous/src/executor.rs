@@ -17,7 +17,7 @@ use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::Instant;
 
 use crate::blocking::Gate;
-use crate::time::{self, advance, synchronize};
+use crate::time::{self, Loops, advance, synchronize};
 
 /// The time after which a node is taken to have no timers. tokio does not reveal its next deadline.
 const HORIZON: Duration = Duration::from_secs(365 * 24 * 3600);
@@ -34,13 +34,6 @@ const POLLS_MAX: u32 = 100_000;
 
 /// The clock of a spinning node advances by this many milliseconds in as many polls.
 const SPIN: u32 = 50;
-
-/// A loop of `.await`s that are ready, such as `sleep(0)`, yields only when tokio's budget of 128 is spent. So a poll that reads the clock
-/// this often may be part of a wait.
-const EAGER_READS: u64 = 64;
-
-/// The number of such polls after which each further one advances the clock, by a step that grows from a millisecond.
-const EAGER_POLLS: u32 = 64;
 
 /// The most ticks in one run.
 const TICKS_MAX: u32 = 64;
@@ -65,6 +58,8 @@ const LIMITS: [(&[&str], &str); 3] = [
 ];
 
 const STOPPED: &str = "a task has yielded over 100,000 times in one event; if it waits for the clock, do not use `Clock::Stopped`";
+
+const OVERLOADED: &str = "a task has blocked its thread 10,000 times in one event, as one does that sleeps for longer than its `interval`; use `tokio::time::sleep` instead of `thread::sleep`";
 
 /// The beginning of the panic of `tokio::time::advance` while the clock is released.
 const NOT_PAUSED: &str = "time is not frozen";
@@ -110,8 +105,7 @@ struct Run {
     options: Options,
     until: Until,
     polls: u32,
-    /// The polls with [`EAGER_READS`] since all tasks last waited.
-    eager_polls: u32,
+    loops: Loops,
     /// The number of times that timers woke tasks, and the polls up to the last of them.
     ticks: u32,
     polls_at_tick: u32,
@@ -138,11 +132,9 @@ impl Run {
     }
 
     fn after_poll(&mut self, task: &TaskMeta<'_>) {
-        let is_eager = isolation::reads_in_a_row() >= EAGER_READS;
-        time::pause();
-        self.eager_polls += u32::from(is_eager);
-        if is_eager && self.eager_polls > EAGER_POLLS {
-            advance((self.eager_polls / EAGER_POLLS).min(32).pow(3) * MILLISECOND);
+        self.loops.end_poll();
+        if self.loops.is_overloaded() {
+            self.fail(Panic { text: format!("{UNSUPPORTED}{OVERLOADED}") });
         }
         let place = task.spawned_at();
         let is_tolerated = || self.options.tolerates_panics && place.file() != file!();
@@ -165,7 +157,7 @@ impl Run {
     }
 
     fn before_park(&mut self, has_output: impl Fn() -> bool) {
-        self.eager_polls = 0;
+        self.loops = Loops::default();
         self.ticks += u32::from(std::mem::replace(&mut self.polls_at_tick, self.polls) < self.polls);
         let closures = || Handle::current().metrics().blocking_queue_depth();
         let is_done = match self.until {

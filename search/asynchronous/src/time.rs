@@ -15,8 +15,7 @@ use tokio::time::Instant;
 thread_local! {
     /// The runtime of the node that has this isolated thread. Its code may enter another.
     static OWN: OnceCell<Handle> = const { OnceCell::new() };
-    /// The time at which its clock was released, until it is paused again.
-    static RELEASED: Cell<Option<Duration>> = const { Cell::new(None) };
+    static IS_RELEASED: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Ties the clock of a runtime to this thread, if that is isolated.
@@ -39,21 +38,18 @@ fn in_own(act: impl FnOnce()) {
 /// Lets the clock of an isolated node read `std::time`.
 pub(crate) fn release() {
     in_own(|| {
-        if RELEASED.replace(Environment::current().map(Environment::now)).is_none() {
+        if !IS_RELEASED.replace(true) {
             tokio::time::resume();
         }
     });
 }
 
-/// Pauses a clock that was released.
+/// Pauses a clock that was released. Timers that have become due are left to the next event, or a slow periodic task would never end this one.
 pub(crate) fn pause() {
     // Otherwise the next read might advance the clock.
     isolation::note_progress();
-    if let Some(released) = RELEASED.take() {
+    if IS_RELEASED.take() {
         in_own(tokio::time::pause);
-        if Environment::current().is_some_and(|environment| environment.now() > released) {
-            follow(Duration::ZERO);
-        }
     }
 }
 
@@ -65,7 +61,7 @@ pub(crate) fn advance(time: Duration) {
 
 /// Makes a paused clock catch up with `std::time`.
 fn follow(time: Duration) {
-    if RELEASED.get().is_none() {
+    if !IS_RELEASED.get() {
         in_own(|| advance(time));
     }
 }
@@ -75,5 +71,38 @@ pub(crate) fn synchronize() {
     if let Some(environment) = Environment::current() {
         let lead = Instant::now().into_std().saturating_duration_since(std::time::Instant::now());
         isolation::advance_to(environment.now() + lead);
+    }
+}
+
+/// The loops since all tasks last waited. A loop of `.await`s that are ready, such as `sleep(0)`, yields only when tokio's budget of 128 is
+/// spent, so it shows as polls with many reads of the clock, or with many sleeps of the thread.
+#[derive(Default)]
+pub(crate) struct Loops {
+    reads: u64,
+    sleeps: u64,
+}
+
+impl Loops {
+    const MANY: u64 = 64;
+    const READS_PER_STEP: u64 = 1_000;
+    const SLEEPS_MAX: u64 = 10_000;
+
+    /// Pauses the clock after a poll, and advances it for a loop that reads it, as isolation does within one poll.
+    pub(crate) fn end_poll(&mut self) {
+        let ((reads, sleeps), steps) = (isolation::reads_and_waits(), self.reads / Self::READS_PER_STEP);
+        pause();
+        if sleeps >= Self::MANY {
+            self.sleeps += sleeps.min(2 * Self::MANY);
+        } else if (Self::MANY..Self::READS_PER_STEP).contains(&reads) {
+            self.reads += reads;
+        }
+        if self.reads / Self::READS_PER_STEP > steps {
+            advance(Duration::from_millis((steps / 64).clamp(1, 32).pow(4)));
+        }
+    }
+
+    /// Returns whether a task keeps falling behind its own timer.
+    pub(crate) fn is_overloaded(&self) -> bool {
+        self.sleeps > Self::SLEEPS_MAX
     }
 }

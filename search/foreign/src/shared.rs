@@ -14,7 +14,7 @@ use crate::configuration::Configuration;
 use crate::rehearsal::Rehearsals;
 
 /// The usual causes of a difference between two runs, with isolation and without it.
-const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a lazy one with a HashMap or a random number (initialize it in the builder of a Protocol), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
+const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a lazy one with a HashMap or a random number (initialize it in the builder of a Protocol), a shared Regex (build it in start), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
 const CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), StreamMap, or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
 
 pub(crate) struct Shared<F: Foreign> {

@@ -115,9 +115,9 @@ pub fn note_progress() {
     PATIENCE.set(RESTED);
 }
 
-/// Returns how often this thread has read the clock since it last made progress.
-pub fn reads_in_a_row() -> u64 {
-    PATIENCE.get().reads
+/// Returns how often this thread has read the clock, and how often it has slept, since it last made progress.
+pub fn reads_and_waits() -> (u64, u64) {
+    (PATIENCE.get().reads, PATIENCE.get().waits)
 }
 
 /// Returns the reads of this thread since the last call.

@@ -9,7 +9,7 @@ mod environment;
 mod thread;
 
 pub use environment::{
-    Environment, Reads, add_reads, advance_to, in_real_time, note_progress, pass, reads_in_a_row,
+    Environment, Reads, add_reads, advance_to, in_real_time, note_progress, pass, reads_and_waits,
     set_follower, take_reads,
 };
 pub use thread::Thread;

@@ -108,10 +108,36 @@ fn a_loop_whose_awaits_are_ready_gets_a_clock_that_moves() {
                     tokio::task::coop::consume_budget().await;
                 }
             }
-            stage.notes.add(date() - expiry < 50);
+            stage.notes.add(date() - expiry < 100);
         });
         assert_eq!(noted(&alone(holder.with_idle_times([]), 0)), [1]);
     }
+}
+
+#[test]
+fn a_call_can_come_between_the_rounds_of_a_slow_periodic_task() {
+    let flusher = node(async |mut stage| {
+        let mut interval = tokio::time::interval(ms(10));
+        for round in 0..3_u64 {
+            interval.tick().await;
+            thread::sleep(ms(15));
+            stage.calls.try_recv().into_iter().for_each(|_| stage.notes.add(round));
+        }
+    });
+    assert!(noted(&alone(flusher.with_idle_times([]), 1)).contains(&2));
+}
+
+#[test]
+fn a_task_that_never_catches_up_with_its_interval_is_refused() {
+    let flusher = node(async |_| {
+        let mut interval = tokio::time::interval(ms(2));
+        loop {
+            interval.tick().await;
+            thread::sleep(ms(3));
+        }
+    });
+    let text = search(&alone(flusher, 0), Settings::default(), Strategy::Bfs).verdict.to_string();
+    assert!(text.starts_with("refused") && text.contains("`interval`"), "{text}");
 }
 
 #[test]
