@@ -75,7 +75,7 @@ pub(crate) fn synchronize() {
 }
 
 /// The loops since all tasks last waited. A loop of `.await`s that are ready, such as `sleep(0)`, yields only when tokio's budget of 128 is
-/// spent, so it shows as polls with many reads of the clock, or with many sleeps of the thread.
+/// spent, so it shows as polls with many reads of the clock.
 #[derive(Default)]
 pub(crate) struct Loops {
     reads: u64,
@@ -83,7 +83,8 @@ pub(crate) struct Loops {
 }
 
 impl Loops {
-    const MANY: u64 = 64;
+    const BUDGET: u64 = 128;
+    const MANY: u64 = 12;
     const READS_PER_STEP: u64 = 1_000;
     const SLEEPS_MAX: u64 = 10_000;
 
@@ -91,9 +92,9 @@ impl Loops {
     pub(crate) fn end_poll(&mut self) {
         let ((reads, sleeps), steps) = (isolation::reads_and_waits(), self.reads / Self::READS_PER_STEP);
         pause();
-        if sleeps >= Self::MANY {
-            self.sleeps += sleeps.min(2 * Self::MANY);
-        } else if (Self::MANY..Self::READS_PER_STEP).contains(&reads) {
+        // A single poll that sleeps more often has waited for something, and has got it.
+        self.sleeps += sleeps.min(Self::BUDGET);
+        if sleeps == 0 && (Self::MANY..Self::READS_PER_STEP).contains(&reads) {
             self.reads += reads;
         }
         if self.reads / Self::READS_PER_STEP > steps {

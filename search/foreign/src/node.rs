@@ -22,7 +22,7 @@ use crate::point::Point;
 use crate::shared::Shared;
 
 /// The usual causes of an event of an async node that does not end.
-const ASYNC_HANG: &str = "a task runs on without an `.await` that yields. Meanwhile no other task runs, and without isolation `tokio::time::Instant` stands still, so a loop that waits for either needs `yield_now().await` or `sleep`";
+const ASYNC_HANG: &str = "its tasks never all wait. Until a task yields, no other one runs, and without isolation `tokio::time::Instant` stands still; let a loop that waits for either use `tokio::time::sleep`. Periodic work that blocks for longer than its period does not end either";
 
 /// An option of the choice at a start.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -129,15 +129,23 @@ fn a_call_can_come_between_the_rounds_of_a_slow_periodic_task() {
 
 #[test]
 fn a_task_that_never_catches_up_with_its_interval_is_refused() {
-    let flusher = node(async |_| {
-        let mut interval = tokio::time::interval(ms(2));
-        loop {
-            interval.tick().await;
-            thread::sleep(ms(3));
-        }
-    });
-    let text = search(&alone(flusher, 0), Settings::default(), Strategy::Bfs).verdict.to_string();
-    assert!(text.starts_with("refused") && text.contains("`interval`"), "{text}");
+    for (awaits, yields) in [(0, false), (5, false), (0, true)] {
+        let flusher = node(move |_| async move {
+            let mut interval = tokio::time::interval(ms(2));
+            loop {
+                interval.tick().await;
+                thread::sleep(ms(3));
+                for _ in 0..awaits {
+                    tokio::task::coop::consume_budget().await;
+                }
+                if yields {
+                    tokio::task::yield_now().await;
+                }
+            }
+        });
+        let text = search(&alone(flusher, 0), Settings::default(), Strategy::Bfs).verdict.to_string();
+        assert!(text.starts_with("refused") && text.contains("`interval`"), "{text}");
+    }
 }
 
 #[test]
