@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use framework::testing::guard::{self, UNSUPPORTED};
-use isolation::{Environment, Thread};
+use isolation::{Environment, Reads, Thread};
 use search::record::{Recording, unrecorded};
 
-use crate::adapter::{Foreign, Outputs, Reaction};
+use crate::adapter::{Foreign, Outputs, Reaction, Void};
 use crate::cache;
 use crate::history::{History, Input};
 use crate::shared::Shared;
@@ -42,9 +42,9 @@ pub(crate) struct Done<F: Foreign> {
     /// The view before the input, if any was replayed.
     pub(crate) replayed: Option<F::View>,
     pub(crate) reaction: Reaction<F>,
-    /// The time of an isolated object afterwards, and whether it has read the wall clock for this input.
+    /// The time of an isolated object afterwards, and its reads of the clock for this input.
     pub(crate) now: Duration,
-    pub(crate) has_read_date: bool,
+    pub(crate) reads: Reads,
 }
 
 impl<F: Foreign> Work<F> {
@@ -85,7 +85,11 @@ impl<F: Foreign> Work<F> {
             let live = self.input.apply(adapter, place.take(), &mut self.out);
             let is_ignored = self.out.is_unchanged() && self.before.is_some();
             let is_viewed = self.out.void.is_none() && (self.is_last || !(*is_isolated && is_ignored));
-            let view = is_viewed.then(|| adapter.view(&live));
+            let view = match self.out.void {
+                // Tasks have run, perhaps for the first time, so a rehearsal needs the view. Its clock is far ahead.
+                Some(Void::Instead(_)) if *is_isolated => guard::catch(|| adapter.view(&live)).ok(),
+                _ => is_viewed.then(|| adapter.view(&live)),
+            };
             *place = Some(live);
             (self.out, view)
         });
@@ -97,7 +101,7 @@ impl<F: Foreign> Work<F> {
             guard::resume(refusal.clone());
         }
         let now = Environment::current().map_or(Duration::ZERO, Environment::now);
-        Done { replayed, reaction, now, has_read_date: reads.date }
+        Done { replayed, reaction, now, reads }
     }
 }
 

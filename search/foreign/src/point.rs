@@ -14,6 +14,7 @@ use crate::cache;
 use crate::calendar::Calendar;
 use crate::history::{History, Input};
 use crate::object::{Done, Object, Work, fail};
+use crate::rehearsal::Spare;
 use crate::shared::Shared;
 
 /// One state of a node.
@@ -96,8 +97,9 @@ impl<F: Foreign> Point<F> {
         let work = || Work { is_last: fresh, ..Work::fresh(before, input) };
         let digest = || input.digest(before.map_or(0, |history| history.digest));
         let has_spares = shared.is_isolated && !is_recording() && shared.rehearsals.go_on();
-        let rehearsal =
-            has_spares.then(|| shared.rehearsals.rehearse(digest(), || self.perform(work(), None)));
+        let rehearsal = has_spares.then(|| {
+            shared.rehearsals.rehearse(digest(), shared.adapter.seeds(), || self.perform(work(), None))
+        });
 
         let mut real = work();
         real.out.calls = is_recording().then(Vec::new);
@@ -110,7 +112,7 @@ impl<F: Foreign> Point<F> {
             fail(format!("{fault}; {}", shared.causes_of_difference()));
         }
 
-        let Done { replayed, reaction, now, has_read_date } = done;
+        let Done { replayed, reaction, now, reads } = done;
         if let Some(view) = replayed.filter(|_| !fresh)
             && encode(&view)? != self.bytes[..self.view_len]
         {
@@ -130,7 +132,7 @@ impl<F: Foreign> Point<F> {
                 || is_restart
                 || shared.configuration.has_instant
                 // A lazy static, or a line that is logged only for a trace, does not read the date again.
-                || has_read_date && unrecorded(|| self.perform(work(), None).1.has_read_date));
+                || reads.date && unrecorded(|| self.perform(work(), None).1.reads.date));
         Ok((
             live,
             out,
@@ -156,17 +158,22 @@ impl<F: Foreign> Point<F> {
         let extends = real.reaction.as_ref().is_ok_and(|(out, _)| out.void.is_none() && !out.is_unchanged());
         // A panic may be due to a static too.
         let follows = extends || real.reaction.is_err();
-        let earlier =
-            self.history.iter().filter(|_| follows).flat_map(|history| rehearsals.take(history.digest));
-        for (spare, done) in earlier
-            .map(|spare| self.perform(work(), Some((Box::new(Object::<F>::Isolated(spare)), 0))))
-            .chain(rehearsal)
-        {
+        let is_void = real.reaction.as_ref().is_ok_and(|(out, _)| out.void.is_some());
+        let earlier = self
+            .history
+            .iter()
+            .filter(|_| follows || is_void)
+            .flat_map(|history| rehearsals.take(history.digest, is_void));
+        let follow = |Spare { thread, is_suspect, .. }: Spare<F>| {
+            (self.perform(work(), Some((Box::new(Object::<F>::Isolated(thread)), 0))), is_suspect)
+        };
+        for ((spare, done), was_suspect) in earlier.map(follow).chain(rehearsal.map(|new| (new, false))) {
             if rehearsals.compare(digest, [&done.reaction, &real.reaction], &with_seed)
                 && extends
-                && let Object::Isolated(spare) = *spare
+                && let Object::Isolated(thread) = *spare
             {
-                rehearsals.keep(digest, spare);
+                let is_suspect = was_suspect || done.reads.count != real.reads.count;
+                rehearsals.keep(Spare { thread, history: digest, is_suspect });
             }
         }
     }

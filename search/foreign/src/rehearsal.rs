@@ -4,6 +4,9 @@
 //! no replay would repeat. The spare object takes that shift. But it would also take the one result that shows a changing static. A shift can
 //! only change what other random numbers change too, so any further difference is reported. What a spare object has read from a static may
 //! show only later, so it also gets the next inputs that the search tries.
+//!
+//! A spare object may also hold a static lock while it sleeps, so that the real one waits and has no timer. Only a void call shows that, and
+//! it uses the object up. So it is given only to a *suspect*: a spare object that has read the clock more or less often than the real one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
@@ -15,7 +18,7 @@ use isolation::Thread;
 
 use crate::adapter::{Foreign, Reaction};
 
-/// The number of a node's different calls that are rehearsed.
+/// The number of a node's different calls that are rehearsed for each of its seeds. It also limits the spare objects of each kind.
 const CALLS: usize = 32;
 
 /// The number of its calls after which the spare objects are dropped.
@@ -24,7 +27,12 @@ const FOLLOWED_CALLS: u32 = 1_000;
 /// The number of other seeds with which a difference is explained.
 const SEEDS: u64 = 32;
 
-type Spare<F> = Thread<Box<<F as Foreign>::Live>>;
+pub(crate) struct Spare<F: Foreign> {
+    pub(crate) thread: Thread<Box<F::Live>>,
+    /// The digest of its history.
+    pub(crate) history: u64,
+    pub(crate) is_suspect: bool,
+}
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -35,8 +43,7 @@ pub(crate) struct Rehearsals<F: Foreign> {
     calls: AtomicU32,
     /// The digests of the calls.
     rehearsed: Mutex<BTreeSet<u64>>,
-    /// By the digest of their history.
-    spares: Mutex<BTreeMap<u64, Vec<Spare<F>>>>,
+    spares: Mutex<Vec<Spare<F>>>,
     has_differed: AtomicBool,
     /// The differences that randomness does not explain, by the digest of the call. The static may never change again, so they are kept.
     faults: Mutex<BTreeMap<u64, String>>,
@@ -58,8 +65,10 @@ impl<F: Foreign> Rehearsals<F> {
     }
 
     /// Rehearses a call, if it is one of the first. It counts only afterwards, so that the real call of another thread cannot overtake it.
-    pub(crate) fn rehearse<R>(&self, call: u64, perform: impl FnOnce() -> R) -> Option<R> {
-        let is_due = |rehearsed: &BTreeSet<u64>| rehearsed.len() < CALLS && !rehearsed.contains(&call);
+    pub(crate) fn rehearse<R>(&self, call: u64, seeds: u32, perform: impl FnOnce() -> R) -> Option<R> {
+        let is_due = |rehearsed: &BTreeSet<u64>| {
+            rehearsed.len() < CALLS * seeds.max(1) as usize && !rehearsed.contains(&call)
+        };
         if !is_due(&lock(&self.rehearsed)) {
             return None;
         }
@@ -69,12 +78,17 @@ impl<F: Foreign> Rehearsals<F> {
     }
 
     /// Removes the spare objects that have a history.
-    pub(crate) fn take(&self, history: u64) -> Vec<Spare<F>> {
-        lock(&self.spares).remove(&history).unwrap_or_default()
+    pub(crate) fn take(&self, history: u64, only_suspects: bool) -> Vec<Spare<F>> {
+        lock(&self.spares)
+            .extract_if(.., |spare| spare.history == history && (spare.is_suspect || !only_suspects))
+            .collect()
     }
 
-    pub(crate) fn keep(&self, history: u64, spare: Spare<F>) {
-        lock(&self.spares).entry(history).or_default().push(spare);
+    pub(crate) fn keep(&self, spare: Spare<F>) {
+        let mut spares = lock(&self.spares);
+        if spares.iter().filter(|other| other.is_suspect == spare.is_suspect).count() < CALLS {
+            spares.push(spare);
+        }
     }
 
     /// Returns whether a rehearsal agrees with the real call. `with_seed` repeats that with other random numbers, if its history allows them.

@@ -15,10 +15,12 @@ pub struct Environment {
     now: Duration,
 }
 
-/// The ways in which the code of a thread has read the time, other than by an ordinary look at the monotonic clock.
+/// The ways in which the code of a thread has read the time.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Reads {
+    /// The number of reads of any clock.
+    pub count: u64,
     /// The wall clock.
     pub date: bool,
     /// The processor's time-stamp counter, while it was [watched](crate::watch_counter).
@@ -45,7 +47,7 @@ const RESTED: Patience = Patience { reads: 0, began: None, waits: 0, waited: Dur
 thread_local! {
     static CURRENT: Cell<Option<Environment>> = const { Cell::new(None) };
     static DRAWN: [Cell<u64>; STREAMS] = const { [const { Cell::new(0) }; STREAMS] };
-    static READS: Cell<Reads> = const { Cell::new(Reads { date: false, counter: false, slow_wait: false }) };
+    static READS: Cell<Reads> = const { Cell::new(Reads { count: 0, date: false, counter: false, slow_wait: false }) };
     static FOLLOWER: Cell<Option<fn(Duration)>> = const { Cell::new(None) };
     pub(crate) static PATIENCE: Cell<Patience> = const { Cell::new(RESTED) };
 }
@@ -127,8 +129,9 @@ pub fn take_reads() -> Reads {
 
 /// Counts reads as this thread's.
 pub fn add_reads(reads: Reads) {
-    let Reads { date, counter, slow_wait } = READS.get();
+    let Reads { count, date, counter, slow_wait } = READS.get();
     READS.set(Reads {
+        count: count + reads.count,
         date: date || reads.date,
         counter: counter || reads.counter,
         slow_wait: slow_wait || reads.slow_wait,

@@ -26,6 +26,7 @@ const FOREVER: Duration = Duration::from_secs(365 * 24 * 3_600);
 
 /// Counts a read of the clock.
 pub(crate) fn before_read(cpu_time: impl FnOnce() -> Duration) {
+    add_reads(Reads { count: 1, ..Reads::default() });
     let reads = PATIENCE.get().reads + 1;
     PATIENCE.set(Patience { reads, ..PATIENCE.get() });
     if reads.is_multiple_of(READS_PER_CHECK) {

@@ -164,3 +164,23 @@ fn a_builder_neither_repeats_the_numbers_of_a_static_nor_runs_ahead_of_its_nodes
     });
     assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
 }
+
+#[test]
+fn a_static_that_is_used_around_a_sleep_is_reported() {
+    for (holds_lock, seeds) in [(true, 1), (false, 1), (true, 8), (false, 8)] {
+        let shared = Arc::<tokio::sync::Mutex<bool>>::default();
+        let sleeper = node(move |mut stage| {
+            let shared = Arc::clone(&shared);
+            async move {
+                stage.calls.recv().await;
+                let held = holds_lock.then_some(shared.lock().await);
+                tokio::time::sleep(ms(5)).await;
+                stage.notes.add(held.is_some() || std::mem::replace(&mut *shared.lock().await, true));
+            }
+        });
+        let text = search(&alone(sleeper.with_seeds(seeds), 2), Settings::default(), Strategy::Bfs)
+            .verdict
+            .to_string();
+        assert!(text.starts_with("nondeterministic") && text.contains("static"), "{holds_lock}: {text}");
+    }
+}
