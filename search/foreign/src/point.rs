@@ -14,7 +14,7 @@ use crate::cache;
 use crate::calendar::Calendar;
 use crate::history::{History, Input};
 use crate::object::{Done, Object, Work, fail};
-use crate::rehearsal::Spare;
+use crate::rehearsal::{self, Spare};
 use crate::shared::Shared;
 
 /// One state of a node.
@@ -165,15 +165,17 @@ impl<F: Foreign> Point<F> {
             .filter(|_| follows || is_void)
             .flat_map(|history| rehearsals.take(history.digest, is_void));
         let follow = |Spare { thread, is_suspect, .. }: Spare<F>| {
-            (self.perform(work(), Some((Box::new(Object::<F>::Isolated(thread)), 0))), is_suspect)
+            (self.perform(work(), Some((Box::new(Object::<F>::Isolated(thread)), 0))), Some(is_suspect))
         };
-        for ((spare, done), was_suspect) in earlier.map(follow).chain(rehearsal.map(|new| (new, false))) {
+        for ((spare, done), was_suspect) in earlier.map(follow).chain(rehearsal.map(|new| (new, None))) {
             if rehearsals.compare(digest, [&done.reaction, &real.reaction], &with_seed)
                 && extends
                 && let Object::Isolated(thread) = *spare
             {
-                let is_suspect = was_suspect || done.reads.count != real.reads.count;
-                rehearsals.keep(Spare { thread, history: digest, is_suspect });
+                let is_suspect = was_suspect == Some(true) || done.reads.count != real.reads.count;
+                if was_suspect.is_some() || is_suspect || rehearsals.is_first(&work().input) {
+                    rehearsals.keep(Spare { thread, history: digest, is_suspect });
+                }
             }
         }
     }
@@ -231,7 +233,7 @@ impl<F: Foreign> Point<F> {
         if fresh || is_ignored && calendar.now != self.calendar.now {
             unrecorded(|| drop(live));
         } else {
-            cache::put(*owner, identity, live, self.shared.capacity);
+            cache::put(*owner, identity, live, rehearsal::room(self.shared.capacity));
         }
         let after = if unchanged.is_some() {
             Arc::clone(self)

@@ -9,7 +9,7 @@
 //! it uses the object up. So it is given only to a *suspect*: a spare object that has read the clock more or less often than the real one.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use framework::testing::guard::{self, UNREPEATABLE};
@@ -17,9 +17,31 @@ use framework::testing::{AnyEffect, Value, encode};
 use isolation::Thread;
 
 use crate::adapter::{Foreign, Reaction};
+use crate::history::Input;
 
-/// The number of a node's different calls that are rehearsed for each of its seeds. It also limits the spare objects of each kind.
+/// The number of a node's different calls that are rehearsed for each of its seeds.
 const CALLS: usize = 32;
+
+/// The number of its spare objects that follow later calls, and of suspects besides. Each may be as large as the node.
+const SPARES: usize = 6;
+const SUSPECTS: usize = 2;
+
+/// The spare objects of all nodes.
+static KEPT: AtomicUsize = AtomicUsize::new(0);
+
+/// Returns the part of a cache's capacity that the spare objects leave.
+pub(crate) fn room(capacity: usize) -> usize {
+    capacity.saturating_sub(KEPT.load(Relaxed)).max(capacity.div_ceil(4))
+}
+
+/// A spare object's entry in [`KEPT`].
+struct Counted;
+
+impl Drop for Counted {
+    fn drop(&mut self) {
+        KEPT.fetch_sub(1, Relaxed);
+    }
+}
 
 /// The number of its calls after which the spare objects are dropped.
 const FOLLOWED_CALLS: u32 = 1_000;
@@ -43,7 +65,9 @@ pub(crate) struct Rehearsals<F: Foreign> {
     calls: AtomicU32,
     /// The digests of the calls.
     rehearsed: Mutex<BTreeSet<u64>>,
-    spares: Mutex<Vec<Spare<F>>>,
+    spares: Mutex<Vec<(Spare<F>, Counted)>>,
+    /// The inputs after which a new one was kept. All starts from a disk count as one.
+    inputs: Mutex<BTreeSet<u64>>,
     has_differed: AtomicBool,
     /// The differences that randomness does not explain, by the digest of the call. The static may never change again, so they are kept.
     faults: Mutex<BTreeMap<u64, String>>,
@@ -51,8 +75,8 @@ pub(crate) struct Rehearsals<F: Foreign> {
 
 impl<F: Foreign> Rehearsals<F> {
     pub(crate) fn new() -> Self {
-        let (calls, rehearsed, spares, has_differed, faults) = Default::default();
-        Self { calls, rehearsed, spares, has_differed, faults }
+        let (calls, rehearsed, spares, inputs, has_differed, faults) = Default::default();
+        Self { calls, rehearsed, spares, inputs, has_differed, faults }
     }
 
     /// Counts a call, and returns whether spare objects still take part.
@@ -80,14 +104,26 @@ impl<F: Foreign> Rehearsals<F> {
     /// Removes the spare objects that have a history.
     pub(crate) fn take(&self, history: u64, only_suspects: bool) -> Vec<Spare<F>> {
         lock(&self.spares)
-            .extract_if(.., |spare| spare.history == history && (spare.is_suspect || !only_suspects))
+            .extract_if(.., |(spare, _)| spare.history == history && (spare.is_suspect || !only_suspects))
+            .map(|(spare, _)| spare)
             .collect()
     }
 
+    /// Returns whether a new spare object is the first with this input, and so the most likely to have found a static unused.
+    pub(crate) fn is_first(&self, input: &Input) -> bool {
+        let key = match input {
+            Input::Message(..) | Input::Timer(_) => input.digest(0),
+            _ => input.content().is_empty().into(),
+        };
+        lock(&self.inputs).insert(key)
+    }
+
+    /// Keeps a spare object, if there is room.
     pub(crate) fn keep(&self, spare: Spare<F>) {
-        let mut spares = lock(&self.spares);
-        if spares.iter().filter(|other| other.is_suspect == spare.is_suspect).count() < CALLS {
-            spares.push(spare);
+        let (mut spares, most) = (lock(&self.spares), if spare.is_suspect { SUSPECTS } else { SPARES });
+        if spares.iter().filter(|(other, _)| other.is_suspect == spare.is_suspect).count() < most {
+            KEPT.fetch_add(1, Relaxed);
+            spares.push((spare, Counted));
         }
     }
 
