@@ -52,7 +52,13 @@ impl Effect {
             }
             _ => false,
         };
-        if is_same { self } else { Self::Unsound(format!("two runs on the same input differ; {CAUSES}")) }
+        let causes = match (&self, &again) {
+            _ if is_same => return self,
+            (Self::Change { local: Some((local, _)), .. }, _)
+            | (_, Self::Change { local: Some((local, _)), .. }) => causes(local),
+            _ => CAUSES,
+        };
+        Self::Unsound(format!("two runs on the same input differ; {causes}"))
     }
 }
 
