@@ -121,8 +121,8 @@ impl Gate {
         let times = state.environment.zip(Environment::current());
         let taken = times.map_or(Duration::ZERO, |(began, ended)| ended.now().saturating_sub(began.now()));
         // tokio's own wait for more work takes a nanosecond.
-        (state.taken, state.reads) =
-            (Duration::from_micros(taken.as_micros() as u64), isolation::take_reads());
+        state.taken = if taken.as_micros() == 0 { Duration::ZERO } else { taken };
+        state.reads = isolation::take_reads();
         if state.position == Position::Open {
             state.position = Position::Closed;
         }

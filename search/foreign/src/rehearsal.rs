@@ -148,7 +148,9 @@ impl<F: Foreign> Rehearsals<F> {
         };
         // Without a control, a static that changes in every call would pass for randomness.
         let is_stable = with_seed(0).is_some_and(|again| agree(&again, real));
-        let others = (1..=SEEDS).filter(|_| is_stable).filter_map(with_seed);
+        // So would one with random keys, which the first run with each seed finds unused.
+        let second_run = |seed| with_seed(seed).and_then(|_| with_seed(seed));
+        let others = (1..=SEEDS).filter(|_| is_stable).filter_map(second_run);
         let random = BTreeSet::from_iter(others.flat_map(|other| changes(&other)).map(|it| field(&it.path)));
         if let Some(change) = changes(rehearsed).iter().find(|change| !random.contains(&field(&change.path)))
         {

@@ -47,6 +47,10 @@ fn a_static_that_changes_once_is_reported() {
 fn a_lazy_static_set_that_grows_is_reported() {
     type Keys = LazyLock<Mutex<HashSet<u64>>>;
     assert_nondeterministic(|| sharing(|keys: &Keys, key| keys.lock().unwrap().insert(key)), "static");
+    assert_nondeterministic(
+        || sharing(|keys: &Keys, _| keys.lock().unwrap().insert(rand::random())),
+        "static",
+    );
 }
 
 #[test]

@@ -207,3 +207,15 @@ fn a_task_may_sleep_within_another_runtime() {
     });
     assert_eq!(noted(&alone(visitor, 0)), [3]);
 }
+
+#[test]
+fn a_stopped_clock_does_not_go_back_after_a_closure() {
+    let sleeper = node(async |stage| {
+        let ended = spawn_blocking(|| {
+            thread::sleep(ms(1) / 3);
+            Instant::now()
+        });
+        stage.notes.add(ended.await.unwrap() <= Instant::now());
+    });
+    assert_eq!(noted(&alone(sleeper.with_clock(asynchronous::Clock::Stopped), 0)), [1]);
+}
