@@ -96,6 +96,7 @@ impl Downloads {
         self.questions.retain(|_, of| shards.iter().all(|shard| !of.is_subset(&shard.paths)));
         for shard in shards {
             self.questions.extend(shard.questions);
+            self.paths.extend(shard.paths);
             shard.withdrawn.into_iter().for_each(|(name, old)| self.remember(name, old));
         }
     }

@@ -158,7 +158,9 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     );
     let pasted = Vec::from_iter(printed.lines().filter(|line| line.starts_with("      "))).join("\n");
     fs::write(class.path("out/marks.toml"), format!("{marks}{pasted}")).unwrap();
-    succeeds(here, &format!("{grade} --strict"));
+    let (code, printed) = shell(here, &format!("{grade} --strict"));
+    let question = "needs a person: 1\n  cs-1-bo: the work within its extension counts, but earlier work earns more: 41 against 31";
+    assert!(code == 1 && printed.contains(question), "{printed}");
     assert_eq!(read("out/gradebook.csv"), "username,name,Points\nada,Ada A,43\nbo,Bo B,31\ncyd,Cyd C,31\n");
     let (code, printed) = shell(here, resume);
     assert!(code == 2 && printed.contains("`--deadline` was"), "{printed}");
