@@ -42,6 +42,26 @@ impl Case {
         }
     }
 
+    /// Draws a system to which the reduction applies, and whose history variable is late.
+    pub(super) fn draw_late(seed: u64) -> Self {
+        use Feature::*;
+        let dice = &mut Dice::keyed(seed, b"late");
+        loop {
+            let features =
+                features(dice, &[AtMostOnce, Fifo, ReliableFifo, Clocks, Clients, Assumption, History]);
+            let mut setup = Setup::draw(features, dice);
+            setup.program.is_monotonic = true;
+            setup.program.lateness = 3 + dice.below(10);
+            if !Graph::of(&setup, Semantics::Safety, 30).is_some_and(|graph| forgets_a_send(&setup, &graph)) {
+                continue;
+            }
+
+            setup.program.features |= 1 << History as u32;
+            let graph = Graph::of(&setup, Semantics::Safety, usize::MAX).unwrap();
+            return Self::new(seed, setup, graph, dice);
+        }
+    }
+
     fn new(seed: u64, setup: Setup, graph: Graph, dice: &mut Dice) -> Self {
         let program = setup.program;
         let [excluded, prune] = [Feature::Assumption, Feature::Prune].map(|feature| {
@@ -119,6 +139,18 @@ impl Case {
         }
         (states, ends)
     }
+}
+
+/// Returns whether the first server reaches its last mode, and two earlier states have equal nodes but other messages for it.
+fn forgets_a_send(setup: &Setup, graph: &Graph) -> bool {
+    let is_last = |world: &&World| world.mode(0) == Some(setup.program.modes - 1);
+    let (last, earlier): (Vec<&World>, Vec<_>) = graph.worlds.iter().partition(is_last);
+    let has_more = |one: &World, other: &World| {
+        one.nodes == other.nodes
+            && other.network.iter().any(|it| it.to == 0)
+            && one.network.iter().any(|it| it.to == 0 && !other.network.contains(it))
+    };
+    !last.is_empty() && earlier.iter().any(|one| earlier.iter().any(|other| has_more(one, other)))
 }
 
 impl Drop for Case {

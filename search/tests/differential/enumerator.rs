@@ -4,7 +4,7 @@ use framework::testing::Links;
 
 use super::clocks::Timings;
 use super::generator::{Feature, Setup};
-use super::program::{Body, Call, Effect, FIRST_CLIENT, Fields, Kind, NODES, Options, Timer};
+use super::program::{Body, Call, Effect, FIRST_CLIENT, Fields, Kind, NODES, Options, Shown, Timer};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) struct Message {
@@ -456,7 +456,8 @@ impl<'a> Enumerator<'a> {
                 _ => (None, None),
             };
             let modes = fields.map(|after| (before.map(|before| before.mode), after.mode));
-            world.history = program.remember(world.history, (node, modes, received, fired, step.sent.len()));
+            world.history = program
+                .remember(world.history, Shown { node, modes, received, fired, sent: step.sent.len() });
         }
         if let Some(after) =
             fields.filter(|after| has(Feature::Monitor) && node >= FIRST_CLIENT && after.mode > 0)

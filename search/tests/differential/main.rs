@@ -174,3 +174,10 @@ fn every_search_agrees_with_the_enumerator() {
         assert!(found >= 19 * missed, "{strategy} finds too little");
     }
 }
+
+#[test]
+fn the_reduction_keeps_the_messages_that_a_history_variable_tells_apart_late() {
+    let mut tally = Tally::default();
+    let is_sample = systems(200, 200, |seed| searches::compare_reduced(&Case::draw_late(seed), &mut tally));
+    tally.require(is_sample, &["reduction saves states with a history"]);
+}

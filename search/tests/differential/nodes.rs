@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::claims::Observable;
 use super::enumerator::{Cut, Event, Input, Message};
 use super::generator::{Feature, Setup};
-use super::program::{Body, Call, Effect, FIRST_CLIENT, Fields, Kind, NODES, Options, Program, Timer};
+use super::program::{Body, Call, Effect, FIRST_CLIENT, Fields, Kind, NODES, Options, Program, Shown, Timer};
 
 pub(super) fn address(node: u8) -> Address {
     match (FIRST_CLIENT..NODES as u8).contains(&node) {
@@ -241,7 +241,13 @@ impl Setup {
             let received =
                 received.map(|(from, wire)| Message { from: number(from), to: node, body: wire.body() });
             if node < FIRST_CLIENT {
-                let shown = (node, modes, received, step.fired::<u8>().copied(), step.sent::<Wire>().len());
+                let shown = Shown {
+                    node,
+                    modes,
+                    received,
+                    fired: step.fired::<u8>().copied(),
+                    sent: step.sent::<Wire>().len(),
+                };
                 *history = program.remember(*history, shown);
             }
         })

@@ -8,6 +8,7 @@ use search_tests::dice::Dice;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3Default;
 
+use super::enumerator::Message;
 use super::generator::Feature::{self, *};
 
 /// Nodes are numbers: up to three servers, then up to two clients.
@@ -19,13 +20,15 @@ const NOBODY: u8 = 9;
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Program {
     pub(super) seed: u64,
-    features: u32,
+    pub(super) features: u32,
     pub(super) servers: u8,
     pub(super) modes: u8,
     /// Whether modes only grow, so that runs tend to end.
-    is_monotonic: bool,
+    pub(super) is_monotonic: bool,
     /// Whether clocks drift by 20%. If not, they are exact.
     pub(super) drifts: bool,
+    /// If it is not 0, the history variable is [late](Self::remember_late) by this many steps.
+    pub(super) lateness: u8,
 }
 
 /// The volatile state of a node.
@@ -80,6 +83,17 @@ pub(super) enum Effect {
     Set(Timer),
     Cancel(u8),
     Persist(u8),
+}
+
+/// A step of a server, as the history variable sees it.
+#[derive(Clone, Copy, Hash)]
+pub(super) struct Shown {
+    pub(super) node: u8,
+    /// The modes before and after, unless it crashes.
+    pub(super) modes: Option<(Option<u8>, u8)>,
+    pub(super) received: Option<Message>,
+    pub(super) fired: Option<u8>,
+    pub(super) sent: usize,
 }
 
 /// The options of a choice.
@@ -203,10 +217,30 @@ impl Program {
     }
 
     /// Returns the next value of the history variable, which depends on all that a step shows.
-    pub(super) fn remember(self, history: u8, step: impl Hash) -> u8 {
+    pub(super) fn remember(self, history: u8, step: Shown) -> u8 {
+        if self.lateness > 0 {
+            return self.remember_late(history, step);
+        }
+
         let mut hasher = Xxh3Default::new();
         (self.seed, history, step).hash(&mut hasher);
         (history + u8::from(hasher.finish().is_multiple_of(6))).min(2)
+    }
+
+    /// Waits until the first server is in its last mode, counts some steps, and only then notes which message arrives. So it tells apart
+    /// messages that their receiver treats alike, and does so long after a search has seen all steps of the nodes.
+    fn remember_late(self, history: u8, step: Shown) -> u8 {
+        let is_last_mode = step.node == 0 && step.modes.is_some_and(|(_, after)| after + 1 == self.modes);
+        match step.received {
+            _ if history == 0 => is_last_mode.into(),
+            // Otherwise a later send would make up for a dropped state.
+            _ if step.sent > 0 => u8::MAX,
+            _ if history < self.lateness => history + 1,
+            Some(Message { from, to: 0, body: Body::Note(value) }) if history == self.lateness => {
+                history + 1 + 2 * from + value
+            }
+            _ => history,
+        }
     }
 
     /// Returns whether serde skips the lowest bit of notes and durable states.
@@ -240,6 +274,10 @@ impl Handler<'_, '_> {
 
     fn server(&mut self) -> Option<()> {
         let Self { program, call, .. } = *self;
+        // Only the late history variable tells these apart.
+        if program.lateness > 0 && self.node == 0 && matches!(call, Call::Message(..)) {
+            return Some(());
+        }
         if let Call::Recover(durable) = call {
             self.fields.mode = durable.unwrap_or(0);
         }

@@ -153,6 +153,12 @@ pub(super) fn compare(case: &Case, questions: &[Question], dice: &mut Dice, tall
     }
 }
 
+/// Compares only the states that a reduced search reaches.
+pub(super) fn compare_reduced(case: &Case, tally: &mut Tally) {
+    let search = Search::Reduced { symmetry: false };
+    Comparison::new(case, &Question::open(case)).compare(search, &[], &mut Dice::new(0), tally);
+}
+
 /// Returns the report of each process.
 fn run(query: &Query, starts: &[State], way: Way, dice: &mut Dice) -> Vec<Report> {
     let changed = |change: &dyn Fn(&mut Query)| {
@@ -277,6 +283,10 @@ impl<'a> Comparison<'a> {
         let Self { case, answer, .. } = self;
         let results = &report.results;
         let found = finding(&results.verdict);
+        // The final check of a reduced search would hide a fault of the refinement.
+        if let Some(Reduction::Off { reason, .. }) = &report.details.reduction {
+            assert!(!reason.contains("not stable"), "{reason}");
+        }
         report.earlier.iter().chain([results]).for_each(|results| self.check_trace(query, results));
         let is_complete = match results.verdict {
             Verdict::BudgetSpent(Budget::States | Budget::Probes) => {

@@ -4,7 +4,8 @@
 //! to which the search has stepped from there. The dead ones are in the class of a message that never does anything.
 //!
 //! The future is only known as far as it was searched, so the classes are a guess until the search ends. A wrong guess drops a
-//! state too early and never invents one. The search is exhausted only when a refinement after its last step changes nothing.
+//! state too early and never invents one. The search is exhausted only when a refinement after its last step changes nothing,
+//! and [a separate check](super::stability) agrees.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,6 +51,12 @@ pub(super) fn refine(
         }
         (*place, class_of)
     }));
+
+    // A new value of a history variable can split a row whose predecessors have gained nothing.
+    for &place @ (node, _) in by_history.keys() {
+        open.extend(effects.row(place).previous.iter().map(|previous| (node, *previous)));
+    }
+
     // Later local states first: distinctions travel backwards.
     while let Some(place @ (node, _)) = open.pop_last() {
         let row = effects.row(place);

@@ -142,6 +142,12 @@ impl Effects {
         self.by_event.get(&(node, event)).copied()
     }
 
+    /// Returns the step in which a local state gets the message in a slot.
+    pub(super) fn delivery(&self, (node, component): Place, slot: usize) -> Miss {
+        let event = self.messages[usize::from(self.inboxes[node][slot])].event;
+        Miss { node: node as u32, component, event }
+    }
+
     /// Returns whether a message with an effect is interchangeable with no other. One from a client may begin its command.
     pub(super) fn is_single(&self, space: &Space, id: MessageId) -> bool {
         let message = self.messages[usize::from(id)];
@@ -299,7 +305,7 @@ impl Effects {
     }
 
     /// Reads the effects of a resolved event from the engine's tables.
-    fn effects_of(&mut self, engine: &mut Engine<'_>, miss: Miss) -> Result<Vec<Effect>, Stop> {
+    pub(super) fn effects_of(&mut self, engine: &mut Engine<'_>, miss: Miss) -> Result<Vec<Effect>, Stop> {
         let mut effects = Vec::new();
         for (layer, miss) in (0..).zip(with_crashes(&engine.space, miss).collect::<Vec<_>>()) {
             if let Some(successor) = successor(&engine.space, miss) {

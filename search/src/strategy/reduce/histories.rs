@@ -22,7 +22,7 @@ use crate::strategy::engine::Engine;
 const FOLDS_MAX: usize = 1 << 15;
 
 /// The values of all history variables, as [`Space::histories`] returns them.
-type Values = Box<[ComponentId]>;
+pub(super) type Values = Box<[ComponentId]>;
 
 /// The values of the history variables that have occurred with each local state. A checkpoint lacks them, since its tuples have them.
 #[derive(Default)]
@@ -82,8 +82,7 @@ impl Histories {
             for values in values {
                 let mut numbers = AHashMap::from([(Vec::new(), DEAD)]);
                 for &slot in &slots {
-                    let event = effects.messages[usize::from(effects.inboxes[place.0][slot])].event;
-                    let step = Miss { node: place.0 as u32, component: place.1, event };
+                    let step = effects.delivery(place, slot);
                     let next = numbers.len() as Class;
                     by_change[slot] = *numbers.entry(changes(engine, values, step)).or_insert(next);
                 }
@@ -105,7 +104,7 @@ impl Histories {
 ///
 /// A fold may panic on a step that no state can take. That counts as a change to no values, so that the message is kept, and the panic is
 /// reported if a state does take the step.
-fn changes(engine: &mut Engine<'_>, values: &Values, step: Miss) -> Vec<(usize, Values)> {
+pub(super) fn changes(engine: &mut Engine<'_>, values: &Values, step: Miss) -> Vec<(usize, Values)> {
     let (node, mut changes) = (step.node as usize, Vec::new());
     let before = engine.space.with_histories((node, step.component), values);
     for (layer, step) in Vec::from_iter(with_crashes(&engine.space, step)).into_iter().enumerate() {

@@ -21,6 +21,7 @@ mod network;
 mod path;
 mod resume;
 mod round;
+mod stability;
 mod stop;
 
 use std::convert::Infallible;
@@ -168,6 +169,7 @@ impl<'s> Reduced<'s> {
                     let Visited { effects, shards, .. } = &mut self.visited;
                     self.histories.read((&self.engine.space, self.peers), shards, effects)?;
                     if rank.is_none() && effects.dirty.is_empty() {
+                        self.check_stability()?;
                         return Err(Verdict::Exhausted.into());
                     }
                     self.refine()?;
@@ -361,8 +363,12 @@ impl<'s> Reduced<'s> {
         let mut affected = changed.clone();
         for place @ (node, local) in places {
             changed[node][local as usize] = true;
-            for local in effects.row(place).previous.iter().chain([&local]) {
-                affected[node][*local as usize] = true;
+            // A successor is looked up as one of its images, and the guess may have been wrong for that image alone.
+            for permutation in 0..self.engine.space.permutations() {
+                let image @ (node, local) = self.engine.space.component_image(place, permutation);
+                for local in effects.row(image).previous.iter().chain([&local]) {
+                    affected[node][*local as usize] = true;
+                }
             }
         }
         self.engine.pool.map(*states < SMALL as u64, shards, |shard| {

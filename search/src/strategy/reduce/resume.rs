@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::antichain::Origin;
 use super::effects::{Effects, successor, with_crashes};
+use super::expand::Expanded;
 use super::round::{Hit, Worker};
 use super::stop::Stop;
 use super::{Reduced, Visited};
@@ -63,17 +63,25 @@ impl Reduced<'_> {
         if has_new_crash_point(&self.engine.space, &self.visited.effects) {
             return Err(files.other_handlers().into());
         }
-        let hits = self.violated_steps();
-        self.judge(hits).map(|()| true)
+
+        let Expanded { hits, candidates, .. } = self.expand_again();
+        self.judge(hits)?;
+        if !candidates.is_empty() {
+            self.admit(candidates)?;
+        }
+        Ok(true)
     }
 
-    /// Checks the step invariants again, on the steps of the undominated states that were expanded.
-    fn violated_steps(&self) -> Vec<(Hit, Origin)> {
+    /// Repeats the steps of the undominated states that were expanded. A step invariant may have changed, and with symmetry an older
+    /// checkpoint may lack a successor.
+    fn expand_again(&self) -> Expanded {
         let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
-        if engine.settings.step_invariants.is_empty() {
-            return Vec::new();
+        let mut all = Expanded::default();
+        if engine.settings.step_invariants.is_empty() && engine.space.symmetry.is_none() {
+            return all;
         }
-        let hits = engine.pool.map(false, shards.iter().enumerate(), |(number, shard)| {
+
+        let by_shard = engine.pool.map(false, shards.iter().enumerate(), |(number, shard)| {
             let is_expanded = |number: &u32| {
                 let record = &shard.records[*number as usize];
                 !record.is_queued && !shard.tuples[record.tuple as usize].is_closed
@@ -82,14 +90,19 @@ impl Reduced<'_> {
             let states = Vec::from_iter(records.map(|record| state_index(number, record)));
             engine.properties.with_evaluator(|evaluator| {
                 let mut worker = Worker { engine, effects, evaluator };
-                let hits = states.chunks(1 << 10).flat_map(|block| {
+                Vec::from_iter(states.chunks(1 << 10).map(|block| {
                     engine.settings.supervision.still_works();
-                    worker.expand(shards, block).hits
-                });
-                hits.filter(|(hit, _)| !matches!(hit, Hit::Fault(..))).min()
+                    let Expanded { hits, candidates, .. } = worker.expand(shards, block);
+                    (hits.into_iter().filter(|(hit, _)| !matches!(hit, Hit::Fault(..))).min(), candidates)
+                }))
             })
         });
-        hits.into_iter().flatten().collect()
+
+        for (hit, candidates) in by_shard.into_iter().flatten() {
+            all.hits.extend(hit);
+            all.candidates.extend(candidates);
+        }
+        all
     }
 }
 

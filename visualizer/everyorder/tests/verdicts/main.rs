@@ -5,6 +5,7 @@ mod actions;
 mod advice;
 mod auto;
 mod bounds;
+mod classes;
 mod clients;
 mod crash_options;
 mod crashes;
