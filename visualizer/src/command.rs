@@ -157,6 +157,15 @@ mod tests {
     }
 
     #[test]
+    fn a_watch_without_a_value_gets_a_warning() {
+        let dir = folder();
+        sample::violated().save(&dir.path().join("t.json")).unwrap();
+        let (code, page, err) = command(dir.path(), "export t.json --to html --watch s1.log[9].term");
+        assert!(code == 0 && page.contains("s1.log[9].term"), "{err}");
+        assert!(err.starts_with("warning: `s1` has no field `log[9].term`"), "{err}");
+    }
+
+    #[test]
     fn misuse_says_what_is_possible() {
         let dir = folder();
         let here = dir.path();

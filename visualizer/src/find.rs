@@ -2,14 +2,14 @@
 
 use regex::{Regex, RegexBuilder};
 use trace::Model;
-use trace::model::{diff, field};
+use trace::model::{diff, field, label};
 
 /// A query for steps. All of its words must match.
 ///
 /// | Word | Matching steps |
 /// |---|---|
 /// | `promise` | whose sentence or changed fields contain it; case matters only if the word has capitals |
-/// | `type:Accept` | whose message or timer is of this kind |
+/// | `type:Accept` | whose message or timer is of this kind, or is wrapped in a struct or variant of this name |
 /// | `node:server1`, `from:`, `to:` | at this node, or with a message from or to it |
 /// | `field:log` | that change a field whose path contains this |
 /// | `-type:Ping`, `-heartbeat` | that do not match the rest of the word |
@@ -123,6 +123,8 @@ pub(crate) struct Facts {
     pub fault: Option<String>,
     /// The kind of the message or timer, or the name of another event. Missing at the start, like the rest.
     pub kind: Option<String>,
+    /// The [other name](label::outer_name) of the message or timer.
+    pub outer_name: Option<String>,
     /// The node at which it happens.
     pub node: Option<String>,
     /// The sender of the message that arrives.
@@ -151,12 +153,14 @@ impl Facts {
             return Self { sentence, ..Self::default() };
         };
         let message = happened.event.message().map(|id| model.message(id));
-        let timer = happened.event.timer().map(|timer| &timer.kind);
-        let kind = message.map(|message| &message.kind).or(timer);
+        let timer = happened.event.timer();
+        let kind = message.map(|message| &message.kind).or(timer.map(|timer| &timer.kind));
+        let value = message.map(|message| message.value).or(timer.map(|timer| timer.value));
         Self {
             sentence,
             fault: happened.fault.clone(),
             kind: Some(kind.cloned().unwrap_or_else(|| model.label(step, LABEL_MAX))),
+            outer_name: value.and_then(|value| label::outer_name(model.pool(), value)).map(str::to_owned),
             node: Some(model.address(node).to_owned()),
             from: message.map(|message| message.from.clone()),
             to: message.map(|message| message.to.clone()),
@@ -177,7 +181,7 @@ impl Term {
                 let mut texts = [&facts.sentence].into_iter().chain(&facts.fault).chain(&facts.changed);
                 texts.any(|text| contains(text, word))
             }
-            Self::Kind(kind) => facts.kind.as_ref() == Some(kind),
+            Self::Kind(kind) => facts.kind.as_ref() == Some(kind) || facts.outer_name.as_ref() == Some(kind),
             Self::Node(name) => is(&facts.node, name),
             Self::From(name) => is(&facts.from, name),
             Self::To(name) => is(&facts.to, name),
@@ -220,6 +224,28 @@ mod tests {
         assert_eq!(find("type:Accept -node:a3"), [9, 15]);
         assert_eq!(find("-receives"), [0, 1, 7]);
         assert_eq!(find("").len(), 19);
+    }
+
+    #[test]
+    fn a_struct_around_an_enum_has_both_names() {
+        #[derive(Clone, Debug, serde::Serialize, serde::Deserialize)]
+        struct Vote {
+            decision: Result<(), ()>,
+        }
+
+        let vote = framework::testing::Payload::new(Vote { decision: Ok(()) }).unwrap();
+        let mut file = sample::demo();
+        for message in file.messages.iter_mut().filter(|message| message.kind == "Accept") {
+            message.kind = vote.kind();
+            message.value = file.pool.add(&vote.value());
+        }
+
+        let model = Model::new(file);
+        for name in ["Vote", "Ok"] {
+            assert_eq!(Query::parse(&format!("type:{name}")).unwrap().steps(&model), [6, 9, 15, 17]);
+            let pending = trace::model::expression::Expression::parse(&format!("pending({name})")).unwrap();
+            assert_eq!(pending.at(&model, 5).to_string(), "3");
+        }
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl Faults {
     }
 
     /// Returns the number of restarts that are allowed.
-    pub(crate) fn max_restarts(&self) -> u16 {
+    pub fn max_restarts(&self) -> u16 {
         self.restarts
     }
 

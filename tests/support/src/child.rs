@@ -75,7 +75,7 @@ pub(crate) fn answer(part: &Part, job: Job, child: Option<Child>) -> ! {
         Some(failure) => format!("{name} now fails before {place}: {}", failure.message),
         None => format!("{name} no longer has {place}; run the test again"),
     };
-    replay.answer(&context, Err(problem))
+    replay.answer(&context, Err(problem), None)
 }
 
 fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> Context {
@@ -125,7 +125,7 @@ fn run_body(test: &Test, context: Context, hung: Option<supervisor::FatalInput>)
     });
     if let Some(replay) = run_test.context.due_replay() {
         let settings = judge_run::settings(&run_test);
-        replay.answer(&run_test.context, run_test.initial().map(|start| (start, &settings)));
+        replay.answer(&run_test.context, run_test.initial().map(|start| (start, &settings)), None);
     }
     let Failed(failed) = match result {
         Ok(result) => result.err()?,

@@ -10,7 +10,7 @@ use search::record::{Asked, system_of};
 use search::{CancelToken, Settings, State};
 use supervisor::Capture;
 use trace::file::TestOrigin;
-use trace::question::{Job, Reply, Setup};
+use trace::question::{Job, Reply, Setup, StageLimits};
 
 use crate::context::{Context, StageContext};
 
@@ -27,7 +27,12 @@ pub(crate) struct Replay {
 
 impl Replay {
     /// Answers for an initial state and the settings of a stage, or with the reason why they are missing. Exits.
-    pub(crate) fn answer(&self, context: &Context, system: Result<(State, &Settings), String>) -> ! {
+    pub(crate) fn answer(
+        &self,
+        context: &Context,
+        system: Result<(State, &Settings), String>,
+        limits: Option<StageLimits>,
+    ) -> ! {
         let ground = system.map(|(start, settings)| Ground {
             asked: Asked::of(settings, &[]),
             delivery: match &self.job.setup {
@@ -39,12 +44,15 @@ impl Replay {
             origin: self.job.way.origin.clone(),
         });
         match &self.cancel {
-            Some(cancel) => reply(
-                context,
-                &ground.and_then(|ground| {
+            Some(cancel) => {
+                let mut answer = ground.and_then(|ground| {
                     replayer::perform_with_rules(&ground, &context.rules, &self.job, cancel)
-                }),
-            ),
+                });
+                if let (Ok(Reply::Ran { trace, .. }), Some(limits)) = (&mut answer, limits) {
+                    limits.attach_to(trace);
+                }
+                reply(context, &answer)
+            }
             None => {
                 let silence = self.silence.lock().unwrap_or_else(PoisonError::into_inner).take();
                 replayer::debug(ground, &self.job, silence)
@@ -60,6 +68,28 @@ pub(crate) fn reply(context: &Context, reply: &Result<Reply, String>) -> ! {
 
 /// Answers and exits, if this process replays a trace of this stage.
 pub(crate) fn at_stage(stage: &StageContext<'_>) {
+    answer_if_due(stage, |start| Some(limits(stage.settings, start)));
+}
+
+/// The same for a script, which allows no events but its own.
+pub(crate) fn at_script(stage: &StageContext<'_>) {
+    answer_if_due(stage, |_| None);
+}
+
+fn limits(settings: &Settings, start: &State) -> StageLimits {
+    let faults = &settings.faults;
+    let nodes = start.addresses().iter().enumerate();
+    let may_crash =
+        nodes.filter(|(node, address)| faults.may_crash(**address, start.local(*node).node.as_ref()));
+    StageLimits {
+        max_depth: settings.max_depth,
+        crashes: faults.max_crashes(),
+        restarts: faults.max_restarts(),
+        may_crash: may_crash.map(|(_, address)| address.to_string()).collect(),
+    }
+}
+
+fn answer_if_due(stage: &StageContext<'_>, limits: impl FnOnce(&State) -> Option<StageLimits>) {
     let (Some(replay), Some(start)) = (stage.context.due_replay(), stage.starts.first()) else { return };
     let initial = match start.depth() {
         0 => Ok(start.clone()),
@@ -68,5 +98,6 @@ pub(crate) fn at_stage(stage: &StageContext<'_>) {
     replay.answer(
         stage.context,
         initial.map(|start| (start, stage.settings)).map_err(|error| error.to_string()),
+        limits(start),
     )
 }

@@ -57,7 +57,7 @@ impl SearchTest {
             events: Vec::new(),
             sent: start.network(),
         };
-        replay::at_stage(&script.stage());
+        replay::at_script(&script.stage());
         script
     }
 }

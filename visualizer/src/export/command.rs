@@ -105,10 +105,13 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
     // The file itself keeps its stages apart, so that it can be replayed.
     let model = if format == Format::Json { Model::new(trace) } else { Model::whole(trace) };
     for text in matches.get_many::<String>("watch").into_iter().flatten() {
-        match Expression::parse(text)
-            .and_then(|watch| watch.check(&model, cut.until.is_some()).map(|()| watch))
-        {
-            Ok(watch) => watches.push(watch),
+        match Expression::parse(text) {
+            Ok(watch) => {
+                if let Some(warning) = watch.warning(&model, cut.until.is_some()) {
+                    let _nobody_reads = writeln!(console.err, "{warning}");
+                }
+                watches.push(watch);
+            }
             Err(error) => {
                 console.error(format_args!("cannot watch `{text}`: {error}"));
                 return ExitCode::Usage;

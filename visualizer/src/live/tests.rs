@@ -438,6 +438,14 @@ fn a_search_says_when_it_lifts_the_partition() {
 }
 
 #[test]
+fn an_expression_about_an_unknown_node_gets_a_warning() {
+    for command in ["watch server9.term", "search server9.term > 1"] {
+        let (text, errors) = said(&mut live(PingPong, "--pings 1"), command);
+        assert!(errors == 0 && text.contains("warning: `server9` names no node"), "{text}");
+    }
+}
+
+#[test]
 fn a_search_names_its_crash_budget() {
     let text = said(&mut live(PingPong, "--crashes 2"), "search violation within 5").0;
     assert!(text.contains("with a crash budget of 2, none of the first"), "{text}");

@@ -36,7 +36,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
     let at = model.number(model.first_violation());
     if finding.kind != EXPLORED {
         let place = if finding.is_absence() { "after" } else { "at" };
-        lines.push(format!("{} {place} step {at}: {}", finding.kind.replace('-', " "), finding.name));
+        lines.push(format!("{} {place} step {at}: {}", finding.kind.replace('-', " "), finding.subject()));
     }
     if !finding.reason.is_empty() {
         lines.push(format!("reason: {}", finding.reason));

@@ -38,7 +38,16 @@ impl Session {
     pub(super) fn finish(&mut self, performed: Performed) -> Option<Result<Done, String>> {
         let live = self.live.as_mut()?;
         let (_, then) = live.running.take()?;
-        Some(performed.and_then(|reply| self.answered(reply, then)))
+        let warning = match &then {
+            Then::Search { warning, .. } => warning.clone(),
+            _ => None,
+        };
+
+        let mut answered = performed.and_then(|reply| self.answered(reply, then));
+        if let (Ok(Done { message: Some(message), .. }), Some(warning)) = (&mut answered, warning) {
+            *message = format!("{warning}; {message}");
+        }
+        Some(answered)
     }
 
     fn answered(&mut self, reply: Reply, then: Then) -> Result<Done, String> {
@@ -63,7 +72,7 @@ impl Session {
                 live.preview = Some(Preview { step: at, label, event, trace, model });
                 Ok(if is_doubtful { Done::message(DOUBT) } else { Done::default() })
             }
-            (Then::Search { at }, Reply::Found { trace, what }) => {
+            (Then::Search { at, .. }, Reply::Found { trace, what }) => {
                 self.check_same(at, &trace)?;
                 if trace.steps.is_empty() {
                     return Ok(Done::message(format!("{what}: here already")));
@@ -88,7 +97,7 @@ impl Session {
             }
             (then, Reply::Nothing(why)) => {
                 let why = match then {
-                    Then::Search { at } => self.with_scope(at, &why),
+                    Then::Search { at, .. } => self.with_scope(at, &why),
                     Then::Minimize if self.model.stage_start() > 0 => format!("the last stage: {why}"),
                     _ => why,
                 };

@@ -47,9 +47,19 @@ pub struct Preview {
 /// The use of an answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Then {
-    Take { at: usize },
-    Preview { at: usize, event: Happening, label: String },
-    Search { at: usize },
+    Take {
+        at: usize,
+    },
+    Preview {
+        at: usize,
+        event: Happening,
+        label: String,
+    },
+    Search {
+        at: usize,
+        /// The warning about the expression that it looks for.
+        warning: Option<String>,
+    },
     Minimize,
     Orders,
 }
@@ -71,14 +81,14 @@ impl Session {
     /// A session that can continue the current branch of the tree. The file has all values of all branches.
     /// Its last stage begins after step `stage`.
     pub(crate) fn live(
-        file: TraceFile,
+        mut file: TraceFile,
         mut tree: Tree,
         engine: Box<dyn Engine>,
         setup: Setup,
         stage: usize,
     ) -> Self {
         tree.lose_at_start(&file.start.lost);
-        let stages = Stages::of(&file, &tree, stage);
+        let stages = Stages::of(&mut file, &tree, stage);
         let mut session = Self::new(Model::along(file, String::new(), Vec::new()), None);
         let (running, preview, orders, compared) = Default::default();
         session.live = Some(Live { engine, setup, tree, stages, running, preview, orders, compared });
@@ -373,6 +383,7 @@ impl Session {
             Some((text, number)) => (text.trim(), Some(trace::numbers::count(number.trim())?)),
             None => (argument, None),
         };
+        let mut warning = None;
         let aim = match text {
             "goal" => Aim::Goal,
             "violation" => Aim::Violation,
@@ -383,13 +394,13 @@ impl Session {
                 );
             }
             expression => {
-                trace::model::expression::Expression::parse(expression)?.check(&self.model, true)?;
+                warning = trace::model::expression::Expression::parse(expression)?.warning(&self.model, true);
                 Aim::Expression(expression.to_owned())
             }
         };
         let usual = if matches!(aim, Aim::Expression(_)) { WITHIN_EXPRESSION } else { WITHIN };
         let ask = Ask::Search { aim, within: within.unwrap_or(usual) };
-        self.begin(self.step(), None, ask, Then::Search { at: self.step() })
+        self.begin(self.step(), None, ask, Then::Search { at: self.step(), warning })
     }
 
     /// Tries racing messages in the other order; with a number opens one of those as a branch.

@@ -87,11 +87,11 @@ impl Session {
 
     pub(super) fn watch(&mut self, expression: &str) -> Result<Done, String> {
         let expression = Expression::parse(expression)?;
-        expression.check(&self.model, self.is_live())?;
+        let warning = expression.warning(&self.model, self.is_live());
         self.notebook.watches.push(expression);
         self.notebook.unsaved = true;
         self.cursor.panel = Panel::Notes;
-        Ok(Done::default())
+        Ok(warning.map_or_else(Done::default, Done::message))
     }
 
     /// Stops watching the last expression, or one by its number.

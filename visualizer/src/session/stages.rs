@@ -1,11 +1,14 @@
 //! The stages and the partition of a test along a branch. A branch keeps the last stage only if it has all events before it.
 
-use trace::file::{Happening, Network, PredicateKind, Stage, Step, TraceFile};
+use std::collections::BTreeSet;
+
+use trace::file::{Happening, MessageId, Network, PredicateKind, Stage, Step, TraceFile};
 use trace::model::pending;
-use trace::question::Setup;
+use trace::question::{Setup, StageLimits};
 
 use super::Session;
 use super::live::Live;
+use crate::live::is_put_back;
 use crate::live::tree::Tree;
 
 /// The events and the stages of the trace that a live session has opened.
@@ -21,17 +24,30 @@ pub(super) struct Stages {
     losses: usize,
     /// The links and timers that are off from there on.
     network: Network,
+    /// The other settings of the last stage, if it is a search of a test.
+    limits: Option<StageLimits>,
+    /// The messages that were dropped before it.
+    dropped: BTreeSet<MessageId>,
     /// Whether the trace itself is [outside](TraceFile::is_outside) its test.
     is_outside: bool,
 }
 
 impl Stages {
-    pub(super) fn of(file: &TraceFile, tree: &Tree, last: usize) -> Self {
+    pub(super) fn of(file: &mut TraceFile, tree: &Tree, last: usize) -> Self {
         // The recorded branch comes last, if there is one.
         let branch = tree.branches().len() - 1;
         let steps = tree.steps(branch);
         let end = until_failure(file, &steps);
+
+        let mut dropped = BTreeSet::from_iter(file.start.lost.iter().copied());
+        for step in steps.iter().take(last) {
+            dropped.retain(|id| !step.sent.contains(id));
+            dropped.extend(&step.lost);
+        }
+
         Self {
+            limits: StageLimits::take_from(file),
+            dropped,
             end,
             losses: tree.losses(branch, end),
             events: steps.into_iter().map(|step| step.event).collect(),
@@ -54,6 +70,36 @@ impl Stages {
             .any(|own| known.iter().position(|it| *it == own).map(|place| known.swap_remove(place)).is_none())
     }
 
+    /// Whether one of these steps of the last stage needs a link or a timer that is off.
+    fn is_crossed_by(&self, own: &[Step], file: &TraceFile) -> bool {
+        own.iter().any(|step| pending::switched_off_in(file, &self.network, &step.event).is_some())
+    }
+
+    /// Whether the last stage is a test's search whose settings allow these steps of it.
+    fn allows(&self, own: &[Step], file: &TraceFile) -> bool {
+        let Some(limits) = &self.limits else { return false };
+
+        let mut crashed = Vec::new();
+        let mut restarts = 0;
+        for step in own {
+            let mut event = &step.event;
+            if let Happening::Crash { node, during } = event {
+                crashed.push(node);
+                event = during.as_ref().map_or(event, |during| &during.event);
+            }
+            restarts += usize::from(matches!(event, Happening::Restart { .. }));
+        }
+
+        let depth = file.history.len() + self.last + own.len();
+        limits.max_depth.is_none_or(|max| depth <= max as usize)
+            && crashed.len() <= limits.crashes.into()
+            && crashed.iter().all(|node| limits.may_crash.contains(node))
+            && restarts <= limits.restarts.into()
+            && !self.is_crossed_by(own, file)
+            && !self.dropped.iter().any(|id| is_put_back(*id, own, None))
+            && !passes(file, own, PredicateKind::Goal)
+    }
+
     /// Gives the file of a branch its chapters and its partition, and returns the step after which its last stage begins.
     pub(super) fn apply(&self, file: &mut TraceFile, branch: &str) -> usize {
         let shared = self.shared(&file.steps);
@@ -71,6 +117,11 @@ impl Stages {
 fn has_truth(file: &TraceFile, step: &Step, kinds: &[PredicateKind], holds: bool) -> bool {
     let mut truths = file.predicates.iter().zip(&step.truth);
     truths.any(|(predicate, truth)| kinds.contains(&predicate.kind) && truth.holds == Some(holds))
+}
+
+/// Whether some steps continue from a state in which a predicate of this kind holds.
+fn passes(file: &TraceFile, steps: &[Step], kind: PredicateKind) -> bool {
+    steps.iter().rev().skip(1).any(|step| has_truth(file, step, &[kind], true))
 }
 
 /// The number of steps up to the one that [decides the finding](Tree::finding): a handler's failure, else the first violation, else the last.
@@ -92,8 +143,8 @@ impl Live {
     /// Whether the way to the failure of some steps, or to their end, is not known to be one that the last stage could take. They begin
     /// like a branch.
     ///
-    /// A file has only some settings. It does not say which faults were allowed, and a test may also limit the depth or rely on what it
-    /// has dropped. So only the trace's own faults count as allowed, and for a test only its own events.
+    /// A file has only some settings, and only a test's search supplies the rest. Elsewhere, only the trace's own faults count as allowed,
+    /// and for a run or a script only its own events.
     pub(super) fn is_outside(&self, branch: usize, steps: &[Step], file: &TraceFile) -> bool {
         let (stages, steps) = (&self.stages, &steps[..until_failure(file, steps)]);
         let losses = self.tree.losses(branch, 0) + steps.iter().map(|step| step.lost.len()).sum::<usize>();
@@ -102,17 +153,15 @@ impl Live {
             return true;
         }
         let own = &steps[stages.last..];
-        let mut events = own.iter().map(|step| &step.event);
+        let events = own.iter().map(|step| &step.event);
         if file.test().is_some() {
-            let passes_prune =
-                own.iter().rev().skip(1).any(|step| has_truth(file, step, &[PredicateKind::Prune], true));
-            return passes_prune || stages.lacks(events);
+            return passes(file, own, PredicateKind::Prune)
+                || stages.lacks(events) && !stages.allows(own, file);
         }
         let is_fault =
             |event: &&Happening| matches!(event, Happening::Crash { .. } | Happening::Restart { .. });
         let is_chosen = matches!(self.setup, Setup::Trace { .. });
-        is_chosen && stages.lacks(events.clone().filter(is_fault))
-            || events.any(|event| pending::switched_off_in(file, &stages.network, event).is_some())
+        is_chosen && stages.lacks(events.filter(is_fault)) || stages.is_crossed_by(own, file)
     }
 }
 

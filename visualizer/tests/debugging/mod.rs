@@ -75,6 +75,28 @@ fn traces_of_stages_runs_and_scripts_fail_until_the_bug_is_fixed() {
 }
 
 #[test]
+fn a_failing_branch_exits_with_10_if_its_stage_allows_it() {
+    let failure = Failure::of("t06");
+    let branch = failure.trace.with_file_name("branch.json");
+    for (events, expected) in [
+        ("crash server3; deliver m1", 10),
+        ("crash server4; deliver m1", 20),
+        ("crash server3; crash server2; deliver m1", 20),
+        ("crash server3; restart server3; deliver m1", 20),
+        ("fire t1; deliver m1", 20),
+        ("drop x1; show-delivered; deliver m1", 20),
+    ] {
+        let script = format!("go 3; {events}; save {}", branch.display());
+        let (_, session) = output(&mut failure.replay(&["--plain", "-c", &script]));
+        assert!(session.contains("saved as") && !session.contains("error:"), "{session}");
+
+        let (code, text) =
+            output(viewer().env("LAB_DRIVER", suite()).arg("replay").arg(&branch).arg("--check"));
+        assert_eq!(code, expected, "{events}: {session}{text}");
+    }
+}
+
+#[test]
 fn a_block_has_the_prints_and_the_places_of_its_events() {
     let block = Failure::of("t01").block;
     let send = format!("--> {}, in add", place("ctx.send"));

@@ -66,7 +66,8 @@ fn main() -> ExitCode {
             .test(Test::run(2, "checked", "It counts once", checked))
             .test(Test::search(3, "scripted", "It does not panic", scripted))
             .test(Test::search(4, "mistyped", "It has such a message", mistyped))
-            .test(Test::search(5, "slow", "It ends in time", slow).backstop_secs(2)),
+            .test(Test::search(5, "slow", "It ends in time", slow).backstop_secs(2))
+            .test(Test::search(6, "limited", "It counts once", limited)),
     )
 }
 
@@ -93,6 +94,27 @@ fn staged(test: &mut SearchTest) -> Result<Reached, Failed> {
         .invariant(Predicate::holds("at most one", |view| total(view) <= 1))
         .exhaust()
         .from(&once)?;
+    Ok(once)
+}
+
+/// The last stage has a limit of each kind. Its counterexample is the timer of server2 and its `Add`.
+fn limited(test: &mut SearchTest) -> Result<Reached, Failed> {
+    let mut script = test.script(&test.start(&system(4)?)?);
+    script.fire("server3", "Tick")?;
+    script.deliver("server3", "server1", "Add")?;
+    let once = script.reaches(&counted())?;
+
+    let mut start = once.state().clone();
+    start.drop_pending_messages();
+    test.stage("all")
+        .invariant(Predicate::holds("at most one", |view| total(view) <= 1))
+        .settings(|settings| {
+            settings.max_depth = Some(6);
+            settings.faults.crashes(1).only_servers(&[Address::server(2), Address::server(3)]);
+            settings.delivery.node_timers(Address::server(4), false);
+        })
+        .exhaust()
+        .from(&start)?;
     Ok(once)
 }
 

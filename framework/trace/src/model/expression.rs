@@ -13,6 +13,7 @@ use std::fmt;
 
 use super::field::{Field, Found};
 use super::{Model, diff, label};
+use crate::file::MessageId;
 use crate::values::Entry;
 
 /// A watch expression.
@@ -100,6 +101,13 @@ impl Expression {
         check(&self.expression, model, may_come)
     }
 
+    /// The result of that check as a warning. It is no error, since one list of expressions may serve many traces.
+    #[doc(hidden)]
+    pub fn warning(&self, model: &Model, may_come: bool) -> Option<String> {
+        let problem = self.check(model, may_come).err()?;
+        Some(crate::text::one_line(&format!("warning: {problem}")))
+    }
+
     /// The value after a step.
     pub fn at(&self, model: &Model, step: usize) -> Datum {
         evaluate(&self.expression, model, step)
@@ -171,20 +179,23 @@ fn evaluate(expression: &Term, model: &Model, step: usize) -> Datum {
             one_or_many(name, up.collect())
         }
         Term::Pending(kind) if model.flights.links.consume() || model.file().is_of_run() => {
-            let copies = model
-                .copies()
-                .iter()
-                .filter(|it| it.is_in_flight(step) && model.message(it.id).kind == *kind);
+            let copies =
+                model.copies().iter().filter(|it| it.is_in_flight(step) && is_of_kind(model, it.id, kind));
             Datum::Int(i128::try_from(copies.count()).unwrap_or(i128::MAX))
         }
         Term::Pending(kind) => {
             // A message that has arrived can arrive again, until it is dropped.
             let network = model.current_copies(step).into_values();
-            let network = network
-                .filter(|it| model.message(it.id).kind == *kind && it.dropped.is_none_or(|at| at > step));
+            let network =
+                network.filter(|it| is_of_kind(model, it.id, kind) && it.dropped.is_none_or(|at| at > step));
             Datum::Int(i128::try_from(network.count()).unwrap_or(i128::MAX))
         }
     }
+}
+
+fn is_of_kind(model: &Model, id: MessageId, kind: &str) -> bool {
+    let message = model.message(id);
+    message.kind == kind || label::outer_name(model.pool(), message.value) == Some(kind)
 }
 
 fn is_true(datum: &Datum) -> bool {

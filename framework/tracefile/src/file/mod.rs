@@ -261,6 +261,15 @@ pub struct Finding {
 }
 
 impl Finding {
+    /// The name to print after the kind. A lost goal is stored under the property that it violates, which would read like its opposite.
+    #[doc(hidden)]
+    pub fn subject(&self) -> &str {
+        match self.name.strip_suffix(" is still possible") {
+            Some(goal) if self.kind == "goal-lost" => goal,
+            _ => &self.name,
+        }
+    }
+
     /// Whether the verdict is that something did not happen, or not in time, or that a test's own check failed.
     /// No single step is to blame for that.
     pub fn is_absence(&self) -> bool {

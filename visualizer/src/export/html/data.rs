@@ -76,8 +76,8 @@ struct Step {
     step: Vec<PanelRow>,
 }
 
-/// The texts in which steps are searched: the sentence, the fault, the kind, the names of node, sender and receiver, and
-/// the changed fields.
+/// The texts in which steps are searched: the sentence, the fault, the kind, the names of node, sender and receiver,
+/// the changed fields, and the outer name.
 #[derive(Debug, Serialize)]
 struct SearchedFacts(
     String,
@@ -87,6 +87,7 @@ struct SearchedFacts(
     Option<String>,
     Option<String>,
     Vec<String>,
+    Option<String>,
 );
 
 #[derive(Debug, Serialize)]
@@ -255,14 +256,14 @@ fn steps(model: &Model, effects: &[Vec<Row>]) -> Vec<Step> {
 
 impl SearchedFacts {
     fn of(model: &Model, step: usize, effects: &[Row]) -> Self {
-        let Facts { sentence, fault, kind, node, from, to, .. } = Facts::of_event(model, step);
+        let Facts { sentence, fault, kind, node, from, to, outer_name, .. } = Facts::of_event(model, step);
         let changed = effects.iter().filter_map(|row| match &row.target {
             Some(Target::Field(field)) if field.path != TIMERS => Some(harmless(shown(&field.path))),
             _ => None,
         });
-        let [fault, kind, node, from, to] =
-            [fault, kind, node, from, to].map(|text| text.map(|text| harmless(&text)));
-        Self(harmless(&sentence), fault, kind, node, from, to, changed.collect())
+        let [fault, kind, node, from, to, outer_name] =
+            [fault, kind, node, from, to, outer_name].map(|text| text.map(|text| harmless(&text)));
+        Self(harmless(&sentence), fault, kind, node, from, to, changed.collect(), outer_name)
     }
 }
 

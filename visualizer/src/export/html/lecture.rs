@@ -44,7 +44,7 @@ pub(super) fn of(model: &Model) -> Lecture {
     // One reason is enough for one step.
     let text = match &wrong {
         Some((step, _)) if *step == shown_at => {
-            format!("{}: {}", file.verdict.kind.replace('-', " "), file.verdict.name)
+            format!("{}: {}", file.verdict.kind.replace('-', " "), file.verdict.subject())
         }
         _ => crate::export::verdict_text(model),
     };

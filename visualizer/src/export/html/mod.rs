@@ -61,7 +61,7 @@ pub(super) fn write(
         }
     }
     let verdict = &model.file().verdict;
-    let title = format!("{name}: {}: {}", verdict.kind.replace('-', " "), verdict.name);
+    let title = format!("{name}: {}: {}", verdict.kind.replace('-', " "), verdict.subject());
     let digest = |text: &str| STANDARD.encode(Sha256::digest(text));
     write!(
         out,
@@ -102,8 +102,8 @@ fn header(model: &Model, files: &source::Files, out: &mut Output) -> Result<(), 
     let explanation = answer::explanation(model, files);
     let cause = explanation.as_ref().filter(|explanation| explanation.rule.is_some());
     let (word, title) = match cause {
-        Some(cause) => ("error".to_owned(), &cause.sentence),
-        None => (verdict.kind.replace('-', " "), &verdict.name),
+        Some(cause) => ("error".to_owned(), cause.sentence.as_str()),
+        None => (verdict.kind.replace('-', " "), verdict.subject()),
     };
     let (word, title) = (Escaped(&word), Escaped(title));
     write!(out, "<header>\n<h1><span class=\"{class}\">{sign} {word}:</span> {title}</h1>\n")?;

@@ -8,7 +8,7 @@
     jump(step, '', (found.indexOf(step) + 1) + ' of ' + found.length + ' that fit');
   }
   // The steps that fit what is looked for, as the viewer understands it; or an error, which is a text.
-  const KEYS = { type: 2, node: 3, from: 4, to: 5 };
+  const KEYS = { node: 3, from: 4, to: 5 };
   function has(text, word) {
     if (text === null) return false;
     return /\p{Lu}/u.test(word) ? text.includes(word) : text.toLowerCase().includes(word);
@@ -23,9 +23,10 @@
       return ([sentence, fault, , , , , changed]) => [sentence, fault, ...changed].some((text) => has(text, word));
     }
     if (key === 'field') return (facts) => facts[6].some((path) => has(path, value));
+    if (key === 'type') return (facts) => facts[2] === value || facts[7] === value;
     const place = KEYS[key];
     if (!place) throw new Error('`' + key + ':` is not known; possible: type: node: from: to: field: or /a pattern/');
-    const called = data.nodes.filter((node) => place > 2 && node.short === value).map((node) => node.name);
+    const called = data.nodes.filter((node) => node.short === value).map((node) => node.name);
     return (facts) => facts[place] === value || called.includes(facts[place]);
   }
   function fitting(text) {
