@@ -6,6 +6,7 @@ use std::ops::Deref;
 use framework::Address;
 use framework::testing::{Outcome, Predicate, StepPredicate, View, guard};
 
+use crate::model::deadlock::PartialEnds;
 use crate::model::ignored::Ignored;
 use crate::model::state::State;
 use crate::settings::Settings;
@@ -18,6 +19,8 @@ pub(crate) struct Config {
     /// Prune `i` of the settings is the negation of assumption `i`.
     pub(crate) assumptions: Vec<Predicate>,
     pub(crate) ignored: Ignored,
+    /// Collects what a check of deadlock warns of.
+    pub(crate) partial_ends: PartialEnds,
 }
 
 impl Config {
@@ -42,7 +45,12 @@ impl Config {
         // Checkpoints store these names.
         let exclusion = |it: &Predicate| it.not().named(format!("violates the assumption: {}", it.name()));
         settings.prunes.splice(..0, assumptions.iter().map(exclusion));
-        Self { ignored: settings.faults.ignored.clone(), assumptions: assumptions.to_vec(), settings }
+        Self {
+            ignored: settings.faults.ignored.clone(),
+            assumptions: assumptions.to_vec(),
+            partial_ends: PartialEnds::default(),
+            settings,
+        }
     }
 
     /// Returns a copy with other settings. They must keep the prunes of the assumptions.

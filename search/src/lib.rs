@@ -99,6 +99,8 @@ pub mod guide {
 pub use framework::testing::Delivery;
 pub use supervisor::{CancelToken, Progress, ProgressCallback};
 
+#[doc(hidden)]
+pub use query::advice::Syntax;
 pub use query::allocation::{Allocation, Turn};
 pub use query::auto::{SearchDrawn, SearchTurn, Unsearched};
 pub use query::obligation::{Conclusion, Obligation, ObligationKind, Status};

@@ -135,6 +135,11 @@ pub trait AnyNode: Send + Sync {
     fn unmodeled(&self, _actions: &[Action]) -> Vec<String> {
         Vec::new()
     }
+    /// The reasons to doubt a verdict on this node, each a sentence.
+    #[doc(hidden)]
+    fn warnings(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
     /// The node after a crash, if that differs from the node as it was first made.
     #[doc(hidden)]
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {

@@ -7,7 +7,7 @@ use std::str::FromStr;
 /// The guarantees of all links of a [`System`](crate::testing::System), including a node's link to itself.
 ///
 /// Each kind allows a subset of the executions of the kind before it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Links {
     /// A message may arrive late, out of order, many times or never.

@@ -87,6 +87,9 @@ impl AnyNode for WithActions {
     fn unmodeled(&self, _: &[Action]) -> Vec<String> {
         self.node.unmodeled(&self.actions)
     }
+    fn warnings(&self) -> Vec<&'static str> {
+        self.node.warnings()
+    }
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         Some(Box::new(Self { node: self.node.crashed()?, actions: Arc::clone(&self.actions) }))
     }

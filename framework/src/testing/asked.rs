@@ -4,31 +4,72 @@ use std::any::TypeId;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 
+use crate::encoding::short_type_name;
 use crate::model::AnyNode;
 use crate::testing::workload::NextCommand;
 
+/// A type with its name, which only a report computes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Type {
+    id: TypeId,
+    name: fn() -> &'static str,
+}
+
+impl Type {
+    pub(crate) fn of<T: 'static>() -> Self {
+        Self { id: TypeId::of::<T>(), name: short_type_name::<T> }
+    }
+}
+
+impl PartialEq for Type {
+    fn eq(&self, other: &Self) -> bool {
+        self.id == other.id
+    }
+}
+
 /// A type, with the role in which it was asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Question {
-    Node(TypeId),
-    Message(TypeId),
-    Timer(TypeId),
-    Response(TypeId),
+    Node(Type),
+    Message(Type),
+    Timer(Type),
+    Response(Type),
 }
 
 impl Question {
     /// Whether a node has the type in that role.
     pub(crate) fn fits(self, node: &dyn AnyNode) -> bool {
         match self {
-            Self::Node(id) => node.as_any().type_id() == id,
-            Self::Message(id) => node.speaks()[0].0 == id,
-            Self::Timer(id) => node.speaks()[1].0 == id || id == TypeId::of::<NextCommand>(),
-            Self::Response(id) => node.as_worker().is_some_and(|worker| worker.types()[1].0 == id),
+            Self::Node(Type { id, .. }) => node.as_any().type_id() == id,
+            Self::Message(Type { id, .. }) => node.speaks()[0].0 == id,
+            Self::Timer(Type { id, .. }) => node.speaks()[1].0 == id || id == TypeId::of::<NextCommand>(),
+            Self::Response(Type { id, .. }) => {
+                node.as_worker().is_some_and(|worker| worker.types()[1].0 == id)
+            }
         }
     }
 
     pub(crate) fn fits_any(self, nodes: &[&dyn AnyNode]) -> bool {
         nodes.iter().any(|node| self.fits(*node))
+    }
+
+    /// Describes a question that fits none of these nodes.
+    pub(crate) fn mismatch(self, nodes: &[&dyn AnyNode]) -> String {
+        let spoken = |role: usize| nodes.first().map(|node| node.speaks()[role].1);
+        let (role, asked, actual) = match self {
+            Self::Node(asked) => ("nodes", asked, None),
+            Self::Message(asked) => ("messages", asked, spoken(0)),
+            Self::Timer(asked) => ("timers", asked, spoken(1)),
+            Self::Response(asked) => ("responses", asked, None),
+        };
+
+        let asked = (asked.name)();
+        match actual {
+            Some(actual) => {
+                format!("{role} of type `{asked}`, but this system's {role} have the type `{actual}`")
+            }
+            None => format!("{role} of type `{asked}`, but this system has none"),
+        }
     }
 }
 
@@ -65,5 +106,11 @@ impl Asked {
     /// Whether one of them is about a type that none of these nodes has.
     pub(crate) fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         self.questions().iter().any(|question| !question.fits_any(nodes))
+    }
+
+    /// Describes those questions.
+    pub(crate) fn mismatches(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
+        let unfit = self.questions().into_iter().filter(|question| !question.fits_any(nodes));
+        unfit.map(|question| question.mismatch(nodes)).collect()
     }
 }

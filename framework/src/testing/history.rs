@@ -1,6 +1,6 @@
 //! History variables: what a specification remembers of an execution, beside the state of the system.
 
-use std::any::{Any, TypeId};
+use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::encoding::{decode, encode};
 use crate::linearizability::monitor::Monitor;
 use crate::model::{AnyNode, Event, Input, Local, Stimulus, Transition};
 use crate::node::Data;
-use crate::testing::asked::{Asked, Question};
+use crate::testing::asked::{Asked, Question, Type};
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
 
@@ -107,7 +107,7 @@ impl<'a> Observed<'a> {
 
     /// The node before, if it is an `N` and was up.
     pub fn before<N: Any>(&self) -> Option<&'a N> {
-        self.asked.note(Question::Node(TypeId::of::<N>()));
+        self.asked.note(Question::Node(Type::of::<N>()));
         let is_starting = self.input() == Some(Input::Restart)
             || matches!(self.before.suspended(), Some(Stimulus::Init | Stimulus::Restart));
         self.before.node.as_any().downcast_ref().filter(|_| self.before.up && !is_starting)
@@ -115,20 +115,20 @@ impl<'a> Observed<'a> {
 
     /// The node afterwards, if it is an `N` and is up.
     pub fn after<N: Any>(&self) -> Option<&'a N> {
-        self.asked.note(Question::Node(TypeId::of::<N>()));
+        self.asked.note(Question::Node(Type::of::<N>()));
         self.after.node.as_any().downcast_ref().filter(|_| self.after.up)
     }
 
     /// The sender and the message, if a message arrived.
     pub fn received<M: Data>(&self) -> Option<(Address, &'a M)> {
-        self.asked.note(Question::Message(TypeId::of::<M>()));
+        self.asked.note(Question::Message(Type::of::<M>()));
         let Input::Message { from, message } = self.input()? else { return None };
         Some((from, message.get()?))
     }
 
     /// The timer that fired, or the action that was performed.
     pub fn fired<T: Data>(&self) -> Option<&'a T> {
-        self.asked.note(Question::Timer(TypeId::of::<T>()));
+        self.asked.note(Question::Timer(Type::of::<T>()));
         match self.input()? {
             Input::Timer(pending) => pending.timer.get(),
             Input::Action(value) => value.get(),
@@ -138,7 +138,7 @@ impl<'a> Observed<'a> {
 
     /// The messages that the handler sent, with their receivers. This runs the handler again.
     pub fn sent<M: Data>(&self) -> Vec<(Address, M)> {
-        self.asked.note(Question::Message(TypeId::of::<M>()));
+        self.asked.note(Question::Message(Type::of::<M>()));
         self.asked.note_messages();
         let sent = self.before.clone().apply(self.node(), self.event.transition()).unwrap_or_default().sent;
         sent.into_iter()
@@ -195,6 +195,10 @@ pub trait AnyHistory: Send + Sync {
     fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         let _ = nodes;
         false
+    }
+    /// Describes the types that the fold or the invariant has asked for, and that these nodes lack.
+    fn mismatches(&self, _nodes: &[&dyn AnyNode]) -> Vec<String> {
+        Vec::new()
     }
     /// Whether the invariant has read the messages of a view.
     fn has_seen_messages(&self) -> bool {
@@ -267,6 +271,10 @@ impl<H: Data> AnyHistory for Checked<H> {
             || self.unanswered.is_foreign_to(nodes)
     }
 
+    fn mismatches(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
+        [self.variable.asked.mismatches(nodes), self.unanswered.mismatches(nodes)].concat()
+    }
+
     fn has_seen_messages(&self) -> bool {
         self.unanswered.has_seen_messages()
     }
@@ -280,11 +288,22 @@ impl<H: Data> AnyHistory for Checked<H> {
 fn bytes_of<H: Data>(value: &H) -> Result<Vec<u8>, String> {
     let bytes = encode(value).map_err(|error| error.to_string())?;
     let restored: H = decode(&bytes).map_err(|error| error.to_string())?;
-    if format!("{restored:?}") == format!("{value:?}") {
-        Ok(bytes)
-    } else {
-        Err(format!(
-            "the history {value:?} is {restored:?} after serialization; remove `serde(skip)` and the like"
-        ))
+    let before = format!("{value:?}");
+    let after = format!("{restored:?}");
+    if before == after {
+        return Ok(bytes);
     }
+
+    let advice = if sorted(&before) == sorted(&after) {
+        "its order changes, so use a `BTreeSet` or a `BTreeMap` instead of a hash table"
+    } else {
+        "remove `serde(skip)` and the like"
+    };
+    Err(format!("the history {before} is {after} after serialization; {advice}"))
+}
+
+fn sorted(text: &str) -> Vec<u8> {
+    let mut bytes = text.as_bytes().to_vec();
+    bytes.sort_unstable();
+    bytes
 }

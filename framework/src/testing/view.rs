@@ -1,6 +1,6 @@
 //! The read-only view of a whole system that predicates get, and the record of the parts they read.
 
-use std::any::{Any, TypeId};
+use std::any::Any;
 use std::cell::Cell;
 use std::fmt;
 use std::ops::ControlFlow;
@@ -15,7 +15,7 @@ use crate::model::local::Local;
 use crate::model::timers::PendingTimer;
 use crate::model::transition::Stimulus;
 use crate::node::Data;
-use crate::testing::asked::{Asked, Question};
+use crate::testing::asked::{Asked, Question, Type};
 use crate::testing::workload::Worker;
 
 /// The source of a [`View`]: a state of a search or a running system. Nodes are numbered in the order in which they
@@ -323,7 +323,7 @@ impl<'a> View<'a> {
         let (fields, is_up) = self.source.fields_of_node(i);
         // A node's type never changes, so a node of another type is not "read".
         let Some(node) = fields.downcast_ref() else {
-            self.ask(Question::Node(TypeId::of::<N>()));
+            self.ask(Question::Node(Type::of::<N>()));
             return None;
         };
         self.reading_volatile(i);
@@ -382,7 +382,7 @@ impl<'a> View<'a> {
 
     /// Whether the network holds a message `(from, to, message)` for which `matches` is true.
     pub fn any_message<M: Data>(&self, mut matches: impl FnMut(Address, Address, &M) -> bool) -> bool {
-        self.ask(Question::Message(TypeId::of::<M>()));
+        self.ask(Question::Message(Type::of::<M>()));
         self.any_envelope(|e| e.message.get::<M>().is_some_and(|message| matches(e.from, e.to, message)))
     }
 

@@ -1,7 +1,11 @@
 //! Stuck states: no event except a crash or an optional action changes anything any more, and the system may not end there.
 
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex, PoisonError};
+
 use framework::model::Input;
 use framework::testing::{Delivery, Event, Outcome, Predicate, View};
+use serde::{Deserialize, Serialize};
 
 use crate::model::state::{State, StepError};
 use crate::settings::Settings;
@@ -24,6 +28,41 @@ pub(crate) fn may_end(ends: &[Predicate], view: &View<'_>) -> Result<bool, Predi
         }
     }
     Ok(false)
+}
+
+/// The names of two goals, of which a state at rest satisfies only one. That is no deadlock, although the user may have meant it to be.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct PartialEnd {
+    pub(crate) unmet: String,
+    pub(crate) met: String,
+}
+
+/// The partial ends that the threads of a search have seen. Its clones share them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct PartialEnds(Arc<Mutex<BTreeSet<PartialEnd>>>);
+
+impl PartialEnds {
+    /// Notes those of a state at rest.
+    pub(crate) fn note(&self, ends: &[Predicate], view: &View<'_>) {
+        if ends.len() < 2 {
+            return;
+        }
+
+        let (met, unmet): (Vec<&Predicate>, Vec<_>) =
+            ends.iter().partition(|end| guard::catch(|| end.check(view).is_ok()) == Ok(true));
+        let Some(met) = met.first() else { return };
+        self.extend(
+            unmet.iter().map(|end| PartialEnd { unmet: end.name().to_owned(), met: met.name().to_owned() }),
+        );
+    }
+
+    pub(crate) fn extend(&self, more: impl IntoIterator<Item = PartialEnd>) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(more);
+    }
+
+    pub(crate) fn to_vec(&self) -> Vec<PartialEnd> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+    }
 }
 
 /// Returns the reasons of all `ends` why a system may not end in a state.

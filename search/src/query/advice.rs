@@ -1,9 +1,12 @@
 //! The options with which a search that ran out of budget gets further. The code that accepts and applies an option decides whether it is
 //! suggested.
 
+use tracefile::numbers::grouped;
+
+use super::obligation::Conclusion;
 use super::refusal::Feature;
 use super::report::Report;
-use super::{Query, Strategy};
+use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::storage::disk::Disk;
 
@@ -37,4 +40,121 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
         (walks, Feature::Strategy(Strategy::Guided)),
     ];
     all.into_iter().filter_map(|(helps, feature)| helps.then_some(feature)).collect()
+}
+
+/// The way in which a user writes options.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Syntax {
+    /// `--max-depth 9`
+    Flags,
+    /// `.max_depth(9)`
+    Methods,
+}
+
+/// An option that a report suggests.
+#[derive(Clone, Copy)]
+enum Suggested {
+    AcceptBound,
+    Auto,
+    Reduce,
+    Checkpoint,
+    States(u64),
+    Depth(u32),
+    Seconds(u64),
+}
+
+impl Suggested {
+    fn flag(self) -> String {
+        match self {
+            Self::AcceptBound => "--accept-bound".to_owned(),
+            Self::Auto => "--strategy auto".to_owned(),
+            Self::Reduce => "--reduce".to_owned(),
+            Self::Checkpoint => "--checkpoint target/checkpoint".to_owned(),
+            Self::States(states) => format!("--max-states {states}"),
+            Self::Depth(depth) => format!("--max-depth {depth}"),
+            Self::Seconds(seconds) => format!("--max-time {seconds}s"),
+        }
+    }
+
+    fn method(self) -> String {
+        match self {
+            Self::AcceptBound => ".accept_bound()".to_owned(),
+            Self::Auto => ".auto()".to_owned(),
+            Self::Reduce => ".reduce()".to_owned(),
+            Self::Checkpoint => r#".checkpoint("target/checkpoint")"#.to_owned(),
+            Self::States(states) => format!(".max_states({})", grouped(states).replace(',', "_")),
+            Self::Depth(depth) => format!(".max_depth({depth})"),
+            Self::Seconds(seconds) => format!(".max_time(Duration::from_secs({seconds}))"),
+        }
+    }
+}
+
+/// The factor by which a limit on states or time is suggested to grow.
+const GROWTH: u64 = 10;
+
+impl Query {
+    /// Returns what a user can do if a limit has left the query undecided, one line for each choice.
+    #[doc(hidden)]
+    pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
+        let Verdict::BudgetSpent(budget) = report.results.verdict else { return Vec::new() };
+        if report.conclusion != Conclusion::Undecided || !report.undecided.is_empty() {
+            return Vec::new();
+        }
+
+        let mut steps = Vec::new();
+        let mut suggest = |purpose: &str, options: &[Option<Suggested>]| {
+            let options = options.iter().copied().flatten();
+            let call = match syntax {
+                Syntax::Methods => String::from_iter(options.map(Suggested::method)),
+                Syntax::Flags if self.disk.is_some() => {
+                    Vec::from_iter(options.map(Suggested::flag)).join(" ") + " --resume"
+                }
+                Syntax::Flags => Vec::from_iter(options.map(Suggested::flag)).join(" "),
+            };
+            steps.push(format!("to {purpose}, use `{call}`"));
+        };
+
+        // A limit of the user's own switches the fallback off, and with it the walks that find deep bugs.
+        let needs_auto = self.strategy == Strategy::Bfs
+            && budget != Budget::Depth
+            && Self { strategy: Strategy::Auto, ..self.clone() }.validate().is_ok();
+        let auto = needs_auto.then_some(Suggested::Auto);
+
+        if let Some(limit) = self.raised(budget) {
+            suggest("search further", &[auto, Some(limit)]);
+        }
+        if report.advice.contains(&Feature::Checkpoint) {
+            suggest("spill states to disk", &[Some(Suggested::Checkpoint)]);
+        }
+        // A checkpoint of a plain search cannot be resumed with the reduction.
+        if report.advice.contains(&Feature::Reduce) && self.disk.is_none() {
+            suggest("try a proof with fewer states", &[Some(Suggested::Reduce)]);
+        }
+
+        let pass = match self.goals().next() {
+            Some(_) => "pass within a bound that reaches the goals",
+            None => "pass within a bound",
+        };
+        if budget == Budget::Memory {
+            let fitting = Suggested::States((report.results.stats.states / 2).max(1));
+            suggest(pass, &[auto, Some(fitting), Some(Suggested::AcceptBound)]);
+        } else if !self.accept_bound {
+            suggest(pass, &[auto.filter(|_| !self.may_fall_back()), Some(Suggested::AcceptBound)]);
+        }
+        steps
+    }
+
+    fn raised(&self, budget: Budget) -> Option<Suggested> {
+        let limits = &self.settings;
+        Some(match budget {
+            Budget::States => {
+                Suggested::States(limits.max_states.unwrap_or(DEFAULT_STATES).max(1).saturating_mul(GROWTH))
+            }
+            Budget::Time => Suggested::Seconds(limits.max_time?.as_secs().max(1).saturating_mul(GROWTH)),
+            // States grow exponentially with the depth.
+            Budget::Depth => Suggested::Depth(limits.max_depth?.saturating_add(2)),
+            Budget::Memory | Budget::Probes => return None,
+        })
+    }
 }

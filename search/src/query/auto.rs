@@ -3,7 +3,7 @@
 use tracefile::numbers::counted;
 
 use super::allocation::Turn;
-use super::ledger::{Key, Ledger, OWN};
+use super::ledger::{Entry, Key, Ledger, OWN};
 use super::obligation::{Conclusion, ObligationKind as Kind, Status};
 use super::refusal::{Feature, QueryError};
 use super::report::Report;
@@ -65,12 +65,20 @@ impl Query {
         self.run_turns(own, search, None)
     }
 
+    /// Returns whether further searches follow if the first one reaches its limit.
+    pub(super) fn may_fall_back(&self) -> bool {
+        self.falls_back
+            && self.strategy == Strategy::Bfs
+            && !self.reduce
+            && self.is_unlimited()
+            && self.peers.is_none()
+    }
+
     /// Returns the report of a query, after further searches if it [falls back](Self::falls_back) and its invariants are undecided.
     pub(super) fn fall_back(&self, start: &dyn Start, mut first: Report) -> Result<Report, QueryError> {
         let is_cut = |status: &Status| matches!(status, Status::UpToStates { .. });
-        if !(self.falls_back && self.strategy == Strategy::Bfs && !self.reduce && self.is_unlimited())
-            || self.peers.is_some()
-            || first.conclusion != Conclusion::Undecided
+        if !self.may_fall_back()
+            || matches!(first.conclusion, Conclusion::Failed | Conclusion::Trapped)
             || first.results.verdict != Verdict::BudgetSpent(Budget::States)
             || !first.obligations.iter().any(|it| it.kind == Kind::Handlers && is_cut(&it.status))
         {
@@ -78,7 +86,14 @@ impl Query {
         }
         let remarks = &first.details.remarks;
         let sequel = Sequel { work: remarks.work.max(SEQUEL_MIN), reduces: remarks.would_reduce };
-        let safety = Self { liveness: Vec::new(), losses: None, required: Vec::new(), ..self.clone() };
+        // These searches replace the report only if they decide more than an accepted bound does.
+        let safety = Self {
+            liveness: Vec::new(),
+            losses: None,
+            required: Vec::new(),
+            accept_bound: false,
+            ..self.clone()
+        };
         let absent = &mut |_, _: &dyn Fn(&mut Self)| Err(Unsearched::<QueryError>::Absent);
         let mut second = safety.run_turns(Some(start), absent, Some(sequel))?;
         let states = counted(first.results.stats.states, "state");
@@ -91,6 +106,7 @@ impl Query {
                 second.obligations = second.ledger.obligations();
             }
             conclusion if conclusion != Conclusion::Undecided && !has_liveness => {}
+            _ if self.accept_bound && second.results.verdict == Verdict::Canceled => {}
             _ => {
                 if second.results.verdict == Verdict::Canceled {
                     first.results.verdict = Verdict::Canceled;
@@ -132,13 +148,17 @@ impl Query {
         report.ledger = ledger;
         let faults = &self.settings.faults;
         let wants_faults = !faults.is_off() || faults.chosen().next().is_some();
-        if let Some(objection) = totals.idle_option().filter(|_| wants_faults && report.earlier.is_empty()) {
-            return Err(QueryError::Unfit(objection.to_owned()).into());
+        if let Some(warning) = totals.idle_option().filter(|_| wants_faults && report.earlier.is_empty()) {
+            report.ledger.warnings.add(warning.to_owned());
         }
         if let Some(start) =
             own.filter(|_| report.earlier.is_empty() && self.is_enough(&report.results.verdict))
         {
             self.reach_own_goals(start, &totals, &mut report)?;
+        }
+        // A sequel that is undecided leaves the first report in place, which has liveness already.
+        if let Some(start) = own.filter(|_| sequel.is_none() || self.is_enough(&report.results.verdict)) {
+            query.check_deferred(start, &mut report)?;
         }
         let mut report = report.concluded(&query);
         if !report.results.verdict.is_failure() {
@@ -181,5 +201,30 @@ impl Query {
     pub(super) fn budget(&self) -> u64 {
         let default = if self.settings.max_time.is_some() { u64::MAX } else { DEFAULT_STATES };
         self.settings.max_states.unwrap_or(default)
+    }
+}
+
+impl Run<'_> {
+    /// Tries the searches of `auto` on the goals that lie beyond an accepted default limit.
+    pub(super) fn fall_back_for_goals(&mut self) -> Result<(), QueryError> {
+        let is_beyond = |entry: &Entry| entry.status == Status::Missed && !entry.is_unreachable();
+        if !self.query.may_fall_back()
+            || self.is_over()
+            || !self.report.ledger.own().any(|(.., it)| is_beyond(it))
+        {
+            return Ok(());
+        }
+
+        let mut queries = vec![Query { strategy: Strategy::Guided, ..self.query.clone() }];
+        if self.report.details.remarks.would_reduce {
+            queries.push(Query { reduce: true, ..self.query.clone() });
+        }
+        for query in &queries {
+            Run { query, start: self.start, settings: self.settings.clone(), report: self.report }
+                .reach_goals()?;
+        }
+
+        self.report.details.has_fallen_back = self.report.results.verdict.is_failure();
+        Ok(())
     }
 }

@@ -10,6 +10,7 @@ use super::omission::Omission;
 use super::refusal::QueryError;
 use super::run::Run;
 use super::vacuity::{self, Usage};
+use super::warnings::Warnings;
 use crate::counterexample::replay::replay;
 use crate::model::state::State;
 use crate::results::{Budget, Results, Verdict};
@@ -190,7 +191,7 @@ impl Run<'_> {
     }
 
     fn search_goal(
-        &self,
+        &mut self,
         goal: &Predicate,
         settings: Settings,
         is_lazy: bool,
@@ -198,15 +199,18 @@ impl Run<'_> {
     ) -> Result<Found, QueryError> {
         let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
         let settings = settings.goal(goal.clone());
-        let results = self.search((&settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
-            let (results, details) = self.query.search(starts, &config, Some(folder), &|_| true)?;
-            is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
-            if matches!(results.verdict, Verdict::GoalFound { .. }) {
-                usage = vacuity::of_predicate(goal, &starts[0]);
-                skipping = stricter(goal, &self.settings, starts, &results);
-            }
-            Ok(results)
-        })?;
+        let mut warnings = Warnings::default();
+        let results =
+            self.search((&settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
+                let (results, details) = self.query.search(starts, &config, Some(folder), &|_| true)?;
+                is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
+                if matches!(results.verdict, Verdict::GoalFound { .. }) {
+                    usage = vacuity::of_predicate(goal, &starts[0]);
+                    skipping = stricter(goal, &self.settings, starts, &results);
+                }
+                Ok(results)
+            })?;
+        self.report.ledger.warnings.merge(warnings);
         Ok(Found { results, usage, is_reduced, stricter: skipping })
     }
 }

@@ -6,9 +6,12 @@
 use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 
+use framework::testing::Links;
+
 use super::obligation::{Conclusion, Obligation, ObligationKind as Kind, Status};
 use super::omission::Omission;
 use super::vacuity::Usage;
+use super::warnings::Warnings;
 use super::{Liveness, Query, Strategy};
 use crate::model::order;
 
@@ -98,6 +101,11 @@ pub(super) struct Ledger {
     actions: BTreeMap<String, bool>,
     /// The types of each system's nodes.
     types: BTreeMap<usize, BTreeSet<TypeId>>,
+    /// The kinds of links of all systems.
+    pub(super) links: BTreeSet<Links>,
+    /// Whether a drawn system has a liveness property. Only those of the query's own are checked.
+    has_drawn_liveness: bool,
+    pub(super) warnings: Warnings,
 }
 
 impl Ledger {
@@ -123,8 +131,8 @@ impl Ledger {
         for (number, property) in query.liveness.iter().enumerate() {
             open(kind_of(property), number, &property.name(), None);
         }
-        for (number, name) in (query.liveness.len()..).zip(&query.unchecked) {
-            open(Kind::Liveness, number, name, Some(Omission::Unchecked(name.clone())));
+        for (number, name) in (query.liveness.len()..).zip(query.deferred.iter().map(Liveness::name)) {
+            open(Kind::Liveness, number, &name, Some(Omission::Unchecked(name.clone())));
         }
         if let Some(name) = query.guidance.healing().map(|healing| healing.name()) {
             let heals = matches!(query.strategy, Strategy::Guided | Strategy::Auto);
@@ -160,6 +168,11 @@ impl Ledger {
     /// Adds the entries of a search of one of several systems, apart from its goals.
     pub(super) fn adopt(&mut self, system: usize, other: &Self) {
         for (key, account) in other.accounts.iter().filter(|(key, _)| key.kind != Kind::Goal) {
+            if system != OWN && key.kind == Kind::Liveness && account.best().status == Status::LeftOut {
+                self.has_drawn_liveness = true;
+                continue;
+            }
+
             let mut key = Key { system, ..*key };
             // A search that ignores failed invariants gives the others lower numbers.
             while self.accounts.get(&key).is_some_and(|known| known.name != account.name) {
@@ -168,6 +181,8 @@ impl Ledger {
             self.open(key, &account.name);
             account.entries.iter().for_each(|entry| self.settle(key, entry.clone()));
         }
+        self.links.extend(&other.links);
+        self.warnings.merge(other.warnings.clone());
         self.types.extend(other.types.get(&OWN).map(|types| (system, types.clone())));
         other.actions.iter().for_each(|(action, happened)| self.note_action(action.clone(), *happened));
     }
@@ -257,6 +272,11 @@ impl Ledger {
         );
         let idle = self.actions.iter().filter(|(_, has_happened)| !**has_happened);
         all.extend(idle.map(|(action, _)| Omission::NeverHappened(action.clone())));
+        // Each kind of links allows all that the later ones do.
+        all.extend(self.links.last().copied().filter(|links| links.consume()).map(Omission::Links));
+        if self.has_drawn_liveness {
+            all.push(Omission::DrawnLiveness);
+        }
         order::sort_by(&mut all, Ord::cmp);
         all.dedup();
         all

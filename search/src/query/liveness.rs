@@ -9,6 +9,7 @@ use super::refusal::QueryError;
 use super::run::Run;
 use super::safety::Safety;
 use super::vacuity::{self, Usage};
+use super::warnings::Warnings;
 use super::{Liveness, budgets};
 use crate::analysis::liveness::trap::FinishAnswer;
 use crate::analysis::liveness::{self, Answer, Answered, Answers, Questions};
@@ -36,22 +37,31 @@ impl Run<'_> {
         };
         let (mut answers, mut usages, mut ends) = (Answers::default(), Vec::new(), Usage::Unknown);
         let mut bounds = safety.bounds.clone();
-        let found = self.search((&self.settings, is_lazy), &mut Vec::new(), &mut |starts, config| {
-            let results;
-            (results, answers) = liveness::check(starts, &config, questions);
-            if results.verdict.is_without_finding() {
-                usages = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
-                ends = vacuity::of_ends(stuck, &starts[0]);
-                bounds.extend(omission::of_budgets(&answers.actions));
-                bounds.extend(omission::of_prunes(query, &results.coverage));
-                bounds.extend(omission::of_fairness(query, &starts[0], &answers.actions, &results.coverage));
-            }
-            Ok(results)
-        })?;
+        let mut warnings = Warnings::default();
+        let found =
+            self.search((&self.settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
+                let results;
+                (results, answers) = liveness::check(starts, &config, questions);
+                if results.verdict.is_without_finding() {
+                    usages = properties.iter().map(|it| vacuity::of_liveness(it, &starts[0])).collect();
+                    ends = vacuity::of_ends(stuck, &starts[0]);
+                    bounds.extend(omission::of_budgets(&answers.actions));
+                    bounds.extend(omission::of_prunes(query, &results.coverage));
+                    bounds.extend(omission::of_fairness(
+                        query,
+                        &starts[0],
+                        &answers.actions,
+                        &results.coverage,
+                    ));
+                }
+                Ok(results)
+            })?;
+        self.report.ledger.warnings.merge(warnings);
 
         let Answers { deadlock, properties: answered, mut notes, actions, expanded } = answers;
         let deadlock = deadlock.map(|answer| {
-            let answered = Answered { answer, is_untriggered: false, skips_a_node: false };
+            let answered =
+                Answered { answer, is_untriggered: false, holds_at_start: false, skips_a_node: false };
             (Key::new(Kind::Deadlock, 0, is_lazy), None, answered, ends)
         });
         let of_properties = answered.into_iter().enumerate().map(|(place, answered)| {
@@ -74,12 +84,24 @@ impl Run<'_> {
         for (action, has_happened) in budgets::happened(&actions) {
             self.report.ledger.note_action(action, has_happened);
         }
+        let states = counted(found.stats.states, "state");
         let mut is_limited = false;
-        for (key, property, Answered { answer, is_untriggered, skips_a_node }, usage) in all {
+        for (key, property, Answered { answer, is_untriggered, holds_at_start, skips_a_node }, usage) in all {
             let name = property.map(Liveness::name).unwrap_or_default();
             let mut omissions = bounds.clone();
             omissions.extend(skips_a_node.then(|| Omission::SkipsNode(name.clone())));
+            let is_deferred = query.deferred.iter().any(|it| it.name() == name);
+            let warnings = &mut self.report.ledger.warnings;
             let status = match &answer {
+                // The limit is meant for the main search, which may need far fewer states.
+                Answer::Limited | Answer::Pruned(_) if is_deferred && scope != Status::Exhausted => {
+                    let reason = format!(
+                        "the search for `{name}` reached its limit after {states}; raise the limit, or check liveness on a smaller model"
+                    );
+                    warnings.explain(Omission::Unchecked(name.clone()), reason);
+                    omissions.push(Omission::Unchecked(name.clone()));
+                    Status::LeftOut
+                }
                 Answer::Holds | Answer::Finish(FinishAnswer::Always { .. }) => Status::Exhausted,
                 Answer::Violated => Status::Open,
                 Answer::Finish(FinishAnswer::Trap(_)) => Status::Trapped,
@@ -87,7 +109,9 @@ impl Run<'_> {
                     Status::Undecided { reason: format!("whether `{name}` can always be reached: {reason}") }
                 }
                 // The model, not the query, asks for it, so a bound may rule it out as other options do.
-                Answer::Pruned(_) if query.required.contains(&name) => {
+                Answer::Pruned(prune) if query.required.contains(&name) => {
+                    let reason = format!("the prune `{prune}` cuts a run short, which leaves `{name}` open");
+                    warnings.explain(Omission::Unchecked(name.clone()), reason);
                     omissions.push(Omission::Unchecked(name.clone()));
                     is_limited |= scope != Status::Exhausted;
                     if scope == Status::Exhausted { Status::LeftOut } else { scope.clone() }
@@ -103,13 +127,18 @@ impl Run<'_> {
                     scope.clone()
                 }
             };
+            if holds_at_start {
+                let reason = format!(
+                    "the goal `{name}` holds at the start, so `livelock` checks nothing; to require it in the end, check \"eventually always\""
+                );
+                warnings.explain(Omission::Vacuous(name.clone()), reason);
+            }
             if let Answer::Finish(answer) = answer {
                 self.report.note_finish(key.number, name, answer);
             }
-            let usage = usage.max(Usage::of(false, is_untriggered));
+            let usage = usage.max(Usage::of(false, is_untriggered || holds_at_start));
             self.report.ledger.settle(key, Entry { status, usage, omissions });
         }
-        let states = counted(found.stats.states, "state");
         let clients = if is_lazy { "with lazy clients, " } else { "" };
         if is_limited {
             notes.push(format!("{clients}liveness is not decided after {states}"));

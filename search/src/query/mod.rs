@@ -3,11 +3,12 @@
 //! The command line, `everyorder::Check`, graded stages and the replayer all build a query, so they share its defaults and
 //! its refusals.
 
-mod advice;
+pub(crate) mod advice;
 pub(crate) mod allocation;
 pub(crate) mod auto;
 mod budgets;
 mod covered;
+mod deferred;
 mod goals;
 pub(crate) mod keep_going;
 mod ledger;
@@ -24,6 +25,7 @@ mod totals;
 mod turns;
 mod vacuity;
 pub(crate) mod variation;
+mod warnings;
 
 use std::fmt;
 use std::str::FromStr;
@@ -131,7 +133,7 @@ pub struct Query {
     first_campaign: u64,
     /// Whether the reduction begins only once it pays.
     reduces_late: bool,
-    /// Whether a plain breadth-first search that is undecided at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
+    /// Whether a plain breadth-first search that stops at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
     /// about as long. Set it if the user has not chosen the strategy.
     pub falls_back: bool,
 
@@ -144,8 +146,8 @@ pub struct Query {
     pub losses: Option<u16>,
     /// Properties that the environment guarantees. A state that violates one is neither checked nor expanded.
     pub assumptions: Vec<Predicate>,
-    /// The names of the required properties that this query cannot check.
-    unchecked: Vec<String>,
+    /// The required properties that do not combine with the other options, and so need [a search of their own](deferred).
+    deferred: Vec<Liveness>,
     /// The names of the other required properties. One that a prune leaves open is an omission too.
     required: Vec<String>,
     /// Whether a skipped field, or another [suspicious](crate::Omission::is_suspicious) omission, prevents a pass.
@@ -182,8 +184,8 @@ impl Query {
         Self { reachable: scenario.goals.clone(), ..Self::new(settings) }
     }
 
-    /// Adds the requirements of a system. Call it last: a property that the other options rule out becomes an
-    /// [omission](crate::Omission::Unchecked).
+    /// Adds the requirements of a system. Call it last: a property that the other options rule out gets a plain search of its own. It is an
+    /// [omission](crate::Omission::Unchecked) if that search reaches its limit, and in a query that only walks or ends at a goal.
     pub fn require(&mut self, requirements: &Requirements) {
         self.assumptions.extend_from_slice(&requirements.assumptions);
         let leads_to = requirements
@@ -199,8 +201,7 @@ impl Query {
             if self.validate().is_ok() {
                 self.required.push(name);
             } else {
-                self.liveness.pop();
-                self.unchecked.push(name);
+                self.deferred.extend(self.liveness.pop());
             }
         }
     }

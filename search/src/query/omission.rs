@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use framework::Address;
-use framework::testing::{Delivery, Local};
+use framework::testing::{Delivery, Links, Local};
 use tracefile::numbers::counted;
 
 use super::{Query, budgets};
@@ -41,7 +41,7 @@ pub enum Omission {
     Assumed(String),
     /// In the checks of deadlock and liveness, the executions that lose more messages than this.
     Losses(u16),
-    /// A required liveness property that the strategy or the options cannot check.
+    /// A required liveness property that the strategy, a prune or the limit of its own search leaves undecided.
     Unchecked(String),
     /// The executions in which a client handles an event between two commands; see [`Pace`](framework::testing::Pace).
     IdleClients,
@@ -71,6 +71,12 @@ pub enum Omission {
     PrunedDeadlocks,
     /// The states in which the network has lost a message, for the invariant with this name, which reads the network.
     LostMessages(String),
+    /// The faults of the network that these links rule out.
+    Links(Links),
+    /// The delivery of a kind of message to an address that no node has: `Ping to server9`.
+    UnknownReceiver(String),
+    /// The liveness properties of drawn systems.
+    DrawnLiveness,
 }
 
 impl Omission {
@@ -164,12 +170,17 @@ impl fmt::Display for Omission {
             Self::Systems(count) => {
                 write!(f, "{} that could not be searched", counted(*count, "drawn system"))
             }
-            Self::Unchecked(name) => {
-                write!(
-                    f,
-                    "the property `{name}`, which needs a plain breadth-first search that no prune cuts short"
-                )
+            Self::Unchecked(name) => write!(f, "the property `{name}`, which is undecided"),
+            Self::Links(links) => {
+                let faults = match (links.keep_order(), links.may_lose()) {
+                    (false, _) => "duplicated",
+                    (true, true) => "duplicated or reordered",
+                    (true, false) => "duplicated, reordered or lost",
+                };
+                write!(f, "{faults} messages, which {links} links rule out")
             }
+            Self::UnknownReceiver(message) => write!(f, "{message}, an address that no node has"),
+            Self::DrawnLiveness => f.write_str("liveness in the drawn systems"),
         }
     }
 }
@@ -194,6 +205,7 @@ pub(super) fn of_system(
     }));
     omissions
         .extend(start.locals.iter().flat_map(|local| local.node.unmodeled(&[])).map(Omission::Unmodeled));
+    omissions.extend(results.coverage.unknown_receivers.iter().cloned().map(Omission::UnknownReceiver));
     omissions.extend(of_messages(&query.settings, start));
     omissions.extend(of_budgets(&remarks.actions));
     let has_cut_a_walk = |max: &u32| query.strategy.samples() && results.stats.depth >= *max;

@@ -1,4 +1,4 @@
-//! The options that a query refuses: those that do not combine, and those that do not fit its system.
+//! The options that a query refuses: those that do not combine, and those that make no sense for its system.
 
 use std::fmt;
 
@@ -97,7 +97,7 @@ pub enum QueryError {
     /// Another process exited, or computed something else.
     #[error(transparent)]
     Lost(#[from] Lost),
-    /// An option names a node that the system lacks, or has no effect on it.
+    /// An option does not fit the system. A query itself only [warns](crate::Report::warnings) of that.
     #[error("{0}")]
     Unfit(String),
 }
@@ -137,7 +137,8 @@ impl Query {
                 None => Ok(()),
             }
         };
-        if self.uses(Feature::Losses) && self.liveness.is_empty() && self.settings.stuck.is_none() {
+        let has_liveness = !self.liveness.is_empty() || !self.deferred.is_empty();
+        if self.uses(Feature::Losses) && !has_liveness && self.settings.stuck.is_none() {
             let needs = "a check of deadlock or liveness, since safety always covers loss";
             return Err(Refusal { feature: Feature::Losses, needs, conflict: None });
         }
@@ -162,12 +163,11 @@ impl Query {
         refuse(&[KeepGoing], "a search that it can repeat in memory", &single)
     }
 
-    /// Refuses an unknown address, and an option that has no effect. For a turn, it returns the objection to such an option instead.
-    pub(super) fn fit(&self, starts: &[State]) -> Result<Option<String>, QueryError> {
-        self.settings.check_addresses(starts[0].addresses()).map_err(QueryError::Unfit)?;
+    /// Returns the warning about an option for crashes or restarts that has no effect.
+    pub(super) fn idle_option(&self, starts: &[State]) -> Option<String> {
         let faults = &self.settings.faults;
         let is_any_down = || starts.iter().flat_map(|start| &start.locals).any(|local| !local.up);
-        let idle = match faults.chosen().next() {
+        match faults.chosen().next() {
             _ if faults.can_crash(&starts[0]) => None,
             _ if faults.max_crashes() > 0 => {
                 Some("`crashes` has no effect, since no node may crash".to_owned())
@@ -176,10 +176,6 @@ impl Query {
             // Whether a node is down in a later state depends on the protocol.
             None => (faults.max_restarts() > 0 && starts[0].depth() == 0 && !is_any_down())
                 .then(|| "`restarts` has no effect without `crashes`, since no node is down".to_owned()),
-        };
-        match idle {
-            Some(objection) if !self.is_turn => Err(QueryError::Unfit(objection)),
-            idle => Ok(idle),
         }
     }
 

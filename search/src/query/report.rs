@@ -48,6 +48,8 @@ pub struct Report {
     pub omissions: Vec<Omission>,
     /// Defaults that took effect, and properties that were confirmed.
     pub notes: Vec<String>,
+    /// Likely mistakes in the model or the options, each a sentence.
+    pub warnings: Vec<String>,
     /// The strategy's details about the main search.
     pub details: Details,
     /// The options with which a search that ran out of budget would get further.
@@ -80,7 +82,7 @@ pub struct Details {
     /// Whether the report is that of `auto`, to which the query [fell back](Query::falls_back).
     pub has_fallen_back: bool,
     pub(super) remarks: Remarks,
-    /// The objection to an option that had no effect in this turn.
+    /// The warning about an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,
     /// The coverage of the query's own system by the walks and the breadth-first search of `auto`, in words.
     pub(super) parts: Vec<String>,
@@ -101,6 +103,7 @@ impl Report {
             undecided: Vec::new(),
             omissions: Vec::new(),
             notes: Vec::new(),
+            warnings: Vec::new(),
             details: Details::default(),
             obligations: Vec::new(),
             advice: Vec::new(),
@@ -137,8 +140,10 @@ impl Report {
         }
         self.advice = advice::of(query, &self);
         if self.conclusion == Conclusion::Failed {
+            self.warnings = self.warnings_on_setup();
             return self;
         }
+        self.warnings = self.ledger.warnings.of_report(&omissions);
         self.omissions = omissions;
         for (key, name, entry) in self.ledger.own().filter(|(.., entry)| entry.status == Status::Missed) {
             if !entry.is_unreachable() && self.results.verdict == Verdict::Exhausted {
@@ -164,6 +169,12 @@ impl Report {
     /// Returns the searches that found a failure, in order.
     pub fn failures(&self) -> impl Iterator<Item = &Results> {
         self.earlier.iter().chain([&self.results]).filter(|results| results.verdict.is_failure())
+    }
+
+    /// Returns the warnings about the options and the nodes, without those that a later stage of a test may refute.
+    #[doc(hidden)]
+    pub fn warnings_on_setup(&self) -> Vec<String> {
+        self.ledger.warnings.on_setup()
     }
 
     /// Returns whether dominated states were dropped.

@@ -7,6 +7,7 @@ use super::auto::Unsearched;
 use super::refusal::QueryError;
 use super::report::{Details, Report};
 use super::start::Start;
+use super::warnings::Warnings;
 use super::{DEFAULT_STATES, Query, Strategy, budgets};
 use crate::config::Config;
 use crate::counterexample::record::system_of;
@@ -26,7 +27,7 @@ impl Query {
     ///
     /// # Errors
     ///
-    /// When its options do not combine or do not fit the system, or its files or peers fail.
+    /// When its options do not combine, or its files or peers fail.
     ///
     /// # Panics
     ///
@@ -50,6 +51,7 @@ impl Query {
         report.ledger.open_properties(self, false);
         report.ledger.open_goals(self);
         Run { query: self, start, settings, report: &mut report }.answer(pause)?;
+        self.check_deferred(start, &mut report)?;
         self.fall_back(start, report.concluded(self))
     }
 
@@ -143,6 +145,7 @@ impl Run<'_> {
         };
         if is_enough {
             self.reach_goals()?;
+            self.fall_back_for_goals()?;
         }
         [first].iter().chain(&lazy).try_for_each(|safety| self.check_liveness(safety))
     }
@@ -173,6 +176,7 @@ impl Run<'_> {
         &self,
         (settings, is_lazy): (&Settings, bool),
         notes: &mut Vec<String>,
+        warnings: &mut Warnings,
         search: ConfiguredSearch<'_>,
     ) -> Result<Results, QueryError> {
         let mut error = None;
@@ -188,7 +192,10 @@ impl Run<'_> {
                 Some(Err(fault)) => return Verdict::from(fault.clone()).into(),
             };
             let config = Config::new(settings, starts, &self.query.assumptions);
-            match search(starts, Config { ignored: self.query.ignored().clone(), ..config }) {
+            let partial_ends = config.partial_ends.clone();
+            let searched = search(starts, Config { ignored: self.query.ignored().clone(), ..config });
+            warnings.collect(self.query, &starts[0], &partial_ends);
+            match searched {
                 Ok(results) => budgets::named_in(results, &settings.delivery),
                 Err(failure) => {
                     // A start needs results. It has nothing to confirm in these.

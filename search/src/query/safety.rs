@@ -3,7 +3,7 @@
 use std::any::TypeId;
 use std::collections::BTreeSet;
 
-use framework::testing::Pace;
+use framework::testing::{Links, Pace};
 
 use super::covered::Covered;
 use super::ledger::{Entry, Key};
@@ -13,6 +13,7 @@ use super::refusal::QueryError;
 use super::report::Details;
 use super::run::Run;
 use super::vacuity::{self, Usage};
+use super::warnings::Warnings;
 use super::{budgets, goals, keep_going};
 use crate::model::ignored::Ignored;
 use crate::model::state::State;
@@ -33,6 +34,19 @@ pub(super) struct Safety {
     pub(super) bounds: Vec<Omission>,
 }
 
+impl Safety {
+    /// Stands for searches that have settled deadlock, and whose bounds are in the ledger.
+    pub(super) fn at_pace(is_lazy: bool) -> Self {
+        Self {
+            is_lazy,
+            verdict: Verdict::Exhausted,
+            repeats_lazily: false,
+            leaves_deadlock: false,
+            bounds: Vec::new(),
+        }
+    }
+}
+
 /// The facts that need a search's start, which only lives as long as the search.
 struct Seen {
     details: Details,
@@ -42,6 +56,7 @@ struct Seen {
     ends: Usage,
     has_foreign_healing: bool,
     types: BTreeSet<TypeId>,
+    links: Links,
     /// See [`goals::reservation`].
     reservation: Option<Omission>,
     /// The omissions that only checks of deadlock and liveness have.
@@ -60,11 +75,12 @@ impl Run<'_> {
         pause: Pause<'_>,
     ) -> Result<Option<Safety>, QueryError> {
         let mut notes = Vec::new();
+        let mut warnings = Warnings::default();
         let (mut seen, mut idle_option) = (None, None);
         let mut once = |settings: &Settings, ignored: &Ignored| {
-            self.search((settings, is_lazy), &mut notes, &mut |starts, mut config| {
+            self.search((settings, is_lazy), &mut notes, &mut warnings, &mut |starts, mut config| {
                 if !is_lazy {
-                    idle_option = self.query.fit(starts)?;
+                    idle_option = self.query.idle_option(starts);
                     if let Some(results) = self.query.objection(starts, &config) {
                         return Ok(results);
                     }
@@ -86,6 +102,13 @@ impl Run<'_> {
         } else {
             (Vec::new(), once(&self.settings, self.query.ignored())?)
         };
+
+        // Another turn may have a use for the option.
+        if let Some(warning) = idle_option.clone().filter(|_| !self.query.is_turn) {
+            warnings.add(warning);
+        }
+        self.report.ledger.warnings.merge(warnings);
+
         let failures = Vec::from_iter(earlier.iter().chain([&results]).filter(|it| it.verdict.is_failure()));
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
         let skips_steps = self.query.ignored.as_ref().is_some_and(Ignored::has_panics);
@@ -142,6 +165,7 @@ impl Run<'_> {
             ends: vacuity::of_ends(settings.stuck.as_deref(), start),
             has_foreign_healing: self.query.guidance.healing().is_some_and(|it| it.is_foreign_to(&nodes)),
             types: nodes.iter().map(|node| node.as_any().type_id()).collect(),
+            links: start.links(),
             reservation: goals::reservation(settings, starts, results),
             fairness: omission::of_fairness(self.query, start, &details.remarks.actions, &results.coverage),
             hasty: workers.map(|worker| worker.pace()).filter(|pace| *pace != Pace::Lazy).collect(),
@@ -185,6 +209,7 @@ impl Run<'_> {
         // A worker of the user's own may not change its pace.
         bounds.extend((is_lazy && !seen.hasty.is_empty()).then_some(Omission::IdleClients));
         ledger.note_types(seen.types.clone());
+        ledger.links.insert(seen.links);
         for (action, has_happened) in budgets::happened(&remarks.actions) {
             ledger.note_action(action, has_happened);
         }

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use framework::testing::Links;
 use tracefile::numbers::{counted, grouped, rough, seconds};
 use tracefile::one_line;
 
@@ -25,7 +26,14 @@ impl Report {
         let is_partial = self.omissions.iter().any(|omission| matches!(omission, Omission::Unmodeled(_)));
         let is_cut =
             self.ledger.own().any(|(.., entry)| entry.status == Status::Missed && !entry.is_unreachable());
+        let prune = self.omissions.iter().find_map(|omission| match omission {
+            Omission::Pruned(prune) => Some(prune),
+            _ => None,
+        });
         one_line(&match self.conclusion {
+            Conclusion::GoalNotFound if let Some(prune) = prune => {
+                format!("goal not found: no visited state satisfies `{goals}`; the prune `{prune}` cut the search short")
+            }
             Conclusion::GoalNotFound if *verdict == Verdict::Exhausted && !is_cut => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
             }
@@ -41,6 +49,9 @@ impl Report {
             Conclusion::Undecided if matches!(verdict, Verdict::Exhausted | Verdict::GoalFound { .. }) => {
                 "not decided: no search has established all that was asked".to_owned()
             }
+            Conclusion::Passed if verdict.is_without_finding() && self.is_liveness_undecided() => {
+                format!("{}: no failure in the visited states", self.passed())
+            }
             Conclusion::Passed if *verdict == Verdict::Exhausted && self.omissions.contains(&Omission::Sampled) => {
                 "exhausted: every reachable state was visited, but progress after healing was only sampled".to_owned()
             }
@@ -55,9 +66,45 @@ impl Report {
         })
     }
 
+    fn is_liveness_undecided(&self) -> bool {
+        self.omissions.iter().any(|omission| matches!(omission, Omission::Unchecked(_)))
+    }
+
+    /// Returns the word "passed" with its reservations.
+    fn passed(&self) -> String {
+        let bound =
+            if matches!(self.results.verdict, Verdict::BudgetSpent(_)) { " within its bound" } else { "" };
+        let liveness = if self.is_liveness_undecided() { ", but liveness is undecided" } else { "" };
+        format!("passed{bound}{liveness}")
+    }
+
+    fn links(&self) -> String {
+        Vec::from_iter(self.ledger.links.iter().map(|links| links.name())).join(" and ")
+    }
+
+    fn warning_lines(&self) -> impl Iterator<Item = String> {
+        self.warnings.iter().map(|warning| one_line(&format!("warning: {warning}")))
+    }
+
+    /// Returns the short form of a pass, which begins like `passed: 81 states on duplicating links`.
+    #[doc(hidden)]
+    pub fn pass_lines(&self) -> Vec<String> {
+        let states = counted(self.results.stats.states, "state");
+        let mut lines = vec![format!("{}: {states} on {} links", self.passed(), self.links())];
+        lines.extend(self.established());
+        lines.extend(self.warning_lines());
+        lines
+    }
+
     /// Returns the lines after the headline, one fact each.
     pub fn facts(&self) -> Vec<String> {
         let results = &self.results;
+        let mut coverage = results.coverage.clone();
+        // A warning names these.
+        coverage
+            .unknown_receivers
+            .retain(|it| !self.omissions.contains(&Omission::UnknownReceiver(it.clone())));
+
         let mut lines = vec![results.stats.to_string()];
         let mut add = |text: String| lines.extend(text.lines().map(str::to_owned));
         self.details.reach.iter().for_each(|reach| add(reach.to_string()));
@@ -67,11 +114,16 @@ impl Report {
                 add("the nodes could not be started, so no state was visited".to_owned())
             }
             0 => add("no state was visited".to_owned()),
-            _ => add(results.coverage.to_string()),
+            _ => add(coverage.to_string()),
         }
         let has_walked = |it: &Obligation| (it.kind, &it.status) == (Kind::Handlers, &Status::Sampled);
         lines.extend(self.obligations.iter().any(has_walked).then(|| SAMPLED.to_owned()));
+        // An omission names any other kind.
+        if self.conclusion == Conclusion::Passed && self.ledger.links.contains(&Links::Duplicating) {
+            lines.push(format!("links: {}", self.links()));
+        }
         lines.extend(self.established());
+        lines.extend(self.warning_lines());
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
         lines.extend(self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)));
         lines
@@ -106,7 +158,8 @@ impl Report {
         // Those with lazy clients follow the first line, which they may refer to.
         let (lazy, own): (Vec<_>, Vec<_>) = groups.iter().partition(|((is_lazy, _), _)| *is_lazy);
         let ordered = own.iter().take(1).chain(&lazy).chain(own.iter().skip(1));
-        let left_out = Omission::line(&self.omissions).filter(|_| is_pass);
+        let unwarned = self.omissions.iter().filter(|it| !matches!(it, Omission::UnknownReceiver(_)));
+        let left_out = Omission::line(unwarned).filter(|_| is_pass);
         ordered.map(|group| line(group)).chain(left_out).map(|line| one_line(&line)).collect()
     }
 }

@@ -119,7 +119,7 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| is_open(&it.longest.1))
     }
 
-    /// Returns the objection to an option for crashes, if no system had any.
+    /// Returns the warning about an option for crashes, if no system had any.
     pub(super) fn idle_option(&self) -> Option<&str> {
         self.idle_option.as_deref().filter(|_| self.faults.keys().all(|crashes| *crashes == 0))
     }

@@ -7,7 +7,7 @@
 use framework::linearizability::Monitor;
 use framework::testing::{AnyNode, Event, Parts, Predicate, ReadSet, Step, View, guard};
 
-use super::Liveness;
+use super::{Liveness, Query};
 use crate::model::state::State;
 use crate::model::state::all_up::AllUp;
 use crate::settings::Settings;
@@ -55,6 +55,39 @@ pub(super) fn of_liveness(property: &Liveness, start: &State) -> Usage {
     let has_foreign_trigger = matches!(property, Liveness::LeadsTo(trigger, _) if is_foreign(trigger, start));
     let own = of_predicate(property.goal(), start).max(Usage::of(has_foreign_trigger, false));
     property.histories().map(|it| of_monitor(it, start)).fold(own, Usage::max)
+}
+
+/// Describes the types that a system lacks, each with the name of a property that has asked for it so far.
+pub(super) fn mismatches(query: &Query, start: &State) -> Vec<(String, String)> {
+    let nodes = nodes_of(start);
+    let of_predicate = |predicate: &Predicate| {
+        let mut all = predicate.mismatches(&nodes);
+        all.extend(predicate.conjuncts().iter().flat_map(|part| part.mismatches(&nodes)));
+        all
+    };
+    let of_monitor =
+        |monitor: &Monitor| monitor.history().map(|it| it.mismatches(&nodes)).unwrap_or_default();
+
+    let mut all = Vec::new();
+    let mut add =
+        |name: &str, found: Vec<String>| all.extend(found.into_iter().map(|it| (name.to_owned(), it)));
+    for predicate in query.settings.invariants.iter().chain(query.goals()) {
+        add(predicate.name(), of_predicate(predicate));
+    }
+    for invariant in &query.settings.step_invariants {
+        add(invariant.name(), invariant.mismatches(&nodes));
+    }
+    for monitor in &query.settings.monitors {
+        add(monitor.name(), of_monitor(monitor));
+    }
+    for property in &query.liveness {
+        add(&property.name(), of_predicate(property.goal()));
+        add(&property.name(), property.histories().flat_map(of_monitor).collect());
+        if let Liveness::LeadsTo(trigger, _) = property {
+            add(&property.name(), of_predicate(trigger));
+        }
+    }
+    all
 }
 
 /// Judges the predicates that say where a system may end.

@@ -169,7 +169,7 @@ impl Setup {
         }
         self.immune = dice.once_in(2).then(|| dice.below(servers));
         self.asleep = (self.restarts > 0 && dice.once_in(2)).then(|| dice.below(servers));
-        // A query refuses faults that cannot happen.
+        // A query warns of faults that cannot happen.
         if servers == 1 && self.immune.take().is_some() {
             (self.crashes, self.restarts) = (0, self.asleep.map_or(0, |_| self.restarts));
         }

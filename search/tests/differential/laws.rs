@@ -23,6 +23,9 @@ use super::{Tally, name};
 /// The budget of walks.
 const STEPS: u64 = 150;
 
+/// The options of `Check` that do not bound a search.
+const OPTIONS: [&str; 5] = ["auto", "reduce", "symmetry", "keep_going", "accept_bound"];
+
 /// The property that a question is about.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Property {
@@ -64,6 +67,10 @@ struct Question {
     more: Option<More>,
     strategy: Strategy,
     reduce: bool,
+    symmetry: bool,
+    keep_going: bool,
+    /// Whether the strategy is left to `Check`.
+    falls_back: bool,
     /// The place of the system among harmless drawn ones, if it is not the query's own.
     drawn: Option<usize>,
     max_states: Option<u64>,
@@ -106,6 +113,9 @@ impl Question {
             more: None,
             strategy: if is_healing { Strategy::Guided } else { Strategy::Bfs },
             reduce: false,
+            symmetry: false,
+            keep_going: false,
+            falls_back: false,
             drawn: None,
             max_states: is_healing.then_some(STEPS),
             max_depth: None,
@@ -156,6 +166,9 @@ impl Question {
         (settings.max_states, settings.max_depth) = (self.max_states, self.max_depth);
         (settings.max_memory, settings.minimize) = (self.max_memory, false);
         settings.explain_missed = false;
+        settings.symmetry = self.symmetry;
+        query.keep_going = self.keep_going;
+        query.falls_back = self.falls_back;
         let is_of_runs = !matches!(self.property, Property::Invariant | Property::Healing);
         query.losses = case.setup.losses.filter(|_| is_of_runs).map(u16::from);
         (query.strategy, query.reduce, query.accept_bound) = (self.strategy, self.reduce, self.accept_bound);
@@ -316,8 +329,13 @@ fn ask_check(query: &Query, system: System) -> Option<Answer> {
     }
     let check = Check::new(query.reachable.iter().cloned().fold(model, Model::goal));
     let mut check = checks.into_iter().fold(check, |check, add| add(check));
-    check =
-        check.strategy(query.strategy, query.seed).configure(|settings| *settings = query.settings.clone());
+    if !query.falls_back {
+        check = check.strategy(query.strategy, query.seed);
+    }
+    if query.keep_going {
+        check = check.keep_going();
+    }
+    check = check.configure(|settings| *settings = query.settings.clone());
     check = query.losses.into_iter().fold(check, Check::lose);
     check = if query.reduce { check.reduce() } else { check };
     let report = if query.accept_bound { check.accept_bound() } else { check }.run();
@@ -339,6 +357,33 @@ fn codes(case: &Case, pace: Pace) -> (u128, Results) {
     system.set_pace(pace);
     let results = query.run(&system).unwrap().results;
     (*seen.lock().unwrap(), results)
+}
+
+/// Checks that an option which does not bound the search never makes a failing `Check` pass.
+fn check_options(case: &Case, failing: &Question, dice: &mut Dice, tally: &mut Tally) {
+    let mut other = Question { is_check: true, falls_back: true, ..failing.clone() };
+    if other.pace == Pace::Lazy {
+        other.pace = Pace::AdaptiveThenLazy;
+    }
+
+    let option = dice.pick(&OPTIONS);
+    match option {
+        "auto" => {
+            other.strategy = Strategy::Auto;
+            other.falls_back = false;
+        }
+        "reduce" => other.reduce = true,
+        "symmetry" => other.symmetry = true,
+        "keep_going" => other.keep_going = true,
+        _ => other.accept_bound = true,
+    }
+
+    let _doing = Doing(&|| format!("{other:#?}"));
+    let Some(answer) = other.ask(case) else { return };
+    assert_ne!(answer.conclusion, Conclusion::Passed, "{:#?}", answer.obligations);
+    if matches!(other.property, Property::LeadsTo | Property::EventuallyAlways) {
+        tally.count(option);
+    }
 }
 
 fn check_laws(seed: u64, tally: &mut Tally) {
@@ -377,6 +422,9 @@ fn check_laws(seed: u64, tally: &mut Tally) {
         let hasty = Question { pace: Pace::Adaptive, ..question.clone() };
         let needs_lazy = has_clients && hasty.ask(&case).unwrap().conclusion == Conclusion::Passed;
         let question = if has_clients { question } else { hasty };
+        if answer.conclusion == Conclusion::Failed && property != Property::Healing {
+            check_options(&case, &question, &mut Dice::keyed(seed, &[property as u8]), tally);
+        }
         for _ in 0..if needs_lazy || answer.conclusion == Conclusion::Undecided { 8 } else { 3 } {
             let (other, kind) = question.vary(&first, dice);
             let _doing = Doing(&|| {
@@ -403,6 +451,7 @@ fn a_failing_query_passes_only_by_naming_what_it_gave_up() {
     let mut tally = Tally::default();
     let is_sample = systems(400, 400, |seed| check_laws(seed, &mut tally));
     eprintln!("{:#?}", tally.0);
+    tally.require(is_sample, &OPTIONS);
     tally.require(
         is_sample,
         &["through `Check`", "needs lazy clients", "Deadlock: Undecided", "CanFinish: Trapped"],

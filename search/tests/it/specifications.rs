@@ -173,9 +173,13 @@ fn a_pass_lists_requirements_that_said_nothing() {
     let mut requirements = Requirements::default();
     requirements.leads_to.push((Predicate::never(), Predicate::never()));
     let name = || "false leads to false".to_owned();
-    for (reduce, omission) in [(false, Omission::Vacuous(name())), (true, Omission::Unchecked(name()))] {
-        let mut query = Query::default();
-        query.reduce = reduce;
+    for (strategy, omission) in [
+        (Strategy::Bfs, Omission::Vacuous(name())),
+        (Strategy::Auto, Omission::Vacuous(name())),
+        (Strategy::Random, Omission::Unchecked(name())),
+    ] {
+        let mut query = Query::new(Settings::default().max_states(10_000));
+        query.strategy = strategy;
         query.require(&requirements);
         let report = query.run(&system(Links::Duplicating)).unwrap();
         assert!(report.omissions.contains(&omission), "{report}");

@@ -162,12 +162,12 @@ mod tests {
     }
 
     #[test]
-    fn a_misspelt_address_is_refused() {
+    fn a_misspelt_address_gets_a_warning() {
         let mut settings = Settings::default();
         settings.delivery.partition([&[framework::Address::numbered("sever", 1)][..]]);
-        let Err(QueryError::Unfit(reason)) = search(&start(1, 0), &settings, Need::Goal) else {
-            panic!("the stage was searched");
-        };
+        let mut left_out = crate::left_out::LeftOut::default();
+        left_out.add(&search(&start(1, 0), &settings, Need::Goal).unwrap(), &settings);
+        let reason = left_out.line().unwrap();
         assert!(reason.contains("names `sever1`, but this system has no such node"), "{reason}");
     }
 

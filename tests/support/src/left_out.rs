@@ -10,6 +10,7 @@ pub(crate) struct LeftOut {
     omissions: BTreeSet<Omission>,
     /// The properties that applied to something in some stage.
     applied: BTreeSet<String>,
+    warnings: BTreeSet<String>,
     /// The questions about goals that a stage has left open.
     pub(crate) undecided: BTreeSet<String>,
 }
@@ -25,6 +26,8 @@ impl LeftOut {
             | Omission::PrunedDeadlocks
             | Omission::LostMessages(_)
             | Omission::Spared(_)
+            | Omission::Links(_)
+            | Omission::UnknownReceiver(_)
             | Omission::IdleClients => false,
             // A stage that looks for a goal claims nothing about the other states.
             _ => omission.is_suspicious() || settings.goals.is_empty(),
@@ -36,6 +39,7 @@ impl LeftOut {
         }
         let applied = report.obligations.iter().filter(|it| !it.vacuous && !it.lazy_clients);
         self.applied.extend(applied.map(|it| it.name.clone()));
+        self.warnings.extend(report.warnings_on_setup());
     }
 
     /// Returns the line for the student, unless nothing was left out.
@@ -44,6 +48,7 @@ impl LeftOut {
             |omission: &Omission| matches!(omission, Omission::Vacuous(name) if self.applied.contains(name));
         let omitted = Omission::line(self.omissions.iter().filter(|omission| !applied(omission)));
         let undecided = self.undecided.iter().map(|question| format!("not decided: {question}"));
-        omitted.into_iter().chain(undecided).reduce(|line, more| format!("{line}; {more}"))
+        let warnings = self.warnings.iter().map(|warning| format!("warning: {warning}"));
+        warnings.chain(omitted).chain(undecided).reduce(|line, more| format!("{line}; {more}"))
     }
 }

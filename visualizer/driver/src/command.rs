@@ -302,6 +302,17 @@ mod tests {
     }
 
     #[test]
+    fn an_option_without_an_effect_gets_a_warning() {
+        for options in
+            ["--crashes 0 --restarts 1", "--crashes 0 --crash client1=on", "--crashes 1 --crash server1=off"]
+        {
+            let (code, out, _) = run(&format!("search {options} --json"));
+            assert_eq!(code, run("search").0, "{out}");
+            assert!(out.contains(r#""warnings":[""#) && out.contains("has no effect"), "{out}");
+        }
+    }
+
+    #[test]
     fn reduction_is_reported_suggested_or_refused() {
         let (code, out, _) = run("search --clients 2 --crashes 1 --reduce --json");
         assert!(code == 10 && out.contains(r#""reduction":{"status":"on","tuples":"#), "{out}");
@@ -311,7 +322,10 @@ mod tests {
                 .contains("\nreduction: off: a depth limit counts every event\n")
         );
         let (_, out, _) = run("search --clients 2 --crashes 1 --max-states 15");
-        assert!(out.contains("note: `--reduce` needs fewer states; `--strategy guided`"), "{out}");
+        assert!(
+            out.contains("use `--reduce`") && out.contains("use `--strategy auto --max-states 150`"),
+            "{out}"
+        );
         // No two of these states differ only in their messages.
         assert!(!run("search --max-states 2").1.contains("`--reduce`"));
         for line in ["search --can-finish", "search --livelock", "search --strategy random", "doctor"] {

@@ -56,6 +56,8 @@ pub(crate) struct Report<'a> {
     pub(crate) can_finish: Vec<finish::Report<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) notes: &'a [String],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub(crate) warnings: &'a [String],
     /// All that the search had to establish, with the result for each.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     pub(crate) obligations: &'a [Obligation],
@@ -168,6 +170,7 @@ impl<'a> Report<'a> {
             missed: None,
             can_finish: Vec::new(),
             notes: &[],
+            warnings: &[],
             obligations: &[],
             left_out: Vec::new(),
             failures: Vec::new(),

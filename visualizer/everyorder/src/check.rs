@@ -10,8 +10,8 @@ use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
 use search::{
-    Disk, DrawnOption, Liveness, Query, QueryError, Results, Search, Settings, Start, Strategy, Turn,
-    Unsearched, Variation, Verdict,
+    Disk, DrawnOption, Liveness, Query, Results, Search, Settings, Start, Strategy, Turn, Unsearched,
+    Variation, Verdict,
 };
 use trace::file::{Options, Origin};
 
@@ -35,6 +35,8 @@ pub struct Check {
     foreign: Option<(Identity, Build)>,
     crashes: Crashes,
     systems: Rc<Systems>,
+    /// The warnings about the options of its protocol.
+    warnings: Vec<String>,
 }
 
 /// The choices about crashes that must survive later calls.
@@ -58,6 +60,7 @@ impl Check {
             foreign: None,
             crashes: Crashes::default(),
             systems: Rc::default(),
+            warnings: Vec::new(),
         }
     }
 
@@ -68,16 +71,17 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the protocol rejects the options, or lacks one of them.
+    /// When the protocol rejects the options.
     #[track_caller]
     pub fn of(protocol: &dyn Lab, mut options: LabOptions) -> Self {
         let given = options.clone();
         let known = Vec::from_iter(protocol.options().iter().map(|option| option.name));
         let is_known =
             |name: &str| known.contains(&name) || [shell::LINKS_OPTION, shell::DRIFT_OPTION].contains(&name);
-        if let Some(unknown) = given.own.keys().find(|name| !is_known(name)) {
-            panic!("`{}` has no option `{unknown}`; its options are {known:?}", protocol.name());
-        }
+        let unknown = given.own.keys().filter(|name| !is_known(name));
+        let warnings = unknown
+            .map(|name| format!("`{}` has no option `{name}`; its options are {known:?}", protocol.name()))
+            .collect();
         for option in protocol.options() {
             options.own.entry(option.name.to_owned()).or_insert_with(|| option.default.to_owned());
         }
@@ -85,7 +89,7 @@ impl Check {
         let systems = Rc::new(Systems::draw(protocol, &given, &options));
         let origin =
             Origin { lab: protocol.name().to_owned(), options: recorded(options), ..Origin::default() };
-        let mut check = Self { origin, systems, ..Self::new(model) };
+        let mut check = Self { origin, systems, warnings, ..Self::new(model) };
         check.query.strict = protocol.is_strict();
         check
     }
@@ -161,7 +165,8 @@ impl Check {
         self
     }
 
-    /// Lets the check pass at its limit of depth, states or time. It must still reach each goal within that limit.
+    /// Lets the check pass at its limit of depth, states or time. It must still reach each goal. Without a limit of your own,
+    /// it still tries [`auto`](Self::auto) first.
     pub fn accept_bound(mut self) -> Self {
         self.query.accept_bound = true;
         self
@@ -286,7 +291,7 @@ impl Check {
     pub fn assert_ok(self) {
         let report = self.run();
         assert!(report.is_ok(), "{report}");
-        notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), &report.established());
+        notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), &report.pass_lines());
     }
 
     /// Searches for a known bug.
@@ -310,7 +315,7 @@ impl Check {
     ///
     /// # Panics
     ///
-    /// When the model has no nodes, the options do not combine, have no effect or name a node that the model lacks,
+    /// When the model has no nodes, the options do not combine or name a node that the model lacks,
     /// or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
@@ -331,7 +336,7 @@ impl Check {
     }
 
     fn answer(&self, name: &str) -> Result<Report, Box<dyn Error>> {
-        let mut query = self.query();
+        let mut query = self.query()?;
         let links = self.model.system().links();
         let drift = self.model.system().drift();
         let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
@@ -342,7 +347,8 @@ impl Check {
         });
         let start = foreign.as_ref().map_or(self.model.system() as &dyn Start, |foreign| foreign);
         if query.strategy != Strategy::Auto {
-            let answer = query.run(start)?;
+            let mut answer = query.run(start)?;
+            answer.warnings.extend_from_slice(&self.warnings);
             if answer.details.has_fallen_back {
                 query.strategy = Strategy::Auto;
             }
@@ -352,17 +358,15 @@ impl Check {
         let mut finders = Vec::new();
         let mut answer = query.run_drawn::<Box<dyn Error>>(Some(start), &mut |turn, adapt| {
             let (check, variation) = self.drawn(turn)?;
-            let mut query = check.query();
+            let mut query = check.query().map_err(Unsearched::Refused)?;
             adapt(&mut query);
-            let answer = query.run(check.model.system()).map_err(|error| match error {
-                QueryError::Unfit(reason) => Unsearched::Refused(reason),
-                error => Unsearched::Error(error.into()),
-            })?;
+            let answer = query.run(check.model.system()).map_err(|error| Unsearched::Error(error.into()))?;
             if answer.failures().next().is_some() {
                 finders.push((turn, query, check.origin, check.model.rules, variation));
             }
             Ok(answer)
         })?;
+        answer.warnings.extend_from_slice(&self.warnings);
         answer
             .notes
             .extend(finders.iter().map(|(.., variation)| format!("found in the system with {variation}")));
@@ -374,8 +378,8 @@ impl Check {
         Ok(Report::new(answer, own, &finders, name))
     }
 
-    /// Returns the complete query.
-    fn query(&self) -> Query {
+    /// Returns the complete query, unless an option names a node that the model lacks.
+    fn query(&self) -> Result<Query, String> {
         let mut query = self.query.clone();
         let nodes: Vec<Address> = self.model.system().nodes().map(|(address, _)| address).collect();
         let faults = &mut query.settings.faults;
@@ -387,8 +391,9 @@ impl Check {
         for node in &self.crashes.spared {
             faults.node(*node, false);
         }
+        query.settings.check_addresses(&nodes)?;
         query.require(&self.model.requirements);
-        query
+        Ok(query)
     }
 
     /// Returns the same check of the system of a turn, with the options that were drawn for it.

@@ -46,7 +46,7 @@ pub(crate) fn warn_if_unoptimized() {
 
 /// Says what a passing check has established, in one write, since tests run side by side.
 pub(crate) fn passed(name: &str, lines: &[String]) {
-    let text = lines.iter().fold(format!("{name}: passed\n"), |text, line| format!("{text}  {line}\n"));
+    let text = format!("{name}: {}\n", lines.join("\n  "));
     let _closed = io::stderr().write_all(text.as_bytes());
 }
 

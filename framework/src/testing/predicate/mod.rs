@@ -347,6 +347,12 @@ impl Predicate {
         self.0.unanswered.is_foreign_to(nodes)
     }
 
+    /// Describes those types.
+    #[doc(hidden)]
+    pub fn mismatches(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
+        self.0.unanswered.mismatches(nodes)
+    }
+
     /// Whether it, or a conjunct that was evaluated by itself, has read the messages of a view.
     #[doc(hidden)]
     pub fn has_seen_messages(&self) -> bool {
@@ -519,6 +525,12 @@ impl StepPredicate {
     #[doc(hidden)]
     pub fn is_foreign_to(&self, nodes: &[&dyn AnyNode]) -> bool {
         self.named.unanswered.is_foreign_to(nodes)
+    }
+
+    /// Describes those types.
+    #[doc(hidden)]
+    pub fn mismatches(&self, nodes: &[&dyn AnyNode]) -> Vec<String> {
+        self.named.unanswered.mismatches(nodes)
     }
 
     /// Whether it has read the messages of a view.

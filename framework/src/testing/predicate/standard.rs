@@ -1,11 +1,9 @@
 //! The predicates that every lab uses, about clients' results and messages (DSLabs `StatePredicate`).
 
-use std::any::TypeId;
-
 use crate::address::Address;
 use crate::model::event::Envelope;
 use crate::node::Data;
-use crate::testing::asked::Question;
+use crate::testing::asked::{Question, Type};
 use crate::testing::predicate::{Outcome, Predicate};
 use crate::testing::view::View;
 use crate::testing::workload::Worker;
@@ -176,7 +174,7 @@ pub fn contains_message_matching<M: Data>(
     let contains =
         contains_envelope_matching(name, move |envelope| envelope.message.get::<M>().is_some_and(&matches));
     Predicate::new(contains.name().to_owned(), move |view| {
-        view.ask(Question::Message(TypeId::of::<M>()));
+        view.ask(Question::Message(Type::of::<M>()));
         contains.check(view)
     })
 }
@@ -190,7 +188,7 @@ pub fn results_predicate<R: Data>(
 }
 
 fn lists<'a, R: Data>(view: &View<'a>) -> Vec<(Address, &'a [R])> {
-    view.ask(Question::Response(TypeId::of::<R>()));
+    view.ask(Question::Response(Type::of::<R>()));
     view.workers().filter_map(|worker| Some((worker.address(), worker.results::<R>()?))).collect()
 }
 

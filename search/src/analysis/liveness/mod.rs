@@ -104,6 +104,8 @@ pub(crate) struct Answered {
     pub(crate) answer: Answer,
     /// Whether it is a leads-to whose trigger never holds.
     pub(crate) is_untriggered: bool,
+    /// Whether every run reaches its goal only because that holds at the start.
+    pub(crate) holds_at_start: bool,
     /// Whether the answer needs a state in which the goal skips a node that has yet to restart.
     pub(crate) skips_a_node: bool,
 }
@@ -243,6 +245,10 @@ impl Checker<'_> {
             _ => (0..self.graph.roots.len() as u32).collect(),
         };
         let holds = self.graph.truth(property.goal())?;
+        let is_done = |root: &u32| holds[*root as usize] || self.graph.is(*root, Status::Excluded);
+        let holds_at_start = matches!(property, Liveness::Eventually(_))
+            && !triggers.is_empty()
+            && triggers.iter().all(is_done);
         let lasting = self.lasting(property, &holds)?;
         let (answer, skips_a_node) = if let Liveness::CanFinish(goal) = property {
             let (answer, losses) = self.graph.can_finish(self.starts, goal, holds);
@@ -270,7 +276,7 @@ impl Checker<'_> {
             (answer, skips_a_node)
         };
         let is_untriggered = matches!(property, Liveness::LeadsTo(..)) && triggers.is_empty();
-        Ok(Answered { answer, is_untriggered, skips_a_node })
+        Ok(Answered { answer, is_untriggered, holds_at_start, skips_a_node })
     }
 
     /// Returns the states in which a goal `holds`, without those in which it skips a node while a restart is still to come. Returns `None`
@@ -314,6 +320,8 @@ impl Checker<'_> {
             }
             let may_end = deadlock::may_end(ends, &View::new(&graph.space().state_ref(graph.ids(state))));
             if may_end.map_err(|(predicate, panic)| self.graph.panicked(state, predicate, panic))? {
+                let at_rest = self.graph.space().state_ref(self.graph.ids(state));
+                self.graph.stepper.engine.settings.partial_ends.note(ends, &View::new(&at_rest));
                 continue;
             }
             if is_idle {

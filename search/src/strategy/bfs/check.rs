@@ -112,6 +112,7 @@ impl Bfs<'_> {
     ) -> Fallible<Option<Ending>> {
         let Some(ends) = &self.engine.settings.stuck else { return Ok(None) };
         let space = &self.engine.space;
+        let partial_ends = &self.engine.settings.partial_ends;
         let may_end = |ids: &[ComponentId]| deadlock::may_end(ends, &View::new(&space.state_ref(ids)));
         let mut panic: Option<(u64, StateIndex, (String, String))> = None;
         let mut stuck = None;
@@ -125,7 +126,7 @@ impl Bfs<'_> {
             is_symmetric &=
                 space.images(ids).all(|image| may_end(&image).ok() == ends_here.as_ref().ok().copied());
             match ends_here {
-                Ok(true) => {}
+                Ok(true) => partial_ends.note(ends, &View::new(&space.state_ref(ids))),
                 Ok(false) => keep_least(&mut stuck, (space.hash_of(ids), *state)),
                 Err(text) => keep_least(&mut panic, (space.hash_of(ids), *state, text)),
             }
@@ -134,6 +135,9 @@ impl Bfs<'_> {
             more.into_iter().for_each(|more| keep_least(&mut panic, more));
             other.into_iter().for_each(|other| keep_least(&mut findings.stuck, other));
             is_symmetric &= same;
+        }
+        if ends.len() > 1 {
+            partial_ends.extend(self.storage.peers.concat(partial_ends.to_vec())?);
         }
         if !is_symmetric {
             self.engine.space.note_difference("a goal for stuck states tells servers apart".to_owned());

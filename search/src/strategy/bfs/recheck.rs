@@ -143,6 +143,7 @@ impl Bfs<'_> {
         let Some(ends) = settings.stuck.as_ref().filter(|_| space.is_idle(ids)) else { return };
         let may_end = |ids: &[ComponentId]| deadlock::may_end(ends, &View::new(&space.state_ref(ids)));
         let here = may_end(ids);
+        settings.partial_ends.note(ends, &View::new(&space.state_ref(ids)));
         tally.is_stuck |= here == Ok(false);
         tally.other_predicates |= here.is_err()
             || (is_early && here == Ok(false))

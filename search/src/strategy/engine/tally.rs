@@ -52,7 +52,7 @@ impl Tally {
             for entry in &space.nodes[i].locals {
                 pending.extend(entry.local.timers.as_slice());
             }
-            for timer in pending {
+            for timer in pending.into_iter().filter(|timer| !timer.is_choice()) {
                 *tally.timers.entry((i, timer.timer.kind())).or_default() += 1;
             }
         }

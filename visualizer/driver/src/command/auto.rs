@@ -71,6 +71,7 @@ pub(super) fn run(
     let assumed = if report.earlier.is_empty() { jobs.first().unwrap_or(&job) } else { job };
     report.notes.splice(..0, assumed.notes.iter().cloned());
     report.notes.extend(finders.iter().map(|(_, drawn)| format!("found by: {}", drawn.request.command)));
+    report.notes.extend(job.next_steps(&report));
     let _noted = process.supervision.note_text(Activity::Report, "the report");
     Output { job, report: &report, finders: &jobs }.write(console, found)
 }
@@ -95,7 +96,7 @@ fn draw<'a>(
     for option in &variation.of_search {
         apply(lab, option, &mut request).map_err(invalid)?;
     }
-    let command = command_line(lab, &request, &variation, turn, true);
+    let command = command_line(lab, &request, &variation, turn);
     let mut job = Job::new(lab, request, process).map_err(|problem| match problem {
         NoScenario::Refused(reason) => Unsearched::Refused(reason),
         NoScenario::Panicked { lab, text } => unwritten(&text).unwrap_or_else(|| {
@@ -108,9 +109,7 @@ fn draw<'a>(
     turn.apply(&mut applied);
     job.request.symmetry = applied.settings.symmetry;
     job.request.reduce = !turn.strategy.samples() && process.supervision.fatal.len() < DEATHS_MAX;
-    let system = &job.scenario.system;
-    let is_any_down = system.nodes().any(|(node, _)| system.is_down(node));
-    job.request.command = command_line(lab, &job.request, &variation, turn, is_any_down);
+    job.request.command = command_line(lab, &job.request, &variation, turn);
     Ok(job)
 }
 
@@ -145,23 +144,10 @@ fn apply(lab: &dyn Lab, option: &DrawnOption, request: &mut Request) -> Result<(
 }
 
 /// Returns the command that repeats the search of a turn.
-fn command_line(
-    lab: &dyn Lab,
-    request: &Request,
-    variation: &Variation,
-    turn: Turn,
-    is_any_down: bool,
-) -> String {
+fn command_line(lab: &dyn Lab, request: &Request, variation: &Variation, turn: Turn) -> String {
     let drawn = variation.of_system.iter().chain(&variation.of_search);
     let drawn = drawn.map(|option| (option.name, Some(option.value.clone())));
     let given = request.given.iter().map(|(name, value)| (name.as_str(), value.clone()));
-    // A search without crashes refuses these, although other turns had a use for them.
-    let is_idle = |(name, value): &(&str, Option<String>)| match *name {
-        "crash" => value.as_ref().is_some_and(|value| value.trim_end().ends_with("on")),
-        "restarts" => !is_any_down,
-        _ => false,
-    };
-    let given = given.filter(|option| request.switches.crashes > 0 || !is_idle(option));
     let given = given.filter(|(name, _)| *name != "symmetry" || request.symmetry);
     let of_turn = [
         ("strategy", Some(turn.strategy.to_string())),

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use child::Process;
 use framework::testing::predicate::{Rule, clients_done};
 use framework::testing::{Lab, Scenario};
-use search::{Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Strategy};
+use search::{
+    Disk, DiskError, Feature, Liveness, Peers, Query, QueryError, Report, Settings, Strategy, Syntax,
+};
 use shell::{Console, ExitCode};
 use supervisor::{Activity, Supervision};
 
@@ -100,21 +102,18 @@ impl<'a> Job<'a> {
         let shares = together::lines(&report.details.shares).filter(|_| together.is_some());
         let before: Vec<String> = self.notes.iter().cloned().chain(shares).collect();
         report.notes.splice(..0, before);
-        report.notes.extend(suggestions(&report.advice));
+        report.notes.extend(self.next_steps(&report));
         Ok(report)
     }
-}
 
-/// Names the options with which a search that ran out of budget gets further.
-fn suggestions(advice: &[Feature]) -> Option<String> {
-    let text = |feature: &Feature| match feature {
-        Feature::Checkpoint => {
-            "`--checkpoint DIR` lets the search use the disk when memory is full".to_owned()
-        }
-        Feature::Reduce => "`--reduce` needs fewer states".to_owned(),
-        _ => format!("`--{feature}` looks for bugs at greater depths"),
-    };
-    advice.iter().map(text).reduce(|line, more| format!("{line}; {more}"))
+    /// Returns the notes on what to do about an undecided search.
+    pub(super) fn next_steps(&self, report: &Report) -> Vec<String> {
+        let mut query = self.query.clone();
+        // A repeated search accepts no bound, so that must not be suggested.
+        query.accept_bound |= is_repeated(query.settings.supervision);
+        query.peers = placeholder_peers(&self.request);
+        query.next_steps(report, Syntax::Flags)
+    }
 }
 
 /// Returns whether some code has killed the process that began the search. This one finds out which code it was.
@@ -150,8 +149,12 @@ fn query(request: &Request, scenario: &Scenario) -> Query {
     query.liveness.extend(goals(request.eventually_always).map(Liveness::EventuallyAlways));
     query.losses = request.losses;
     query.disk.clone_from(&request.disk);
-    query.peers = (request.processes > 1 || request.hosts.is_some()).then(|| Arc::new(Peers::alone()));
+    query.peers = placeholder_peers(request);
     query
+}
+
+fn placeholder_peers(request: &Request) -> Option<Arc<Peers>> {
+    (request.processes > 1 || request.hosts.is_some()).then(|| Arc::new(Peers::alone()))
 }
 
 /// Refuses what the lab, this program or the query cannot do.

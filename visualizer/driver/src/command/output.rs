@@ -144,6 +144,7 @@ impl<'a> Output<'a> {
         let (Job { lab, request, query, .. }, report) = (self.job, self.report);
         json::Report {
             notes: &report.notes,
+            warnings: &report.warnings,
             obligations: &report.obligations,
             left_out: report.omissions.iter().map(ToString::to_string).collect(),
             reduction: report.details.reduction.as_ref(),

@@ -26,11 +26,11 @@ fn model() -> Model {
     Model::new().node(Address::server(1), Chatty).goal(Predicate::always())
 }
 
-/// Returns whether the reduction and guided search are suggested.
+/// Returns whether the reduction and `auto` are suggested.
 fn advice(check: Check) -> [bool; 2] {
     let report = check.max_states(100).run();
     assert_eq!(report.results.verdict.word(), "budget-states");
-    ["`reduce`", "`guided`"].map(|option| report.to_string().contains(option))
+    [".reduce()", ".auto()"].map(|option| report.to_string().contains(option))
 }
 
 #[test]
@@ -66,4 +66,25 @@ fn nothing_is_suggested_that_would_drop_a_property() {
     assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [false, false]);
     assert_eq!(advice(Check::new(model()).deadlock().lose(1)), [false, false]);
     assert_eq!(advice(Check::new(model()).guided(0)), [false, false]);
+}
+
+#[test]
+fn each_suggested_call_decides_the_check() {
+    let follow = |check: &Check, text: &str, call: fn(Check) -> Check| {
+        let report = check.clone().run().to_string();
+        assert!(report.contains(&format!("use `{text}`")), "{report}");
+        crate::strategies::assert_passes(call(check.clone()));
+    };
+
+    let limited = Check::new(model()).max_states(3_000);
+    follow(&limited, ".auto().max_states(30_000)", |check| check.auto().max_states(30_000));
+    follow(&limited, ".auto().accept_bound()", |check| check.auto().accept_bound());
+    follow(&limited, ".reduce()", Check::reduce);
+    follow(&Check::new(model()).max_depth(11), ".max_depth(13)", |check| check.max_depth(13));
+
+    // These refuse `auto`.
+    for check in [limited.clone().eventually_always(), limited.deadlock().reduce()] {
+        follow(&check, ".max_states(30_000)", |check| check.max_states(30_000));
+        follow(&check, ".accept_bound()", Check::accept_bound);
+    }
 }

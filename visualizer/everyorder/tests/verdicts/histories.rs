@@ -168,7 +168,6 @@ fn a_wrong_type_is_found_wherever_a_property_asks_for_it() {
 fn a_strict_check_fails_on_a_property_that_it_cannot_check() {
     let check = Check::new(model().leads_to(voted(), voted().not().named("forgets")));
     assert_eq!(check.clone().run().conclusion(), Conclusion::Failed);
-    for check in [check.clone().reduce(), check.guided(0).max_states(100).accept_bound()] {
-        assert_suspicious(check, &Omission::Unchecked("voted leads to forgets".to_owned()));
-    }
+    let walks = check.guided(0).max_states(100).accept_bound();
+    assert_suspicious(walks, &Omission::Unchecked("voted leads to forgets".to_owned()));
 }

@@ -227,7 +227,15 @@ fn healing_is_only_ever_sampled() {
     };
     let report = check.clone().strategy(Strategy::Auto, 0).strict().run();
     assert_eq!((healing(&report), &report.results.verdict), (Status::Sampled, &Verdict::Exhausted));
-    assert_eq!(report.left_out(), [Omission::Sampled, Omission::Crashes(0), Omission::IdleClients]);
+    assert_eq!(
+        report.left_out(),
+        [
+            Omission::Sampled,
+            Omission::Crashes(0),
+            Omission::IdleClients,
+            Omission::Links(Links::ReliableFifo)
+        ]
+    );
     assert!(report.to_string().lines().next().unwrap().contains("only sampled"), "{report}");
 
     let walks = check.clone().max_states(500).accept_bound();

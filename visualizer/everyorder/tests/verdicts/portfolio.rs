@@ -49,11 +49,11 @@ impl Node for Chatty {
     }
 }
 
-fn chatty(numbers: u8, top: u32) -> Model {
+pub(crate) fn chatty(numbers: u8, top: u32) -> Model {
     Model::new().node(FIRST, Chatty { numbers, count: 0, top })
 }
 
-fn below(limit: u32) -> Predicate {
+pub(crate) fn below(limit: u32) -> Predicate {
     Predicate::holds("below", move |view| view.nodes::<Chatty>().map(|(_, it)| it.count).sum::<u32>() < limit)
 }
 
@@ -289,6 +289,18 @@ fn an_undecided_default_search_goes_on() {
     assert_eq!(TraceFile::load(&report.traces[0]).unwrap().search.strategy, "auto");
     check.assert_violates("below");
     Check::new(chatty(40, 50).goal(below(50).not())).assert_ok();
+}
+
+#[test]
+fn an_accepted_default_limit_hides_no_violation() {
+    Check::new(chatty(40, 50).invariant(below(50))).accept_bound().assert_violates("below");
+}
+
+#[test]
+fn an_accepted_default_limit_hides_no_goal() {
+    // The limit ends the search at depth 6, and a check of deadlock turns the reduction off.
+    let report = Check::new(chatty(40, 7).goal(below(7).not())).deadlock().accept_bound().run();
+    assert!(report.to_string().starts_with("passed within its bound"), "{report}");
 }
 
 #[test]

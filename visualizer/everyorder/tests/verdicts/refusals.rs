@@ -8,6 +8,8 @@ use everyorder::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::warnings::assert_warns;
+
 const ABSENT: Address = Address::server(9);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -86,16 +88,16 @@ fn an_unknown_address_is_refused() {
 }
 
 #[test]
-fn an_option_without_an_effect_is_refused() {
+fn an_option_without_an_effect_gets_a_warning() {
     for &strategy in Strategy::ALL {
-        let check = || check().strategy(strategy, 0).max_states(10_000);
-        let expected = "letting `server1` crash has no effect without `crashes`";
-        assert_eq!(refusal(check().crashing([Address::server(1)]).restarts(1)), expected);
-        assert_eq!(
-            refusal(check().crashes(1).crashing([])),
-            "`crashes` has no effect, since no node may crash"
+        let check = || check().strategy(strategy, 0).max_states(10_000).accept_bound();
+        let server = Address::server(1);
+        assert_warns(
+            check().crashes(0).crashing([server]),
+            "letting `server1` crash has no effect without `crashes`",
         );
-        assert!(refusal(check().restarts(1)).starts_with("`restarts` has no effect without `crashes`"));
+        assert_warns(check().crashes(1).sparing(server), "`crashes` has no effect, since no node may crash");
+        assert_warns(check().crashes(0).restarts(1), "`restarts` has no effect without `crashes`");
     }
     let mut asleep = System::new();
     asleep.add_down(Address::server(1), Box::new(Idle)).unwrap();
@@ -103,15 +105,17 @@ fn an_option_without_an_effect_is_refused() {
 }
 
 #[test]
-#[should_panic = "`idle` has no option `sise`; its options are [\"size\"]"]
-fn a_misspelt_option_is_refused() {
+fn an_option_of_another_protocol_gets_a_warning() {
     let protocol = Protocol::new("idle", |_| Ok(model())).with_options(&[LabOption {
         name: "size",
         help: "",
         default: "1",
     }]);
     let own = [("sise".to_owned(), "2".to_owned())].into();
-    Check::of(&protocol, Options { own, ..Options::default() }).assert_ok();
+    let check = Check::of(&protocol, Options { own, ..Options::default() });
+    for check in [check.clone(), check.auto()] {
+        assert_warns(check, "`idle` has no option `sise`; its options are [\"size\"]");
+    }
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

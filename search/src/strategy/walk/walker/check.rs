@@ -134,7 +134,7 @@ impl Walker<'_> {
         }
         for end in ends {
             if self.ask(end.name(), |view| end.check(view).is_ok())? {
-                return Ok(());
+                return self.ask(end.name(), |view| self.plan.settings.partial_ends.note(ends, view));
             }
         }
         let outcome = deadlock::unmet_ends(ends, &View::new(&Scene::now(&self.world)));

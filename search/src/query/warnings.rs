@@ -1,0 +1,76 @@
+//! The warnings of a query: likely mistakes in its model or its options, which change no verdict.
+
+use std::collections::BTreeSet;
+
+use super::omission::Omission;
+use super::{Query, vacuity};
+use crate::model::deadlock::{PartialEnd, PartialEnds};
+use crate::model::state::State;
+
+/// The warnings of some searches.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Warnings {
+    setup: BTreeSet<String>,
+    /// The reason for an omission. It is shown only if no other search makes up for that.
+    reasons: BTreeSet<(Omission, String)>,
+    partial_ends: BTreeSet<PartialEnd>,
+}
+
+impl Warnings {
+    pub(super) fn add(&mut self, sentence: String) {
+        self.setup.insert(sentence);
+    }
+
+    pub(super) fn explain(&mut self, omission: Omission, reason: String) {
+        self.reasons.insert((omission, reason));
+    }
+
+    pub(super) fn merge(&mut self, other: Self) {
+        self.setup.extend(other.setup);
+        self.reasons.extend(other.reasons);
+        self.partial_ends.extend(other.partial_ends);
+    }
+
+    /// Adds what the options, the nodes and the properties show after a search from `start`.
+    pub(super) fn collect(&mut self, query: &Query, start: &State, partial_ends: &PartialEnds) {
+        self.setup.extend(query.settings.check_addresses(start.addresses()).err());
+        self.setup.extend(start.locals.iter().flat_map(|local| local.node.warnings()).map(str::to_owned));
+        self.partial_ends.extend(partial_ends.to_vec());
+
+        for (name, mismatch) in vacuity::mismatches(query, start) {
+            let reason = format!("`{name}` asks for {mismatch}");
+            self.explain(Omission::Vacuous(name), reason);
+        }
+    }
+
+    /// Returns the warnings about the options and the nodes, which also bear on a counterexample.
+    pub(super) fn on_setup(&self) -> Vec<String> {
+        self.setup.iter().cloned().collect()
+    }
+
+    /// Returns the warnings of a report without a counterexample, which has these omissions.
+    pub(super) fn of_report(&self, omissions: &[Omission]) -> Vec<String> {
+        let mut warnings = self.on_setup();
+        let reasons = self.reasons.iter().filter(|(omission, _)| omissions.contains(omission));
+        warnings.extend(reasons.map(|(_, reason)| reason.clone()));
+
+        let strays = Vec::from_iter(omissions.iter().filter_map(|omission| match omission {
+            Omission::UnknownReceiver(message) => Some(message.as_str()),
+            _ => None,
+        }));
+        if !strays.is_empty() {
+            warnings.push(format!("sent to an address that no node has: {}", strays.join(", ")));
+        }
+
+        let mut ends = Vec::from_iter(&self.partial_ends);
+        ends.dedup_by_key(|end| &end.unmet);
+        let ends = Vec::from_iter(ends.iter().map(|end| format!("at `{}` without `{}`", end.met, end.unmet)));
+        if !ends.is_empty() {
+            warnings.push(format!(
+                "some runs come to rest {}. The check of deadlock accepts any one goal; `livelock` requires each",
+                ends.join(", or ")
+            ));
+        }
+        warnings
+    }
+}

@@ -1,0 +1,103 @@
+//! A model's liveness properties are checked even if the options rule them out for the main search.
+
+use everyorder::search::{Conclusion, Omission, Status};
+use everyorder::{Action, Address, Check, Context, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+use crate::portfolio::{below, chatty};
+
+const PROPERTY: &str = "eventually always equal";
+const OPTIONS: [fn(Check) -> Check; 4] = [Check::auto, Check::reduce, Check::symmetry, Check::keep_going];
+
+/// Adopts any owner that it hears of, so two claims that cross leave the copies different.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Replica {
+    other: Address,
+    owner: Option<Address>,
+}
+
+impl Node for Replica {
+    type Message = ();
+    type Timer = ();
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<(), ()>) {
+        self.owner = Some(ctx.address());
+        ctx.send(self.other, ());
+    }
+
+    fn on_message(&mut self, from: Address, (): (), _: &mut Context<(), ()>) {
+        self.owner = Some(from);
+    }
+}
+
+pub(crate) fn copies(claims: u32) -> Model {
+    let [first, second] = [1, 2].map(Address::server);
+    Model::new()
+        .node(first, Replica { other: second, owner: None })
+        .node(second, Replica { other: first, owner: None })
+        .action(Action::new(()).budget(claims))
+}
+
+pub(crate) fn equal() -> Predicate {
+    Predicate::for_each_pair::<Replica>("equal", |(_, one), (_, other)| (one.owner == other.owner).into())
+}
+
+#[test]
+fn no_option_hides_a_violation() {
+    let check = Check::new(copies(2).eventually_always(equal()));
+    check.clone().assert_violates(PROPERTY);
+    for option in OPTIONS {
+        option(check.clone()).assert_violates(PROPERTY);
+        assert_eq!(option(check.clone()).run().traces.len(), 1);
+    }
+
+    let folder = tempfile::tempdir().unwrap();
+    check.checkpoint(folder.path()).assert_violates(PROPERTY);
+}
+
+#[test]
+fn a_property_that_holds_is_established_with_each_option() {
+    for option in OPTIONS {
+        let report = option(Check::new(copies(1).eventually_always(equal()))).strict().run();
+        let property = report.obligations().iter().find(|it| it.name == PROPERTY).unwrap();
+        assert!(report.is_ok() && property.status == Status::Exhausted, "{report}");
+    }
+}
+
+#[test]
+fn keep_going_reports_liveness_beside_an_invariant() {
+    let report = Check::new(copies(2).invariant(equal()).eventually_always(equal())).keep_going().run();
+    let verdicts = Vec::from_iter(report.failures.iter().map(|failure| failure.verdict.word()));
+    assert_eq!(verdicts, ["violated", "stuck"], "{report}");
+}
+
+#[test]
+fn a_pass_says_first_that_liveness_reached_its_limit() {
+    for option in [Check::auto, Check::reduce] {
+        let check = option(Check::new(chatty(30, 3).eventually_always(below(4))).max_states(20_000));
+        let report = check.clone().run();
+
+        assert!(
+            report.is_ok() && report.to_string().starts_with("passed, but liveness is undecided"),
+            "{report}"
+        );
+        assert!(report.left_out().contains(&Omission::Unchecked("eventually always below".to_owned())));
+        assert!(report.warnings()[0].contains("reached its limit"), "{report}");
+        assert_eq!(check.strict().run().conclusion(), Conclusion::Vacuous);
+    }
+}
+
+#[test]
+fn a_canceled_search_for_liveness_is_no_pass() {
+    let check = Check::new(chatty(30, 3).eventually_always(below(4))).reduce().configure(|settings| {
+        let cancel = settings.cancel.clone();
+        // The reduced search has four states.
+        settings.progress = Some(std::sync::Arc::new(move |progress| {
+            if progress.states > 1_000 {
+                cancel.cancel();
+            }
+        }));
+    });
+    let report = check.run();
+    assert_eq!((report.conclusion(), report.results.verdict.word()), (Conclusion::Undecided, "canceled"));
+}

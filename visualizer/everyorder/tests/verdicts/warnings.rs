@@ -1,0 +1,137 @@
+//! A report names the usual mistakes in a model, and what a pass rests on.
+
+use std::collections::HashSet;
+
+use everyorder::search::{Conclusion, Omission, Query};
+use everyorder::{Address, Check, Context, HistoryVariable, Links, Model, Node, Predicate};
+use serde::{Deserialize, Serialize};
+
+use crate::deferred::{copies, equal};
+use crate::strategies;
+
+const FIRST: Address = Address::server(1);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Roll;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+enum Message {
+    Roll(Roll),
+}
+
+/// Shows 1 or 2 once it is rolled.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Die {
+    roller: Address,
+    face: u8,
+}
+
+impl Node for Die {
+    type Message = Message;
+    type Timer = ();
+    const CHOOSES: bool = true;
+
+    fn init(&mut self, ctx: &mut Context<Message, ()>) {
+        ctx.send(self.roller, Message::Roll(Roll));
+    }
+
+    fn on_message(&mut self, _: Address, _: Message, ctx: &mut Context<Message, ()>) {
+        if self.face == 0 {
+            self.face = ctx.choose([1, 2]);
+        }
+    }
+}
+
+fn die() -> Model {
+    Model::new().node(FIRST, Die { roller: FIRST, face: 0 })
+}
+
+fn at_least(face: u8) -> Predicate {
+    Predicate::for_each::<Die>(format!("at least {face}"), move |_, die| (die.face >= face).into())
+}
+
+#[track_caller]
+pub(crate) fn assert_warns(check: Check, text: &str) {
+    let report = check.run();
+    assert!(report.is_ok() && matches!(report.warnings(), [warning] if warning.contains(text)), "{report}");
+    assert_eq!(report.to_string().matches(text).count(), 1, "{report}");
+}
+
+#[test]
+fn a_goal_that_holds_at_the_start_makes_livelock_vacuous() {
+    let check = Check::new(copies(2).goal(equal()));
+    assert_warns(check.clone().livelock(), "`equal` holds at the start");
+    assert_eq!(check.clone().livelock().strict().run().conclusion(), Conclusion::Vacuous);
+    check.links(Links::ReliableFifo).can_finish().assert_violates("equal");
+
+    let sound = Check::new(copies(1).goal(equal())).can_finish().eventually_always().strict().run();
+    assert!(sound.is_ok() && sound.warnings().is_empty(), "{sound}");
+}
+
+#[test]
+fn a_run_that_rests_at_one_of_two_goals_is_named() {
+    Check::new(die().goal(at_least(2))).deadlock().assert_violates("no deadlock");
+
+    let check = || Check::new(die().goal(at_least(2)).goal(at_least(1))).deadlock().strict();
+    for check in strategies::all(check).chain([check().lose(0)]) {
+        assert_warns(check, "at `at least 1` without `at least 2`");
+    }
+
+    let both = Check::new(die().goal(at_least(0)).goal(at_least(1))).deadlock().run();
+    assert!(both.is_ok() && both.warnings().is_empty(), "{both}");
+}
+
+#[test]
+fn a_message_to_an_unknown_address_is_named() {
+    let model = die().node(Address::server(2), Die { roller: Address::server(9), face: 0 });
+    for check in strategies::all(|| Check::new(model.clone()).strict()) {
+        assert!(
+            check.clone().run().left_out().contains(&Omission::UnknownReceiver("Roll to server9".to_owned()))
+        );
+        assert_warns(check, "Roll to server9");
+    }
+}
+
+#[test]
+fn a_pass_names_its_states_and_links() {
+    for &links in Links::ALL {
+        let report = Query::default().run(die().links(links).system()).unwrap();
+        assert_eq!(report.pass_lines()[0], format!("passed: 4 states on {links} links"));
+        assert_eq!(report.omissions.contains(&Omission::Links(links)), links != Links::Duplicating);
+        assert!(report.to_string().contains(links.name()), "{report}");
+    }
+}
+
+#[test]
+fn a_property_that_asks_for_another_type_names_both() {
+    let expected =
+        "`any` asks for messages of type `Roll`, but this system's messages have the type `Message`";
+    let sends = HistoryVariable::new(0, |count, step| *count += step.sent::<Roll>().len());
+    assert_warns(Check::new(die().monitor(sends.invariant("any", |_, _| true.into()))), expected);
+
+    let of_nodes = Predicate::holds("any", |view| view.nodes::<Roll>().count() == 0);
+    for role in [Model::invariant, Model::goal, Model::eventually_always] {
+        assert_warns(Check::new(role(die(), of_nodes.clone())), "nodes of type `Roll`");
+    }
+}
+
+#[test]
+fn a_hash_set_as_a_history_is_told_to_be_ordered() {
+    let history = HistoryVariable::new(HashSet::<u8>::from_iter(0..100), |_, _| {});
+    let report = Check::new(die().monitor(history.invariant("any", |_, _| true.into()))).run().to_string();
+    assert!(report.contains("`BTreeSet`") && !report.contains("serde(skip)"), "{report}");
+}
+
+#[test]
+fn a_missed_goal_names_the_prune_and_takes_no_choice_for_a_timer() {
+    let report = Check::new(die().goal(at_least(3))).prune(at_least(2)).run().to_string();
+    assert!(report.lines().next().unwrap().contains("the prune `at least 2`"), "{report}");
+    assert!(!report.contains("every reachable") && !report.contains("never fired"), "{report}");
+}
+
+#[test]
+fn a_trap_does_not_call_its_goal_possible() {
+    let report = Check::new(die().goal(at_least(2))).can_finish().run().to_string();
+    assert!(report.contains("goal lost: `at least 2` is unreachable"), "{report}");
+    assert!(!report.contains("still possible"), "{report}");
+}
