@@ -17,6 +17,14 @@ const COLLECTIONS_MAX: usize = 256;
 const INSTANT: &str = "Instant { tv_sec";
 const DATE: &str = "SystemTime { tv_sec: ";
 
+const REAL_TIME: &str = "a node's configuration has an `Instant` or a `SystemTime` of the real clock. If the node uses it, the verdict may differ \
+                         from run to run; read the clock in `start`, or build the model in a `Protocol` and use `Check::of`";
+const HASH_TABLE: &str = "a node's configuration has a `HashMap` or a `HashSet`. If the node iterates over it, the verdict may differ from run to run; \
+                          use a `BTreeMap` or a `BTreeSet`, or build the model in a `Protocol` and use `Check::of`";
+const AHEAD: &str = "a node's configuration may have a time after its start, since the builder has slept or has read the clock 1,000 times; \
+                     read it once, or in `start`";
+const ISOLATED_TIME: &str = "a node is exempt from isolation, but its configuration has a time that was read under isolation; read the clock in `start`";
+
 /// Calls the builder of a model. With the feature `isolation`, it gets the same hash keys and random numbers each time, and the time at which nodes start.
 #[doc(hidden)]
 pub fn build_isolated<R: Send>(build: impl Fn() -> R + Sync) -> R {
@@ -44,8 +52,8 @@ pub(crate) struct Configuration {
     is_isolated: bool,
     /// Whether the node can measure the time since before a crash without reading the date.
     pub(crate) has_instant: bool,
-    /// The reason why the verdict would differ from one run to the next.
-    pub(crate) refusal: Option<String>,
+    /// The reason why the verdict may be wrong, or differ from one run to the next.
+    pub(crate) warning: Option<&'static str>,
 }
 
 impl Configuration {
@@ -53,29 +61,24 @@ impl Configuration {
     pub(crate) fn of(adapter: &dyn Debug) -> Self {
         let (text, is_isolated) = (format!("{adapter:?}"), Environment::current().is_some());
         let has_instant = text.contains(INSTANT);
-        let varying = if is_isolated {
-            None
-        } else if has_instant || has_real_date(&text) {
-            Some("an `Instant` or a `SystemTime` of the real clock; read the clock in `start`")
-        } else {
-            has_hash_table(adapter)
-                .then_some("a `HashMap` or a `HashSet`, whose order may differ in every run; use a `BTreeMap` or a `BTreeSet`")
-        };
-        let refusal = varying.map(|varying| {
-            format!("its configuration was built outside isolation, and has {varying}, or build the model in a `Protocol` and use `Check::of`")
-        });
         let is_ahead = Environment::current().is_some_and(|it| !it.now().is_zero())
             && (has_instant || text.contains(DATE));
-        let ahead = "its configuration may have a time after its start, since the builder has slept or has read the clock 1,000 times; read it once, or in `start`";
-        Self { is_isolated, has_instant, refusal: refusal.or(is_ahead.then(|| ahead.to_owned())) }
+
+        let warning = if is_isolated {
+            is_ahead.then_some(AHEAD)
+        } else if has_instant || has_real_date(&text) {
+            Some(REAL_TIME)
+        } else {
+            has_hash_table(adapter).then_some(HASH_TABLE)
+        };
+        Self { is_isolated, has_instant, warning }
     }
 
     /// The same for a node that reads the real clock.
     pub(crate) fn of_exempt(adapter: &dyn Debug) -> Self {
         let text = Environment::current().map(|_| format!("{adapter:?}")).unwrap_or_default();
         let has_time = text.contains(INSTANT) || text.contains(&format!("{:?}", SystemTime::now()));
-        let refusal = "it is exempt from isolation, but its configuration has a time that was read under isolation; read the clock in `start`";
-        Self { refusal: has_time.then(|| refusal.to_owned()), ..Self::default() }
+        Self { warning: has_time.then_some(ISOLATED_TIME), ..Self::default() }
     }
 
     /// Names what a pass leaves out.

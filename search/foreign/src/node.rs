@@ -5,7 +5,6 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
-use framework::testing::guard::UNSUPPORTED;
 use framework::testing::{
     Action, AnyEffect, AnyNode, AnyWorker, DecodeError, Effects, EncodeError, Payload, Value, decode, guard,
     variants,
@@ -17,7 +16,6 @@ use serde::{Deserialize, Serialize};
 use crate::adapter::Foreign;
 use crate::calendar::Downtime;
 use crate::history::{Input, not_a_history, payload};
-use crate::object::fail;
 use crate::point::Point;
 use crate::shared::Shared;
 
@@ -56,9 +54,6 @@ impl<F: Foreign> Hosted<F> {
 
     fn start(&mut self, address: Address, disk: Option<Durable>) -> Effects {
         let Point { shared, calendar, .. } = &*self.point;
-        if let Some(refusal) = &shared.configuration.refusal {
-            fail(format!("{UNSUPPORTED}{refusal}"));
-        }
         let (mut context, seeds) = (Context::<(), ()>::new(address), shared.adapter.seeds());
         let seed = if seeds > 1 { context.choose((0..seeds).map(Seed)).0 } else { 0 };
         self.handle(match (calendar.crash(), seed) {
@@ -170,6 +165,10 @@ impl<F: Foreign> AnyNode for Hosted<F> {
     }
     fn unmodeled(&self, actions: &[Action]) -> Vec<String> {
         self.point.shared.unmodeled(actions)
+    }
+
+    fn warnings(&self) -> Vec<&'static str> {
+        self.point.shared.warnings()
     }
     fn crashed(&self) -> Option<Box<dyn AnyNode>> {
         let Point { shared, calendar, .. } = &*self.point;

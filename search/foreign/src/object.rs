@@ -1,6 +1,7 @@
 //! A library's object, on this thread or on an isolated one, and the calls that bring it up to date.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use framework::testing::guard::{self, UNSUPPORTED};
@@ -11,9 +12,6 @@ use crate::adapter::{Foreign, Outputs, Reaction, Void};
 use crate::cache;
 use crate::history::{History, Input};
 use crate::shared::Shared;
-
-const COUNTER: &str = "it reads the processor's time-stamp counter, which does not follow the node's clock. The crate `quanta` does that, for example \
-                       in `governor`; switch that feature off, or give the library a clock that is based on `std::time`";
 
 const SLOW_WAIT: &str = "it has worked for a second in a loop that reads the clock. Work takes no time on a node's clock, which advances by a millisecond \
                          in 1,000 reads; limit the loop by a count, or let it sleep";
@@ -94,8 +92,11 @@ impl<F: Foreign> Work<F> {
             (self.out, view)
         });
         let reads = isolation::take_reads();
-        if *is_isolated && (reads.counter || reads.slow_wait || was_slow) {
-            fail(format!("{UNSUPPORTED}{}", if reads.counter { COUNTER } else { SLOW_WAIT }));
+        if *is_isolated && reads.counter {
+            shared.has_read_counter.store(true, Ordering::Relaxed);
+        }
+        if *is_isolated && (reads.slow_wait || was_slow) {
+            fail(format!("{UNSUPPORTED}{SLOW_WAIT}"));
         }
         if let Some(refusal) = reaction.as_ref().err().filter(|panic| panic.text.starts_with(UNSUPPORTED)) {
             guard::resume(refusal.clone());

@@ -1,7 +1,7 @@
 //! The parts of a foreign node that all its states share.
 
 use std::io::{self, Write};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Once, OnceLock};
 
 use framework::Address;
@@ -17,6 +17,9 @@ use crate::rehearsal::Rehearsals;
 const ISOLATED_CAUSES: &str = "look for a static variable that changes (all nodes and all runs share it), a lazy one with a HashMap or a random number (initialize it in the builder of a Protocol), a shared Regex (build it in start), a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), or a library with a global seed or counter, such as StreamMap, Uuid::now_v7, ahash, hashbrown or fastrand";
 const CAUSES: &str = "look for a static variable, a thread (use tokio::spawn or spawn_blocking), futures::select! (use tokio::select!), StreamMap, or a hasher or generator with a global seed; HashMap order, rand and std::time need the feature `isolation` (or BTreeMap, the node's seed and tokio::time)";
 
+const COUNTER: &str = "a node reads the processor's time-stamp counter, which does not follow its clock, so the search misses timeouts that depend on it. \
+                       The crate `quanta` does that, for example in `governor`; switch that feature off, or give the library a clock that is based on `std::time`";
+
 pub(crate) struct Shared<F: Foreign> {
     pub(crate) adapter: F,
     /// Present exactly if the view is the identity, so that no view merges states unaudited.
@@ -29,6 +32,8 @@ pub(crate) struct Shared<F: Foreign> {
     pub(crate) salt: u64,
     pub(crate) configuration: Configuration,
     pub(crate) rehearsals: Rehearsals<F>,
+    /// Whether a call has read the processor's time-stamp counter.
+    pub(crate) has_read_counter: AtomicBool,
     /// The refusal of a call for which the system had no thread.
     pub(crate) shortage: Arc<OnceLock<String>>,
     /// Unique in the process; a key of caches only.
@@ -67,6 +72,7 @@ impl<F: Foreign> Shared<F> {
                 Configuration::of_exempt(&adapter)
             },
             rehearsals: Rehearsals::new(),
+            has_read_counter: AtomicBool::new(false),
             owner: OWNERS.fetch_add(1, Ordering::Relaxed),
             adapter,
             ledger,
@@ -82,6 +88,14 @@ impl<F: Foreign> Shared<F> {
 
     pub(crate) fn causes_of_difference(&self) -> &'static str {
         if self.is_isolated { ISOLATED_CAUSES } else { CAUSES }
+    }
+
+    pub(crate) fn warnings(&self) -> Vec<&'static str> {
+        let mut warnings = Vec::from_iter(self.configuration.warning);
+        if self.has_read_counter.load(Ordering::Relaxed) {
+            warnings.push(COUNTER);
+        }
+        warnings
     }
 
     pub(crate) fn unmodeled(&self, actions: &[Action]) -> Vec<String> {

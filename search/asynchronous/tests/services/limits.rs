@@ -57,7 +57,7 @@ fn work_until_a_deadline_is_refused() {
 /// `quanta` calibrates the counter against a clock on which it spins, once in a process.
 #[test]
 #[cfg(target_arch = "x86_64")]
-fn the_time_stamp_counter_is_refused() {
+fn the_time_stamp_counter_gets_a_warning() {
     use safe_arch::read_timestamp_counter as counter;
     let calibrating = node(async |_| {
         let (began, _) = (std::time::Instant::now(), counter());
@@ -65,7 +65,7 @@ fn the_time_stamp_counter_is_refused() {
     });
     let later = node(async |_| _ = (spawn_blocking(|| ()).await, counter()));
     for reader in [calibrating, later, node(async |_| drop(spawn_blocking(counter)))] {
-        assert_refused(reader, Strategy::Bfs, "`quanta`");
+        assert!(crate::script::warnings(&alone(reader, 1)).contains("`quanta`"));
     }
 }
 

@@ -138,3 +138,11 @@ pub(crate) fn report(system: &System, settings: Settings) -> Report {
 pub(crate) fn left_out(system: &System) -> String {
     Omission::line(&report(system, Settings::default()).omissions).unwrap()
 }
+
+/// Returns the warnings of a system that passes.
+#[track_caller]
+pub(crate) fn warnings(system: &System) -> String {
+    let report = report(system, Settings::default());
+    assert_eq!(report.conclusion, search::Conclusion::Passed, "{report}");
+    report.warnings.join("\n")
+}

@@ -1,4 +1,4 @@
-//! Statics and configurations are outside the isolation of a node, so they are reported, refused or named.
+//! Statics and configurations are outside the isolation of a node, so they are reported, warned of or named.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::fmt::Debug;
@@ -11,7 +11,7 @@ use foreign::build_isolated;
 use search::{Query, Settings, Strategy};
 use tokio_stream::{StreamExt, StreamMap};
 
-use crate::script::{Script, alone, configured, left_out, ms, node, noted};
+use crate::script::{Script, alone, configured, left_out, ms, node, noted, warnings};
 use crate::search;
 
 /// Each node that `make` returns has a "static" of its own.
@@ -105,32 +105,31 @@ fn the_advice_names_a_stream_map() {
     assert_nondeterministic(make, "StreamMap");
 }
 
-fn verdict_with(configuration: impl Debug + Send + Sync + 'static) -> String {
-    let system = alone(configured(configuration, async |_| ()), 0);
-    search(&system, Settings::default(), Strategy::Bfs).verdict.to_string()
+fn warnings_with(configuration: impl Debug + Send + Sync + 'static) -> String {
+    warnings(&alone(configured(configuration, async |_| ()), 0))
 }
 
 #[test]
-fn a_configuration_that_differs_in_every_run_is_refused() {
-    for (verdict, cause) in [
-        (verdict_with(HashSet::from([1, 2, 3])), "HashSet"),
-        (verdict_with((BTreeSet::from([1]), Some(HashMap::from([(1, [2, 3]), (4, [5, 6])])))), "HashMap"),
-        (verdict_with(Instant::now()), "Instant"),
+fn a_configuration_that_differs_in_every_run_gets_a_warning() {
+    for (warnings, cause) in [
+        (warnings_with(HashSet::from([1, 2, 3])), "HashSet"),
+        (warnings_with((BTreeSet::from([1]), Some(HashMap::from([(1, [2, 3]), (4, [5, 6])])))), "HashMap"),
+        (warnings_with(Instant::now()), "Instant"),
         (
-            verdict_with(UNIX_EPOCH + ms(UNIX_EPOCH.elapsed().unwrap().as_millis() as u64) + ms(1) / 3),
+            warnings_with(UNIX_EPOCH + ms(UNIX_EPOCH.elapsed().unwrap().as_millis() as u64) + ms(1) / 3),
             "SystemTime",
         ),
     ] {
-        assert!(verdict.starts_with("refused") && verdict.contains(cause), "{verdict}");
+        assert!(warnings.contains(cause), "{warnings}");
     }
     HashSet::from([0]).into_iter().for_each(|_| {
-        let verdict = verdict_with((
+        let warnings = warnings_with((
             BTreeSet::from([1, 2]),
             HashMap::from([("a, b", BTreeSet::from([3, 4]))]),
             "{",
             UNIX_EPOCH + ms(5) / 3,
         ));
-        assert!(verdict.starts_with("exhausted"), "{verdict}");
+        assert_eq!(warnings, "");
     });
     assert!(left_out(&alone(node(async |_| ()), 0)).contains("outside isolation"));
 }
@@ -153,9 +152,9 @@ fn a_configuration_that_is_built_under_isolation_repeats_and_ages() {
 }
 
 #[test]
-fn an_exempt_node_is_refused_a_time_of_the_isolated_clock() {
+fn an_exempt_node_is_warned_of_a_time_of_the_isolated_clock() {
     let system = build_isolated(|| alone(configured(Instant::now(), async |_| ()).without_isolation(), 0));
-    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
+    assert!(warnings(&system).contains("exempt from isolation"));
 }
 
 #[test]
@@ -166,7 +165,7 @@ fn a_builder_neither_repeats_the_numbers_of_a_static_nor_runs_ahead_of_its_nodes
         std::thread::sleep(ms(5));
         alone(configured(SystemTime::now(), async |_| ()), 0)
     });
-    assert_eq!(search(&system, Settings::default(), Strategy::Bfs).verdict.word(), "refused");
+    assert!(warnings(&system).contains("a time after its start"));
 }
 
 #[test]
