@@ -2,6 +2,7 @@
 //!
 //! `tests/compat/check` runs it. It must keep compiling unchanged.
 
+mod fifth;
 #[macro_use]
 mod third;
 // It comes last, since it uses the macros of the others.
@@ -110,6 +111,12 @@ fn main() -> ExitCode {
         Ok("suite") => return testkit::main(fourth::suite::part()),
         Ok(name @ ("drawn" | "explanations" | "progress")) => {
             fourth::ask(name).expect("the questions have answers");
+            println!("all answers are as released");
+            return ExitCode::SUCCESS;
+        }
+        Ok("votes") => return everyorder::main(&fifth::votes::VOTES),
+        Ok("reductions") => {
+            fifth::progress::resume();
             println!("all answers are as released");
             return ExitCode::SUCCESS;
         }

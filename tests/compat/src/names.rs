@@ -12,7 +12,13 @@ mod third {
     mod api;
 }
 
+#[macro_use]
 mod fourth {
+    #[macro_use]
     mod api;
     mod traits;
+}
+
+mod fifth {
+    mod api;
 }

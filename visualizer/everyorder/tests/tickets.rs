@@ -5,6 +5,9 @@
 mod protocol;
 #[path = "../../../tests/compat/src/third/asynchronous.rs"]
 mod released;
+#[cfg(feature = "isolation")]
+#[path = "../../../tests/compat/src/fifth/asynchronous.rs"]
+mod released_fifth;
 #[path = "../../../tests/compat/src/fourth/asynchronous.rs"]
 mod released_fourth;
 #[cfg(feature = "isolation")]
