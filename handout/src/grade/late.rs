@@ -124,6 +124,8 @@ pub(crate) struct Ruling {
     pub(crate) points: f64,
     /// The conflicts that need a person.
     pub(crate) doubts: Vec<String>,
+    /// A doubt that needs no answer.
+    pub(crate) warning: Option<String>,
     /// The information that the policy lacks.
     pub(crate) error: Option<String>,
 }
@@ -150,6 +152,10 @@ struct Days {
 
 const UNBOUNDED: u32 = u32::MAX;
 
+/// Zones with a fixed offset, each with a place that people may mean by it, and that changes its clocks.
+const PLACES: [(&str, &str); 3] =
+    [("EST", "America/New_York"), ("MST", "America/Denver"), ("GMT", "Europe/London")];
+
 impl Policy {
     /// Checks the numbers and the deadline.
     pub(crate) fn rules(&self) -> Result<Rules<'_>> {
@@ -169,16 +175,20 @@ impl Policy {
 
     fn zone(&self) -> Result<Option<TimeZone>> {
         let named = |name: &str| {
-            // The database has these as fixed offsets, but people also write them for zones that change their clocks.
-            ensure!(
-                !["EST", "MST", "GMT"].contains(&&*name.trim().to_uppercase()),
-                "the zone `{name}` is ambiguous about daylight saving time; name a place, such as `America/New_York`, or `UTC`"
-            );
             TimeZone::get(name.trim())
                 .ok()
                 .with_context(|| format!("`{name}` is not a time zone, such as `America/New_York`"))
         };
         self.zone.as_deref().map(named).transpose()
+    }
+
+    /// Returns the place that a zone with a fixed offset may stand for, and the deadline there.
+    fn due_in_place(&self) -> Option<(&'static str, Zoned)> {
+        let name = self.zone.as_deref()?.trim();
+        let (_, place) = PLACES.into_iter().find(|(fixed, _)| fixed.eq_ignore_ascii_case(name))?;
+        let zone = TimeZone::get(place).ok()?;
+        let due = Written::parse(self.due.as_deref()?).ok()?.deadline(&zone).ok()?;
+        Some((place, due))
     }
 
     /// Reads a deadline, in its own zone or in the course's.
@@ -247,6 +257,7 @@ impl Rules<'_> {
         // No penalty could change anything.
         if graded.tests().all(|(_, record)| record.earned == 0.0) && graded.versions.is_empty() {
             (ruling.doubts, ruling.error) = (Vec::new(), None);
+            ruling.warning = None;
         }
         ruling
     }
@@ -286,6 +297,7 @@ impl Rules<'_> {
             let advice = "so the least penalty applies; name the `zone` in `[late]`";
             ruling.doubts.push(format!("a change of the clocks may decide its penalty, {advice}"));
         }
+        ruling.warning = self.daylight_saving(&days, times, extensions);
         graded.origin.late = days.least > 0 || graded.origin.late && days.most > 0;
         let is_known = days.is_exact || days.least == days.most;
         if days.least > 0 {
@@ -308,6 +320,23 @@ impl Rules<'_> {
             anyhow::bail!("late by an unknown time, so the least penalty applies; add `[[submitted]]`");
         }
         Ok(())
+    }
+
+    /// Returns a warning if the penalty would differ in the place that the zone may stand for.
+    fn daylight_saving(
+        &self,
+        days: &Days,
+        times: &[&Clue<Time>],
+        extensions: &[Clue<Extension>],
+    ) -> Option<String> {
+        let (place, due) = self.policy.due_in_place()?;
+        let each = extensions.iter().filter_map(|extension| self.days(&due, extension, times).ok());
+        let there = self.penalty(each.map(|days| days.least).min()?);
+        let here = self.penalty(days.least);
+
+        (there != here).then(|| {
+            format!("`zone` has no daylight saving time; with `{place}` the penalty would be {there}%, not {here}%")
+        })
     }
 
     /// Returns the time and the deadline behind a penalty, for the student.

@@ -10,6 +10,7 @@ use crate::console::{count, listed, say};
 use crate::grade::class::Class;
 use crate::grade::downloads::Downloads;
 use crate::grade::marks::{self, Applied, Marks};
+use crate::grade::names::Target;
 use crate::grade::questions::Question;
 use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
 use crate::grade::student::Student;
@@ -27,6 +28,7 @@ pub(super) struct Published<'a> {
     gradebook: Option<Gradebook>,
     /// The things that need a person.
     pub(super) attention: Vec<Question>,
+    pub(super) warnings: Vec<String>,
 }
 
 /// Writes the reports.
@@ -60,7 +62,18 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         report::save(&out.join(GRADEBOOK), &book.csv)?;
     }
     report::write(&class, &students, &recipients, &attention, out)?;
-    Ok(Published { out, class, marks, students, gradebook, attention })
+    let warnings = warnings(&class, roster, &decisions, &marks);
+    Ok(Published { out, class, marks, students, gradebook, attention, warnings })
+}
+
+/// Returns the warnings that `reasons` does not settle, each after the name of its submission or student.
+fn warnings(class: &Class, roster: Option<&Roster>, marks: &Marks, applied: &Applied) -> Vec<String> {
+    let name = |target: Target| match target {
+        Target::Submission(at) => class.graded[at].name.clone(),
+        Target::Absent(row) => roster.map(|roster| roster.student(row)).unwrap_or_default(),
+    };
+    let open = applied.warnings.iter().filter(|(_, text)| !marks.settles(text));
+    open.map(|(target, text)| format!("{}: {text}", listed([name(*target)]))).collect()
 }
 
 /// Returns a question for each submission that has no result yet.
@@ -126,6 +139,9 @@ impl Published<'_> {
 
     /// Prints the things that need a person, and the places of the reports. Returns false if there are some and `strict` is set.
     pub(super) fn conclude(&self, strict: bool) -> bool {
+        for warning in &self.warnings {
+            say(format!("warning: {warning}"));
+        }
         say(format!("needs a person: {}", self.attention.len()));
         for question in &self.attention {
             say(format!("  {}", question.line().replace('\n', "\\n")));

@@ -153,7 +153,7 @@ fn repositories_are_graded_at_their_last_commit_before_the_deadline() {
     let printed = succeeds(here, r#""$HANDOUT" mark out"#);
     assert!(printed.contains("cs-1-bo: another commit is the last before its deadline"), "{printed}");
     assert!(
-        printed.contains("cs-1-ada: an award raises the points above the maximum: 43 of 41"),
+        printed.contains("warning: cs-1-ada: an award raises the points above the maximum: 43 of 41"),
         "{printed}"
     );
     let pasted = Vec::from_iter(printed.lines().filter(|line| line.starts_with("      "))).join("\n");

@@ -273,6 +273,7 @@ impl Marks {
             if let Some(due) = due.or(cut_off.as_ref()) {
                 ruling.doubts.extend(clues.extensions.iter().filter_map(|one| late::mistyped(due, one)));
             }
+            applied.warnings.extend(ruling.warning.take().map(|text| (Target::Submission(at), text)));
             if let Some(error) = &ruling.error {
                 failed.entry(error.clone()).or_default().push(&graded.name);
             }
@@ -304,8 +305,8 @@ fn check_maximum(class: &Class, applied: &mut Applied) {
     let totals = awarded.map(|(at, graded)| (Target::Submission(at), graded.earned()));
     let absent = applied.awarded.iter().map(|(row, points)| (Target::Absent(*row), total([*points])));
     for (target, points) in totals.chain(absent).filter(|(_, points)| *points > all) {
-        let doubt = format!("an award raises the points above the maximum: {points} of {all}");
-        applied.doubts.entry(target).or_default().insert(doubt);
+        let warning = format!("an award raises the points above the maximum: {points} of {all}");
+        applied.warnings.push((target, warning));
     }
 }
 

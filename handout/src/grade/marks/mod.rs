@@ -90,6 +90,8 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
+    /// The doubts that need no answer, so that `--strict` passes.
+    pub(crate) warnings: Vec<(Target, String)>,
     /// The submissions and students that a person has looked at, by their names in `[[reviewed]]`.
     pub(crate) reviewed: BTreeMap<String, BTreeSet<Target>>,
     /// The submissions that `[[team]]` gives to no student.

@@ -96,12 +96,21 @@ pub(super) struct Folder {
     /// The number of times that t02 was fixed.
     pub(super) fixes: u8,
     pub(super) attention: Vec<Question>,
+    pub(super) warnings: Vec<String>,
 }
 
 impl Folder {
     pub(super) fn new(roster: impl Into<String>, marks: impl Into<String>) -> Self {
         let (roster, marks, options) = (roster.into(), marks.into(), vec!["grade".to_owned()]);
-        Self { dir: tempfile::tempdir().unwrap(), roster, marks, options, fixes: 0, attention: Vec::new() }
+        Self {
+            dir: tempfile::tempdir().unwrap(),
+            roster,
+            marks,
+            options,
+            fixes: 0,
+            attention: Vec::new(),
+            warnings: Vec::new(),
+        }
     }
 
     /// Fixes t02, and returns the folder for a regrade.
@@ -144,13 +153,18 @@ impl Folder {
         let submissions = facts.submissions(&intake.submissions, &COURSE).unwrap();
         let pending = Pending::open(&facts, &COURSE, &intake, grading(self.fixes)).unwrap();
         assert_eq!(pending.grade(&submissions, 2, |_, task| Ok(run(task, self.fixes))).unwrap(), [].into());
-        self.attention = publish(self.path(), facts.roster.as_ref()).unwrap().attention;
-        self
+        self.publish(facts.roster.as_ref())
     }
 
     pub(super) fn mark(&mut self) -> &Self {
         let roster = Roster::read(&self.prepare().outcome.gradebook, &[self.path()]).unwrap();
-        self.attention = publish(self.path(), roster.as_ref()).unwrap().attention;
+        self.publish(roster.as_ref())
+    }
+
+    fn publish(&mut self, roster: Option<&Roster>) -> &Self {
+        let published = publish(self.dir.path(), roster).unwrap();
+        self.attention = published.attention;
+        self.warnings = published.warnings;
         self
     }
 

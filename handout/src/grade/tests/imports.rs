@@ -40,7 +40,7 @@ fn points_that_would_not_be_imported_are_listed() {
         (format!("{sheet}Yes"), award, "Grade", "41?", "Moodle skips a grade above the maximum"),
         (format!("{sheet}No"), "", "Grade", "40?", "locked"),
         (format!("{sheet}Yes"), "", "Lab", "40", "reads `Grade` only"),
-        (format!("{CANVAS}\nA,1,a,X"), award, "Lab", "41?", "an award raises the points above the maximum"),
+        (format!("{CANVAS}\nA,1,a,X"), award, "Lab", "41", ""),
         (format!("{CANVAS}\nA,1,a,X"), "", "Final Score", "40", "for a total"),
         ("Name,ID,SIS Login ID,Section\nA,1,a,X".to_owned(), "", "Lab", "40", "as it exports them"),
     ] {

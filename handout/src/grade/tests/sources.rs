@@ -173,14 +173,50 @@ fn other_marks_do_not_pass_to_the_next_upload_in_silence() {
 }
 
 #[test]
-fn a_zone_that_may_or_may_not_change_its_clocks_is_refused() {
-    for (zone, points, reason) in
-        [("EST", "40?", "ambiguous"), ("mst", "40?", "ambiguous"), ("CET", "36", ""), ("UTC", "36", "")]
-    {
-        Folder::new("id,submitted\n1,2026-02-11 12:00", LATE.replace("Europe/Berlin", zone))
-            .grade(&[("1.zip", 40)])
-            .gives(points, reason);
+fn a_fixed_zone_warns_only_if_daylight_saving_time_would_change_a_penalty() {
+    for (zone, due, submitted, points, place) in [
+        ("EST", "02-10", "02-11 12:00", "36", None),
+        ("mst", "02-10", "02-11 12:00", "36", None),
+        ("GMT", "02-10", "02-10 17:30 UTC", "40", None),
+        ("CET", "02-10", "02-11 12:00", "36", None),
+        ("UTC", "02-10", "02-11 12:00", "36", None),
+        ("UTC", "06-10", "06-10 17:30 UTC", "40", None),
+        ("GMT", "06-10", "06-10 17:30", "40", None),
+        ("GMT", "06-10", "06-10 18:30 UTC", "36", None),
+        ("GMT", "06-10", "06-10 17:30 UTC", "40", Some("`Europe/London` the penalty would be 10%, not 0%")),
+        ("mst", "06-10", "06-11 00:30 UTC", "40", Some("`America/Denver` the penalty would be 10%, not 0%")),
+        (
+            "EST",
+            "03-07",
+            "03-08 22:30 UTC",
+            "36",
+            Some("`America/New_York` the penalty would be 20%, not 10%"),
+        ),
+    ] {
+        let marks = LATE.replace("Europe/Berlin", zone).replace("02-10", due);
+        let mut out = Folder::new(format!("id,submitted\n1,2026-{submitted}"), marks);
+        out.grade(&[("1.zip", 40)]).gives(points, "");
+
+        let warning = place.map(|place| format!("1: `zone` has no daylight saving time; with {place}"));
+        assert_eq!(out.warnings, Vec::from_iter(warning), "{zone} {submitted}");
     }
+}
+
+#[test]
+fn extra_credit_gets_a_warning_and_needs_no_person() {
+    let mut out = Folder::new("id\na\nb\nc", award("a", "talk") + &award("b", "talk"));
+    out.marks += "[[award]]\nsubmissions = ['c']\npoints = 41\nwhy = 'oral exam'\n";
+    out.grade(&[("a.zip", 40), ("b.zip", 37)]).gives("43 40 41", "");
+    assert_eq!(
+        out.warnings,
+        [
+            "a: an award raises the points above the maximum: 43 of 40",
+            "c: an award raises the points above the maximum: 41 of 40"
+        ]
+    );
+
+    out.marks += "[[reviewed]]\nreasons = ['an award raises']";
+    assert_eq!(out.mark().warnings, [""; 0]);
 }
 
 #[test]
