@@ -236,6 +236,18 @@ impl Rules<'_> {
         self.policy.due.as_ref().and(self.dues.first())
     }
 
+    /// Returns whether the policy lacks a deadline, and this error of a ruling says so.
+    pub(crate) fn lacks_due(&self, error: &str) -> bool {
+        self.needs_due().is_err_and(|own| own.to_string() == error)
+    }
+
+    /// Returns whether all these times and extensions are valid.
+    pub(crate) fn can_read(&self, clues: &Clues) -> bool {
+        let due = &self.dues[0];
+        extended(due, &clues.extensions).is_ok()
+            && clues.times.iter().all(|clue| self.instants(&clue.value, due).is_ok())
+    }
+
     /// Takes the penalty off a submission.
     pub(crate) fn apply(&self, graded: &mut Graded, clues: &Clues) -> Ruling {
         let has_due = self.policy.due.is_some();

@@ -192,6 +192,11 @@ pub(crate) fn mark(out: &Path, outcome: &Outcome) -> Result<bool> {
         }
     }
     let published = publish(out, roster.as_ref())?;
+    if published.is_withheld {
+        published.explain_withholding();
+        return Ok(false);
+    }
+
     for line in &published.marks.done {
         say(line);
     }

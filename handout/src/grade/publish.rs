@@ -6,10 +6,10 @@ use std::time::Instant;
 
 use anyhow::Result;
 
-use crate::console::{count, listed, say};
+use crate::console::{count, listed, note, say};
 use crate::grade::class::Class;
 use crate::grade::downloads::Downloads;
-use crate::grade::marks::{self, Applied, Marks};
+use crate::grade::marks::{self, Applied, Fault, Marks};
 use crate::grade::names::Target;
 use crate::grade::questions::Question;
 use crate::grade::roster::{GRADEBOOK, Gradebook, GradebookOptions, Roster};
@@ -18,7 +18,7 @@ use crate::grade::students::{self, Decided};
 use crate::grade::ties::Ties;
 use crate::grade::{log, report, shard};
 
-/// A class whose reports are written.
+/// A class whose reports are written, or withheld.
 #[derive(Debug)]
 pub(super) struct Published<'a> {
     out: &'a Path,
@@ -29,9 +29,11 @@ pub(super) struct Published<'a> {
     /// The things that need a person.
     pub(super) attention: Vec<Question>,
     pub(super) warnings: Vec<String>,
+    /// Whether no report was written, because of an error in the marks.
+    pub(super) is_withheld: bool,
 }
 
-/// Writes the reports.
+/// Writes the reports, unless the marks have an error.
 pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Published<'a>> {
     let mut class = Class::read(out)?;
     let decisions = Marks::read(out)?.unwrap_or_default();
@@ -52,6 +54,20 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         forgotten_options(&class).into_iter().chain(roster.into_iter().flat_map(Roster::lost_columns));
     attention.extend(others.filter_map(|text| Question::unless_settled(text, &decisions)));
     downloads.write(out)?;
+
+    let warnings = warnings(&class, roster, &decisions, &marks);
+    let is_withheld = match marks.fault {
+        Some(Fault::Invalid) => true,
+        // A first grading may lack students or tests that the marks name, and has no gradebook to spoil.
+        Some(Fault::Unfit) => out.join(GRADEBOOK).exists(),
+        None => false,
+    };
+    if is_withheld {
+        // `mark` finishes this run, and needs its roster for that.
+        roster.map(|roster| roster.keep(out, None)).transpose()?;
+        return Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld });
+    }
+
     if is_whole {
         ties.asked = Some(asked);
         ties.write(out)?;
@@ -62,8 +78,7 @@ pub(super) fn publish<'a>(out: &'a Path, roster: Option<&Roster>) -> Result<Publ
         report::save(&out.join(GRADEBOOK), &book.csv)?;
     }
     report::write(&class, &students, &recipients, &attention, out)?;
-    let warnings = warnings(&class, roster, &decisions, &marks);
-    Ok(Published { out, class, marks, students, gradebook, attention, warnings })
+    Ok(Published { out, class, marks, students, gradebook, attention, warnings, is_withheld })
 }
 
 /// Returns the warnings that `reasons` does not settle, each after the name of its submission or student.
@@ -133,8 +148,30 @@ pub(super) fn tie_before_grading(out: &Path, earlier: Option<&Path>) -> Result<(
 impl Published<'_> {
     /// Prints the end of a grading, and returns like [`conclude`](Self::conclude).
     pub(super) fn summarize(&self, started: Instant, strict: bool) -> bool {
+        if self.is_withheld {
+            self.explain_withholding();
+            return !strict;
+        }
+
         say(report::summary(&self.class, started.elapsed().as_secs()).trim_end());
         self.conclude(strict)
+    }
+
+    /// Prints the problems of the marks, and the files that were not written because of them.
+    pub(super) fn explain_withholding(&self) {
+        for problem in &self.marks.problems {
+            say(format!("FAIL  {problem}"));
+        }
+
+        let gradebook = self.gradebook.as_ref().map(|_| format!("{GRADEBOOK}, ")).unwrap_or_default();
+        note(format!(
+            "error: `{}` has an error, so {gradebook}grades.csv and the class's other reports were not written",
+            self.out.join(marks::FILE).display()
+        ));
+        note(format!(
+            "the test results are kept; correct the file, and run `mark` on `{}`",
+            self.out.display()
+        ));
     }
 
     /// Prints the things that need a person, and the places of the reports. Returns false if there are some and `strict` is set.

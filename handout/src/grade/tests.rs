@@ -3,6 +3,7 @@
 mod exports;
 mod folder;
 mod imports;
+mod mistakes;
 mod pasting;
 mod repositories;
 mod reruns;

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::Deserialize;
 
 use super::commit::{check_commit, doubt_about_age, doubts_without_commit};
-use super::{Applied, Marks};
+use super::{Applied, Fault, Marks};
 use crate::console::listed;
 use crate::grade::class::Class;
 use crate::grade::grades::{Adjustment, Graded, total};
@@ -119,7 +119,7 @@ impl Marks {
                 ),
                 (None, None) => Clue::new(late::Extension::Unlimited, "`[[extension]]` without a limit"),
                 (Some(_), Some(_)) => {
-                    applied.problems.push("extension: it has `days` or `until`, not both".to_owned());
+                    applied.fail(Fault::Invalid, "extension: it has `days` or `until`, not both".to_owned());
                     continue;
                 }
             };
@@ -148,10 +148,10 @@ impl Marks {
         check_repeats("deduct", deductions, names, applied);
         for mark in &self.award {
             if !(0.0..=1e6).contains(&mark.points) {
-                applied.problems.push(format!(
-                    "award `{}`: give `points` from 0; `[[deduct]]` takes points off",
-                    mark.why
-                ));
+                applied.fail(
+                    Fault::Invalid,
+                    format!("award `{}`: give `points` from 0; `[[deduct]]` takes points off", mark.why),
+                );
                 continue;
             }
             for target in applied.each("award", names, &mark.submissions) {
@@ -173,9 +173,8 @@ impl Marks {
                         class.graded[at].deduct_percent(percent, &mark.why)
                     }
                     (Target::Absent(_), ..) => applied
-                        .problems
-                        .push(format!("deduct `{}`: it names a student without a submission", mark.why)),
-                    _ => applied.problems.push(format!(
+                        .fail(Fault::Unfit, format!("deduct `{}`: it names a student without a submission", mark.why)),
+                    _ => applied.fail(Fault::Invalid, format!(
                         "deduct `{}`: give either `points`, or `percent` up to 100; `[[award]]` adds points",
                         mark.why
                     )),
@@ -212,13 +211,14 @@ impl Marks {
         mut clues: BTreeMap<usize, Clues>,
         applied: &mut Applied,
     ) -> Vec<Ruling> {
-        self.extend(names, &mut clues, applied);
-        let mut stated: BTreeMap<usize, Vec<Clue<Time>>> = BTreeMap::new();
+        let mut stated = BTreeMap::new();
+        self.extend(names, &mut stated, applied);
         for mark in &self.submitted {
             if let Some(at) = applied.one("submitted", names, &mark.submission) {
                 stated
                     .entry(at)
                     .or_default()
+                    .times
                     .push(Clue::new(Time::At(mark.at.to_string()), "`[[submitted]]`"));
             }
         }
@@ -226,7 +226,8 @@ impl Marks {
         let cut_off = class.grading.deadline.as_deref().and_then(|text| self.deadline(text).ok());
         if rules.is_none() && (!self.extension.is_empty() && cut_off.is_none() || !self.submitted.is_empty())
         {
-            applied.problems.push("`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
+            applied
+                .fail(Fault::Unfit, "`[[extension]]` and `[[submitted]]` need a table `[late]`".to_owned());
         }
         let due = rules.as_ref().and_then(|rules| rules.as_ref().ok()?.due());
         let of_cut_off = cut_off.as_ref().filter(|_| rules.is_none()).map(Rules::of_cut_off);
@@ -237,10 +238,14 @@ impl Marks {
                 rulings.push(Ruling::default());
                 continue;
             }
-            let is_overruled = stated.contains_key(&at) && graded.origin.is_dated();
+            let own = stated.remove(&at).unwrap_or_default();
+            let is_overruled = !own.times.is_empty() && graded.origin.is_dated();
             let mut clues = clues.remove(&at).unwrap_or_default();
             clues.times.extend(times(&graded.origin));
-            clues.times = stated.remove(&at).unwrap_or(clues.times);
+            clues.extensions.extend_from_slice(&own.extensions);
+            if !own.times.is_empty() {
+                clues.times.clone_from(&own.times);
+            }
             let plain = || Ruling {
                 time: Vec::from_iter(clues.times.iter().map(late::describe)).join("; "),
                 ..Ruling::default()
@@ -275,6 +280,11 @@ impl Marks {
             }
             applied.warnings.extend(ruling.warning.take().map(|text| (Target::Submission(at), text)));
             if let Some(error) = &ruling.error {
+                // Other errors are those of the roster or the download.
+                let in_force = valid.or(of_cut_off.as_ref());
+                if in_force.is_none_or(|rules| rules.lacks_due(error) || !rules.can_read(&own)) {
+                    applied.fault = Some(Fault::Invalid);
+                }
                 failed.entry(error.clone()).or_default().push(&graded.name);
             }
             rulings.push(Ruling { points: graded.earned(), ..ruling });

@@ -83,6 +83,15 @@ struct Comment {
     text: String,
 }
 
+/// An error in the marks that may make points wrong. The worse kind comes last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Fault {
+    /// A mark does not fit this class, as with an unknown name.
+    Unfit,
+    /// A value is wrong for any class.
+    Invalid,
+}
+
 /// The result of applying marks.
 #[derive(Debug, Default)]
 pub(crate) struct Applied {
@@ -90,6 +99,8 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
+    /// The worst error among these problems. A missing time is none, nor is a comment or a review that fits nothing.
+    pub(crate) fault: Option<Fault>,
     /// The doubts that need no answer, so that `--strict` passes.
     pub(crate) warnings: Vec<(Target, String)>,
     /// The submissions and students that a person has looked at, by their names in `[[reviewed]]`.
@@ -109,6 +120,11 @@ pub(crate) struct Applied {
 }
 
 impl Applied {
+    fn fail(&mut self, fault: Fault, problem: String) {
+        self.fault = self.fault.max(Some(fault));
+        self.problems.push(problem);
+    }
+
     /// Returns the targets that a mark names. Each name that fits none or several is a problem.
     fn each<'a>(
         &mut self,
@@ -124,7 +140,7 @@ impl Applied {
                     let problem = format!("{mark}: {error}");
                     self.ambiguous
                         .extend(names.candidates(name).0.into_iter().map(|target| (target, problem.clone())));
-                    self.problems.push(problem);
+                    self.fail(Fault::Unfit, problem);
                 }
             }
         }
@@ -133,7 +149,7 @@ impl Applied {
 
     /// Returns the one submission that a mark names.
     fn one(&mut self, mark: &str, names: &Names, name: &str) -> Option<usize> {
-        names.submission(name).map_err(|error| self.problems.push(format!("{mark}: {error}"))).ok()
+        names.submission(name).map_err(|error| self.fail(Fault::Unfit, format!("{mark}: {error}"))).ok()
     }
 
     pub(crate) fn misnamed(&self, target: Target) -> Option<String> {
@@ -149,13 +165,17 @@ impl Marks {
     /// The file is not a valid marks file; the error names the line.
     pub(crate) fn read(out: &Path) -> Result<Option<Self>> {
         let path = out.join(FILE);
-        if !path.exists() {
+        if !is_present(&path) {
             return Ok(None);
         }
-        let text = portable::read_text(&path).with_context(|| format!("cannot read `{}`", path.display()))?;
-        toml_edit::de::from_str(&text)
-            .map(Some)
-            .with_context(|| format!("`{}` is invalid; docs/gradebooks.md has its tables", path.display()))
+        let text = portable::read_text(&path)
+            .with_context(|| format!("no grades were written: cannot read `{}`", path.display()))?;
+        toml_edit::de::from_str(&text).map(Some).with_context(|| {
+            format!(
+                "no grades were written: `{}` is invalid; docs/gradebooks.md has its tables",
+                path.display()
+            )
+        })
     }
 
     /// Applies waivers and comments to a class without marks. The reviews of the `lapsed` names do not count.
@@ -167,15 +187,22 @@ impl Marks {
         applied: &mut Applied,
     ) {
         let reviewed = self.reviewed.iter().flat_map(|mark| &mark.submissions);
+        // A review that fits nothing only leaves a question open. Its submission may have been withdrawn.
+        let fault = applied.fault;
         for name in reviewed.filter(|name| !lapsed.contains(&***name)) {
             let mut targets = applied.each("reviewed", names, [name]);
             // A superseded submission has concerns of its own.
             targets.extend(names.submission(name).map(Target::Submission));
             applied.reviewed.insert(name.to_string(), targets);
         }
+        applied.fault = fault;
+
         for waive in &self.waive {
-            if let Err(error) = waive.apply(class, names, &mut applied.done) {
-                applied.problems.push(format!("waive `{}`: {error:#}", waive.test));
+            if waive.earned.is_some() && waive.at_least.is_some() {
+                let problem = format!("waive `{}`: it has `earned` or `at_least`, not both", waive.test);
+                applied.fail(Fault::Invalid, problem);
+            } else if let Err(error) = waive.apply(class, names, &mut applied.done) {
+                applied.fail(Fault::Unfit, format!("waive `{}`: {error:#}", waive.test));
             }
         }
         for comment in &self.comment {
@@ -207,9 +234,10 @@ impl Marks {
                 .and_then(|at| teams.insert(at, &*team.members))
                 .is_some()
             {
-                applied
-                    .problems
-                    .push(format!("team: `{}` has two tables; the last applies", &*team.submission));
+                applied.fail(
+                    Fault::Unfit,
+                    format!("team: `{}` has two tables; the last applies", &*team.submission),
+                );
             }
         }
         applied.disowned =
@@ -226,10 +254,6 @@ impl Marks {
 impl Waive {
     fn apply(&self, class: &mut Class, known: &Names, done: &mut Vec<String>) -> Result<()> {
         let (suite, test) = self.find(class)?;
-        anyhow::ensure!(
-            self.earned.is_none() || self.at_least.is_none(),
-            "it has `earned` or `at_least`, not both"
-        );
         let key = if self.at_least.is_some() { "at_least" } else { "earned" };
         let named = self
             .submissions
@@ -369,10 +393,15 @@ fn template(class: &Class) -> String {
     text
 }
 
+/// Returns whether a file of marks is there. A broken link counts, or all its marks would be undone.
+fn is_present(path: &Path) -> bool {
+    path.symlink_metadata().is_ok()
+}
+
 /// Takes the marks of an earlier grading along, unless the new one has some.
 pub(crate) fn take_along(from: &Path, out: &Path) -> Result<()> {
     let (old, new) = (from.join(FILE), out.join(FILE));
-    if old.is_file() && !new.exists() {
+    if is_present(&old) && !is_present(&new) {
         fs::create_dir_all(out)?;
         fs::copy(&old, &new).with_context(|| format!("cannot copy `{}`", old.display()))?;
     }

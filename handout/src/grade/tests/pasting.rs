@@ -51,7 +51,7 @@ fn a_time_has_to_be_filled_in() {
     ] {
         assert!(page.contains(text), "{text}\n{page}");
     }
-    out.paste().gives("40? 20?", "not an unambiguous time");
+    out.paste().gives("36? 18?", "not an unambiguous time");
     out.marks = out.marks.replace("YYYY-MM-DD HH:MM", "2026-02-12 12:00");
     out.mark().gives("32 16", "");
 }

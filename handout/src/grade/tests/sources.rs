@@ -42,7 +42,6 @@ fn an_implausible_time_is_not_used_in_silence() {
         ("2062-02-10 12:00", LATE.to_owned(), "40?", "a time is far"),
         ("2025-02-11 12:00", LATE.to_owned(), "40?", "a time is far"),
         ("2026-02-10 18:30 CEST", LATE.to_owned(), "40?", "time of year"),
-        ("2026-05-04 18:30", due("2026-05-04 18:00 CET"), "40?", "time of year"),
         ("2026-05-04 18:30", due("2026-05-04 18:00 CEST"), "36", ""),
         ("2026-05-04 18:30", due("2026-05-04 18:00 Europe/London"), "40", ""),
         ("2026-02-11 12:00", until("2025-02-12 18:00"), "36?", "an extension is far"),
@@ -50,6 +49,12 @@ fn an_implausible_time_is_not_used_in_silence() {
     ] {
         Folder::new(format!("id,submitted\n1,{time}"), marks).grade(&[("1.zip", 40)]).gives(points, reason);
     }
+
+    let mut out = Folder::new("id,submitted\n1,2026-05-04 18:30", due("2026-05-04 18:00 CEST"));
+    out.grade(&[("1.zip", 40)]);
+    out.marks = due("2026-05-04 18:00 CET");
+    out.mark().gives("36", "time of year");
+
     let rows = String::from_iter((0..10).map(|id| format!("\n{id},2026-03-10 12:00")));
     let download = folder(&Vec::from_iter((0..10).map(|id| (format!("{id}.zip"), work(40)))));
     let mut out = Folder::new(format!("id,submitted{rows}"), LATE);
