@@ -41,6 +41,9 @@ pub(crate) struct Ties {
     /// By student.
     #[serde(default)]
     pub(crate) teams: BTreeMap<String, Team>,
+    /// The names in the marks that have fitted the class, which tells a student who has left from a typo.
+    #[serde(default)]
+    pub(crate) names: BTreeSet<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -99,8 +99,12 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
-    /// The worst error among these problems. A missing time is none, nor is a comment or a review that fits nothing.
+    /// The same for members of teams. Written reports list these as missing matches instead.
+    pub(crate) unknown_members: Vec<String>,
+    /// The worst error among these problems. A missing time does not count, nor does a comment or a review that fits nothing.
     pub(crate) fault: Option<Fault>,
+    /// The names in the marks that fit the class now, or did in an earlier run.
+    pub(crate) known_names: BTreeSet<String>,
     /// The doubts that need no answer, so that `--strict` passes.
     pub(crate) warnings: Vec<(Target, String)>,
     /// The submissions and students that a person has looked at, by their names in `[[reviewed]]`.
@@ -125,6 +129,29 @@ impl Applied {
         self.problems.push(problem);
     }
 
+    pub(crate) fn knowing(known_names: BTreeSet<String>) -> Self {
+        Self { known_names, ..Self::default() }
+    }
+
+    /// Notes a name that fits none or several. One that used to fit and is gone is not an error in the marks, since its student has left.
+    fn misname(&mut self, name: &str, names: &Names, problem: String) {
+        if self.known_names.contains(name) && names.candidates(name).0.is_empty() {
+            self.problems.push(problem);
+        } else {
+            self.fail(Fault::Unfit, problem);
+        }
+    }
+
+    /// Notes whether a member of a `[[team]]` fits the roster. The matching lists one who has left.
+    pub(crate) fn check_member(&mut self, name: &str, fits: bool) {
+        if fits {
+            self.known_names.insert(name.to_owned());
+        } else if !self.known_names.contains(name) {
+            self.fault = self.fault.max(Some(Fault::Unfit));
+            self.unknown_members.push(format!("team: `{name}` names no single student of the roster"));
+        }
+    }
+
     /// Returns the targets that a mark names. Each name that fits none or several is a problem.
     fn each<'a>(
         &mut self,
@@ -135,12 +162,15 @@ impl Applied {
         let mut found = BTreeSet::new();
         for name in of {
             match names.students(name) {
-                Ok(targets) => found.extend(targets),
+                Ok(targets) => {
+                    self.known_names.insert(name.to_string());
+                    found.extend(targets);
+                }
                 Err(error) => {
                     let problem = format!("{mark}: {error}");
                     self.ambiguous
                         .extend(names.candidates(name).0.into_iter().map(|target| (target, problem.clone())));
-                    self.fail(Fault::Unfit, problem);
+                    self.misname(name, names, problem);
                 }
             }
         }
@@ -149,7 +179,12 @@ impl Applied {
 
     /// Returns the one submission that a mark names.
     fn one(&mut self, mark: &str, names: &Names, name: &str) -> Option<usize> {
-        names.submission(name).map_err(|error| self.fail(Fault::Unfit, format!("{mark}: {error}"))).ok()
+        let at = names
+            .submission(name)
+            .map_err(|error| self.misname(name, names, format!("{mark}: {error}")))
+            .ok()?;
+        self.known_names.insert(name.to_owned());
+        Some(at)
     }
 
     pub(crate) fn misnamed(&self, target: Target) -> Option<String> {

@@ -32,7 +32,8 @@ fn invalid() -> Vec<String> {
 }
 
 /// Marks that do not fit this class. They lack the late policy, so applying them would change a grade.
-const UNFIT: [&str; 5] = [
+const UNFIT: [&str; 6] = [
+    "team = [{ submission = 'a', members = ['eve'] }]",
     "award = [{ submissions = ['eve'], points = 1, why = '' }]",
     "waive = [{ test = 'part2 t09', why = '' }]",
     "waive = [{ test = 'part2 t01', earned = 6, why = '' }]",
@@ -148,5 +149,21 @@ fn other_problems_are_only_listed() {
     out.roster = ROSTER.replace("2026-02-10 12:00", "soon");
     out.grade(&UPLOADS).gives("36 30?", "not an unambiguous time");
 
-    Folder::new(ROSTER, format!("{}\n{LATE}", UNFIT[0])).grade(&UPLOADS).gives("36 30", "`eve`");
+    Folder::new(ROSTER, format!("{}\n{LATE}", UNFIT[1])).grade(&UPLOADS).gives("36 30", "`eve`");
+}
+
+#[test]
+fn a_student_who_has_left_holds_up_no_grades() {
+    for table in [
+        "extension = [{ submissions = ['eve'], days = 1 }]",
+        "team = [{ submission = 'a', members = ['a', 'eve'] }]",
+    ] {
+        let mut out = Folder::new(format!("{ROSTER}\neve,"), format!("{table}\n{LATE}"));
+        out.grade(&UPLOADS[..1]);
+
+        out.roster = ROSTER.to_owned();
+        out.mark();
+        assert_eq!(out.grade(&UPLOADS).last_column("gradebook.csv"), ["36", "30"], "{table}");
+        assert!(out.attention.iter().any(|question| question.text.contains("eve")), "{table}");
+    }
 }
