@@ -19,21 +19,18 @@ pub(super) fn of(query: &Query, report: &Report) -> Vec<Feature> {
     if query.strategy.samples() {
         return Vec::new();
     }
-    let accepts = |change: fn(&mut Query)| {
-        let mut query = query.clone();
-        change(&mut query);
-        query.validate().is_ok()
-    };
     let spills = budget == Budget::Memory
         && query.disk.is_none()
         && !report.is_reduced()
-        && accepts(|query| query.disk = Some(Disk::new("")));
-    let reduces = report.details.remarks.would_reduce && accepts(|query| query.reduce = true);
+        && query.accepts(|query| query.disk = Some(Disk::new("")));
+    let reduces = report.details.remarks.would_reduce && query.accepts(|query| query.reduce = true);
     // Walks take the place of the options of a breadth-first search, and of no property.
-    let walks = accepts(|query| {
-        (query.strategy, query.reduce, query.settings.symmetry) = (Strategy::Guided, false, false);
-        (query.disk, query.peers) = (None, None);
-    });
+    let walks = query.required.is_empty()
+        && query.deferred.is_empty()
+        && query.accepts(|query| {
+            (query.strategy, query.reduce, query.settings.symmetry) = (Strategy::Guided, false, false);
+            (query.disk, query.peers) = (None, None);
+        });
     let all = [
         (spills, Feature::Checkpoint),
         (reduces, Feature::Reduce),
@@ -94,11 +91,13 @@ impl Suggested {
 const GROWTH: u64 = 10;
 
 impl Query {
-    /// Returns what a user can do if a limit has left the query undecided, one line for each choice.
+    /// Returns what a user can do if a limit has left the query undecided or a goal out of reach, one line for each choice.
     #[doc(hidden)]
     pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         let Verdict::BudgetSpent(budget) = report.results.verdict else { return Vec::new() };
-        if report.conclusion != Conclusion::Undecided || !report.undecided.is_empty() {
+        if !matches!(report.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound)
+            || !report.undecided.is_empty()
+        {
             return Vec::new();
         }
 
@@ -118,7 +117,7 @@ impl Query {
         // A limit of the user's own switches the fallback off, and with it the walks that find deep bugs.
         let needs_auto = self.strategy == Strategy::Bfs
             && budget != Budget::Depth
-            && Self { strategy: Strategy::Auto, ..self.clone() }.validate().is_ok();
+            && self.accepts(|query| query.strategy = Strategy::Auto);
         let auto = needs_auto.then_some(Suggested::Auto);
 
         if let Some(limit) = self.raised(budget) {
@@ -133,8 +132,8 @@ impl Query {
         }
 
         let pass = match self.goals().next() {
-            Some(_) => "pass within a bound that reaches the goals",
-            None => "pass within a bound",
+            Some(_) => "pass at a limit, if the goals lie within it",
+            None => "pass at a limit",
         };
         if budget == Budget::Memory {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));
@@ -143,6 +142,14 @@ impl Query {
             suggest(pass, &[auto.filter(|_| !self.may_fall_back()), Some(Suggested::AcceptBound)]);
         }
         steps
+    }
+
+    /// Returns whether the options still combine after a change. A model's own properties always do, since they can be deferred.
+    fn accepts(&self, change: fn(&mut Self)) -> bool {
+        let mut query = self.clone();
+        query.liveness.truncate(self.liveness.len().saturating_sub(self.required.len()));
+        change(&mut query);
+        query.validate().is_ok()
     }
 
     fn raised(&self, budget: Budget) -> Option<Suggested> {

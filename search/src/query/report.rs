@@ -143,7 +143,6 @@ impl Report {
             self.warnings = self.warnings_on_setup();
             return self;
         }
-        self.warnings = self.ledger.warnings.of_report(&omissions);
         self.omissions = omissions;
         for (key, name, entry) in self.ledger.own().filter(|(.., entry)| entry.status == Status::Missed) {
             if !entry.is_unreachable() && self.results.verdict == Verdict::Exhausted {
@@ -154,6 +153,7 @@ impl Report {
             self.missed_goals.push(name.to_owned());
             self.missed = self.missed.or(self.misses.remove(&key.number));
         }
+        self.warnings = self.ledger.warnings.of_report(&self.omissions, &self.missed_goals);
         for Obligation { status, .. } in &self.obligations {
             if let Status::Undecided { reason } = status {
                 self.undecided.push(reason.clone());

@@ -31,8 +31,15 @@ impl Report {
             _ => None,
         });
         one_line(&match self.conclusion {
+            Conclusion::GoalNotFound if matches!(verdict, Verdict::BudgetSpent(_)) => {
+                format!(
+                    "goal not found: no visited state satisfies `{goals}`, but it may lie beyond the limit"
+                )
+            }
             Conclusion::GoalNotFound if let Some(prune) = prune => {
-                format!("goal not found: no visited state satisfies `{goals}`; the prune `{prune}` cut the search short")
+                format!(
+                    "goal not found: no visited state satisfies `{goals}`; the prune `{prune}` cut the search short"
+                )
             }
             Conclusion::GoalNotFound if *verdict == Verdict::Exhausted && !is_cut => {
                 format!("goal not found: every reachable state was visited, none satisfies `{goals}`")
@@ -40,8 +47,9 @@ impl Report {
             Conclusion::GoalNotFound => format!("goal not found: no visited state satisfies `{goals}`"),
             Conclusion::Trapped => "trap: a goal is unreachable from some states".to_owned(),
             Conclusion::Vacuous => {
-                "not a pass in strict mode: a field or a node is skipped, or a property is vacuous or was not checked"
-                    .to_owned()
+                let suspicious = self.omissions.iter().filter(|omission| omission.is_suspicious());
+                let suspicious = Vec::from_iter(suspicious.map(Omission::to_string));
+                format!("not a pass in strict mode: it leaves out {}", suspicious.join("; "))
             }
             Conclusion::Undecided if !self.undecided.is_empty() => {
                 format!("not decided: {}", self.undecided[0])
@@ -52,8 +60,11 @@ impl Report {
             Conclusion::Passed if verdict.is_without_finding() && self.is_liveness_undecided() => {
                 format!("{}: no failure in the visited states", self.passed())
             }
-            Conclusion::Passed if *verdict == Verdict::Exhausted && self.omissions.contains(&Omission::Sampled) => {
-                "exhausted: every reachable state was visited, but progress after healing was only sampled".to_owned()
+            Conclusion::Passed
+                if *verdict == Verdict::Exhausted && self.omissions.contains(&Omission::Sampled) =>
+            {
+                "exhausted: every reachable state was visited, but progress after healing was only sampled"
+                    .to_owned()
             }
             Conclusion::Passed if matches!(verdict, Verdict::BudgetSpent(_)) => {
                 "passed within its bound: no failure in the visited states".to_owned()

@@ -130,8 +130,9 @@ pub(super) fn of_predicate(predicate: &Predicate, start: &State) -> Usage {
             pairs.all(|(a, b)| guard::catch(|| check(&view, a, b).is_none()) == Ok(true))
         }
     };
-    let is_idle = predicate.conjuncts().iter().any(has_no_parts)
-        || reads_nothing(start, &|view| drop(predicate.check(view)));
+    // This comes first, since only an evaluation of the whole notes the types that it asks for.
+    let is_constant = reads_nothing(start, &|view| drop(predicate.check(view)));
+    let is_idle = is_constant || predicate.conjuncts().iter().any(has_no_parts);
     Usage::of(is_foreign(predicate, start), is_idle)
 }
 

@@ -48,10 +48,13 @@ impl Warnings {
         self.setup.iter().cloned().collect()
     }
 
-    /// Returns the warnings of a report without a counterexample, which has these omissions.
-    pub(super) fn of_report(&self, omissions: &[Omission]) -> Vec<String> {
+    /// Returns the warnings of a report without a counterexample, which has these omissions and missed goals.
+    pub(super) fn of_report(&self, omissions: &[Omission], missed: &[String]) -> Vec<String> {
         let mut warnings = self.on_setup();
-        let reasons = self.reasons.iter().filter(|(omission, _)| omissions.contains(omission));
+        let is_missed =
+            |omission: &Omission| matches!(omission, Omission::Vacuous(name) if missed.contains(name));
+        let reasons =
+            self.reasons.iter().filter(|(omission, _)| omissions.contains(omission) || is_missed(omission));
         warnings.extend(reasons.map(|(_, reason)| reason.clone()));
 
         let strays = Vec::from_iter(omissions.iter().filter_map(|omission| match omission {
@@ -67,7 +70,7 @@ impl Warnings {
         let ends = Vec::from_iter(ends.iter().map(|end| format!("at `{}` without `{}`", end.met, end.unmet)));
         if !ends.is_empty() {
             warnings.push(format!(
-                "some runs come to rest {}. The check of deadlock accepts any one goal; `livelock` requires each",
+                "some runs come to rest {}. That counts as no deadlock. If either may end a run, join them with `or`; if both are needed, check `livelock`",
                 ends.join(", or ")
             ));
         }

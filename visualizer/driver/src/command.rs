@@ -303,9 +303,11 @@ mod tests {
 
     #[test]
     fn an_option_without_an_effect_gets_a_warning() {
-        for options in
-            ["--crashes 0 --restarts 1", "--crashes 0 --crash client1=on", "--crashes 1 --crash server1=off"]
-        {
+        for options in [
+            "--crashes 0 --restarts 1",
+            "--crashes 0 --crash client1=on",
+            "--crashes 1 --crash server1=off --crash client1=off",
+        ] {
             let (code, out, _) = run(&format!("search {options} --json"));
             assert_eq!(code, run("search").0, "{out}");
             assert!(out.contains(r#""warnings":[""#) && out.contains("has no effect"), "{out}");

@@ -101,7 +101,7 @@ impl Expression {
         check(&self.expression, model, may_come)
     }
 
-    /// The result of that check as a warning. It is no error, since one list of expressions may serve many traces.
+    /// The result of that check as a warning. It is not an error, since one list of expressions may serve many traces.
     #[doc(hidden)]
     pub fn warning(&self, model: &Model, may_come: bool) -> Option<String> {
         let problem = self.check(model, may_come).err()?;
@@ -139,7 +139,12 @@ fn check(term: &Term, model: &Model, may_come: bool) -> Result<(), String> {
     let (name, path) = whole.split_once('.').unwrap_or((whole, ""));
     let nodes = nodes(model, name);
     let Some(first) = nodes.first() else {
-        return Err(format!("`{name}` names no node; a text needs quotes, as in `\"{name}\"`"));
+        return Err(match path {
+            "" => format!(
+                "`{name}` names no node; a field needs its node, and a text needs quotes, as in `\"{name}\"`"
+            ),
+            _ => format!("`{name}` names no node"),
+        });
     };
     let has_field = |node: &usize| model.is_path(*node, &model.full_path(*node, path));
     if nodes.iter().any(has_field) {

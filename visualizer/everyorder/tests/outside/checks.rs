@@ -75,7 +75,7 @@ fn an_undecided_search_fails_unless_its_bound_is_accepted() {
     let check = || Check::new(counter());
     for check in [check().max_depth(5), check().max_states(5), check().random(0).max_states(5)] {
         let report = check.clone().run();
-        assert!(!report.is_ok() && report.to_string().contains("`accept_bound`"), "{report}");
+        assert!(!report.is_ok() && report.to_string().contains(".accept_bound()`"), "{report}");
         check.accept_bound().assert_ok();
     }
     assert!(!check().configure(|settings| settings.max_memory = Some(1)).accept_bound().run().is_ok());
@@ -117,9 +117,9 @@ fn a_pass_says_what_it_left_out() {
     assert_eq!(left_out(check().random(0).max_states(5)), "executions that were not sampled; crashes");
     assert_eq!(left_out(check().prune(count("two", |n| n == 2))), "states after `two`; crashes");
     let vacuous = counter().invariant(Predicate::always()).invariant(Predicate::always().named("yes"));
-    assert!(
-        left_out(Check::new(vacuous).links(Links::AtMostOnce)).ends_with("applied to nothing: `true`, `yes`")
-    );
+    assert!(left_out(Check::new(vacuous).links(Links::AtMostOnce)).ends_with(
+        "applied to nothing: `true`, `yes`; duplicated messages, which at-most-once links rule out"
+    ));
 }
 
 /// Remembers a message in a field that is not part of its state.

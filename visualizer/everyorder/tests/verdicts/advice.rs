@@ -63,7 +63,7 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
 #[test]
 fn nothing_is_suggested_that_would_drop_a_property() {
     assert_eq!(advice(Check::new(model()).eventually_always()), [false, false]);
-    assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [false, false]);
+    assert_eq!(advice(Check::new(model().eventually_always(Predicate::always()))), [true, true]);
     assert_eq!(advice(Check::new(model()).deadlock().lose(1)), [false, false]);
     assert_eq!(advice(Check::new(model()).guided(0)), [false, false]);
 }
@@ -81,6 +81,13 @@ fn each_suggested_call_decides_the_check() {
     follow(&limited, ".auto().accept_bound()", |check| check.auto().accept_bound());
     follow(&limited, ".reduce()", Check::reduce);
     follow(&Check::new(model()).max_depth(11), ".max_depth(13)", |check| check.max_depth(13));
+
+    let far = Predicate::holds("far", |view| {
+        (12..24).all(|wanted| view.any_message::<u8>(|_, _, it| *it == wanted))
+    });
+    follow(&Check::new(model().goal(far)).max_depth(10).accept_bound(), ".max_depth(12)", |check| {
+        check.max_depth(12)
+    });
 
     // These refuse `auto`.
     for check in [limited.clone().eventually_always(), limited.deadlock().reduce()] {

@@ -109,10 +109,13 @@ fn a_property_that_asks_for_another_type_names_both() {
     let sends = HistoryVariable::new(0, |count, step| *count += step.sent::<Roll>().len());
     assert_warns(Check::new(die().monitor(sends.invariant("any", |_, _| true.into()))), expected);
 
-    let of_nodes = Predicate::holds("any", |view| view.nodes::<Roll>().count() == 0);
+    let of_nodes = || Predicate::for_each::<Roll>("any", |_, _| true.into());
     for role in [Model::invariant, Model::goal, Model::eventually_always] {
-        assert_warns(Check::new(role(die(), of_nodes.clone())), "nodes of type `Roll`");
+        assert_warns(Check::new(role(die(), of_nodes())), "nodes of type `Roll`");
     }
+
+    let missed = Check::new(die().goal(of_nodes().not())).run();
+    assert!(missed.warnings()[0].contains("nodes of type `Roll`"), "{missed}");
 }
 
 #[test]
