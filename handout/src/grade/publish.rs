@@ -159,7 +159,7 @@ impl Published<'_> {
 
     /// Prints the problems of the marks, and the files that were not written because of them.
     pub(super) fn explain_withholding(&self) {
-        for problem in self.marks.problems.iter().chain(&self.marks.unknown_members) {
+        for problem in &self.marks.problems {
             say(format!("FAIL  {problem}"));
         }
 

@@ -8,7 +8,7 @@ use crate::grade::class::Class;
 use crate::grade::enrollment::{notice_departures, notice_returns};
 use crate::grade::grades::{Graded, Version, cents, total};
 use crate::grade::late::{Clues, Ruling};
-use crate::grade::marks::{Applied, Marks};
+use crate::grade::marks::{Applied, Marks, misfits};
 use crate::grade::names::{Names, Target};
 use crate::grade::questions::{Question, Questions, asks_to_resume};
 use crate::grade::recipients::Recipients;
@@ -40,12 +40,9 @@ pub(crate) fn decide(
     ties: &mut Ties,
     is_complete: bool,
 ) -> Result<Decided> {
-    let mut applied = Applied::knowing(ties.names.clone());
+    let mut applied = Applied::default();
     let teams = marks.teams(&class.graded, &mut applied);
     let matches = roster.map(|roster| roster.matches(&mut class.graded, &teams));
-    for (member, fits) in matches.iter().flat_map(|matches| &matches.named) {
-        applied.check_member(member, *fits);
-    }
     let matched = roster.zip(matches.as_ref());
     let names = Names::of(&class.graded, matched);
     let Stale { reviews, doubts, first_times } =
@@ -73,7 +70,10 @@ pub(crate) fn decide(
     marks.apply(class, &names, &reviews, &mut applied);
     let clues = matched.map(|(roster, matches)| roster.clues(matches)).unwrap_or_default();
     let rulings = marks.adjust(class, &names, clues, &mut applied);
-    ties.names.clone_from(&applied.known_names);
+    misfits::check_names(&class.graded, matched, &mut ties.meant, &mut applied);
+    if let Some(matched) = matched {
+        misfits::check_members(matched, &mut applied);
+    }
     for target in ties.outdated_awards(marks, &names, &class.graded, &rulings) {
         let doubt = "its `[[award]]` may make up for earlier work, but that difference has changed";
         applied.doubts.entry(target).or_default().insert(doubt.to_owned());

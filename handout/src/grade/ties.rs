@@ -41,9 +41,9 @@ pub(crate) struct Ties {
     /// By student.
     #[serde(default)]
     pub(crate) teams: BTreeMap<String, Team>,
-    /// The names in the marks that have fitted the class, which tells a student who has left from a typo.
+    /// The rows and submissions that each name in the marks meant when it last fitted.
     #[serde(default)]
-    pub(crate) names: BTreeSet<String>,
+    pub(crate) meant: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]

@@ -3,6 +3,7 @@
 
 mod adjust;
 mod commit;
+pub(crate) mod misfits;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -99,12 +100,10 @@ pub(crate) struct Applied {
     pub(crate) done: Vec<String>,
     /// The marks that could not be applied, with reasons.
     pub(crate) problems: Vec<String>,
-    /// The same for members of teams. Written reports list these as missing matches instead.
-    pub(crate) unknown_members: Vec<String>,
     /// The worst error among these problems. A missing time does not count, nor does a comment or a review that fits nothing.
     pub(crate) fault: Option<Fault>,
-    /// The names in the marks that fit the class now, or did in an earlier run.
-    pub(crate) known_names: BTreeSet<String>,
+    /// The targets of each name in a mark that decides points; none if the name does not fit.
+    pub(crate) named: BTreeMap<String, BTreeSet<Target>>,
     /// The doubts that need no answer, so that `--strict` passes.
     pub(crate) warnings: Vec<(Target, String)>,
     /// The submissions and students that a person has looked at, by their names in `[[reviewed]]`.
@@ -129,27 +128,9 @@ impl Applied {
         self.problems.push(problem);
     }
 
-    pub(crate) fn knowing(known_names: BTreeSet<String>) -> Self {
-        Self { known_names, ..Self::default() }
-    }
-
-    /// Notes a name that fits none or several. One that used to fit and is gone is not an error in the marks, since its student has left.
-    fn misname(&mut self, name: &str, names: &Names, problem: String) {
-        if self.known_names.contains(name) && names.candidates(name).0.is_empty() {
-            self.problems.push(problem);
-        } else {
-            self.fail(Fault::Unfit, problem);
-        }
-    }
-
-    /// Notes whether a member of a `[[team]]` fits the roster. The matching lists one who has left.
-    pub(crate) fn check_member(&mut self, name: &str, fits: bool) {
-        if fits {
-            self.known_names.insert(name.to_owned());
-        } else if !self.known_names.contains(name) {
-            self.fault = self.fault.max(Some(Fault::Unfit));
-            self.unknown_members.push(format!("team: `{name}` names no single student of the roster"));
-        }
+    fn misname(&mut self, name: &str, problem: String) {
+        self.named.insert(name.to_owned(), BTreeSet::new());
+        self.problems.push(problem);
     }
 
     /// Returns the targets that a mark names. Each name that fits none or several is a problem.
@@ -163,14 +144,14 @@ impl Applied {
         for name in of {
             match names.students(name) {
                 Ok(targets) => {
-                    self.known_names.insert(name.to_string());
-                    found.extend(targets);
+                    found.extend(&targets);
+                    self.named.entry(name.to_string()).or_insert(targets);
                 }
                 Err(error) => {
                     let problem = format!("{mark}: {error}");
                     self.ambiguous
                         .extend(names.candidates(name).0.into_iter().map(|target| (target, problem.clone())));
-                    self.misname(name, names, problem);
+                    self.misname(name, problem);
                 }
             }
         }
@@ -179,11 +160,9 @@ impl Applied {
 
     /// Returns the one submission that a mark names.
     fn one(&mut self, mark: &str, names: &Names, name: &str) -> Option<usize> {
-        let at = names
-            .submission(name)
-            .map_err(|error| self.misname(name, names, format!("{mark}: {error}")))
-            .ok()?;
-        self.known_names.insert(name.to_owned());
+        let at =
+            names.submission(name).map_err(|error| self.misname(name, format!("{mark}: {error}"))).ok()?;
+        self.named.entry(name.to_owned()).or_insert([Target::Submission(at)].into());
         Some(at)
     }
 
@@ -223,14 +202,14 @@ impl Marks {
     ) {
         let reviewed = self.reviewed.iter().flat_map(|mark| &mark.submissions);
         // A review that fits nothing only leaves a question open. Its submission may have been withdrawn.
-        let fault = applied.fault;
+        let named = applied.named.clone();
         for name in reviewed.filter(|name| !lapsed.contains(&***name)) {
             let mut targets = applied.each("reviewed", names, [name]);
             // A superseded submission has concerns of its own.
             targets.extend(names.submission(name).map(Target::Submission));
             applied.reviewed.insert(name.to_string(), targets);
         }
-        applied.fault = fault;
+        applied.named = named;
 
         for waive in &self.waive {
             if waive.earned.is_some() && waive.at_least.is_some() {

@@ -68,6 +68,11 @@ impl History {
         self.books.iter().any(|book| book.get(student) == Some(grade))
     }
 
+    /// Returns the last grade that the grader gave a student.
+    pub(super) fn last(&self, student: &str) -> Option<&String> {
+        self.books.last()?.get(student)
+    }
+
     /// Adds the grades that were written over an export with these students.
     pub(super) fn add(
         &mut self,

@@ -19,8 +19,8 @@ pub(crate) struct Matches {
     pub(crate) superseded: BTreeMap<usize, usize>,
     /// The things that only a change of the roster or of `[[team]]` resolves.
     pub(crate) problems: Vec<Problem>,
-    /// For each member of a `[[team]]`, whether the roster has a match.
-    pub(crate) named: BTreeMap<String, bool>,
+    /// The members in `[[team]]` who fit no row, or several.
+    pub(crate) unknown_members: Vec<String>,
 }
 
 /// A match that is missing or ambiguous.
@@ -161,12 +161,13 @@ impl Matcher<'_> {
         let index = self.people.index;
         for member in members {
             let hit = index.student(member).or_else(|| index.any(member));
-            let hit = self.accept(at, &format!("{}, {}", self.class[at].name, &**member), hit, false);
-            self.matches.named.insert(member.to_string(), hit.is_some());
-            if let Some(hit) = hit {
+            if let Some(hit) = self.accept(at, &format!("{}, {}", self.class[at].name, &**member), hit, false)
+            {
                 for row in hit.rows {
                     self.named.entry(row).or_default().insert(at, format!("{} in `[[team]]`", hit.source));
                 }
+            } else {
+                self.matches.unknown_members.push(member.to_string());
             }
         }
     }

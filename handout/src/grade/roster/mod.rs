@@ -154,6 +154,12 @@ impl Roster {
         history
     }
 
+    /// Returns whether the last grade that was written for a row is above 0.
+    pub(crate) fn had_points(&self, row: usize) -> bool {
+        let last = self.kept.history.as_ref().and_then(|history| history.last(&self.key(row)));
+        last.and_then(|grade| number(grade)).is_some_and(|points| points > 0.0)
+    }
+
     /// Returns a row's grade if any earlier run wrote it.
     pub(crate) fn own_grade(&self, row: usize) -> Option<String> {
         let (history, key) = (self.kept.history.as_ref()?, self.key(row));

@@ -167,3 +167,20 @@ fn a_student_who_has_left_holds_up_no_grades() {
         assert!(out.attention.iter().any(|question| question.text.contains("eve")), "{table}");
     }
 }
+
+#[test]
+fn a_student_with_a_new_address_has_not_left() {
+    let marks = format!("extension = [{{ submissions = ['a@old.org'], days = 1 }}]\n{LATE}");
+    let mut out = Folder::new("id,email,submitted\na,a@old.org,2026-02-11 12:00", marks);
+    assert_eq!(out.grade(&UPLOADS[..1]).last_column("gradebook.csv"), ["40"]);
+
+    out.roster = out.roster.replace("old", "new");
+    assert_eq!(out.mark().last_column("gradebook.csv"), ["40"]);
+}
+
+#[test]
+fn a_teammate_who_was_never_enrolled_holds_up_no_grades() {
+    let mut out = graded();
+    out.marks += "[[team]]\nsubmission = 'a'\nmembers = ['a', 'auditor']";
+    assert_eq!(out.grade(&UPLOADS).last_column("gradebook.csv"), ["36", "30"]);
+}
