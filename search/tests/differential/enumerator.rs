@@ -4,14 +4,8 @@ use framework::testing::Links;
 
 use super::clocks::Timings;
 use super::generator::{Feature, Setup};
+pub(super) use super::program::Message;
 use super::program::{Body, Call, Effect, FIRST_CLIENT, Fields, Kind, NODES, Options, Shown, Timer};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Message {
-    pub(super) from: u8,
-    pub(super) to: u8,
-    pub(super) body: Body,
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Input {

@@ -8,7 +8,6 @@ use search_tests::dice::Dice;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3Default;
 
-use super::enumerator::Message;
 use super::generator::Feature::{self, *};
 
 /// Nodes are numbers: up to three servers, then up to two clients.
@@ -83,6 +82,13 @@ pub(super) enum Effect {
     Set(Timer),
     Cancel(u8),
     Persist(u8),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Message {
+    pub(super) from: u8,
+    pub(super) to: u8,
+    pub(super) body: Body,
 }
 
 /// A step of a server, as the history variable sees it.
