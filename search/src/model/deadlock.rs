@@ -30,7 +30,7 @@ pub(crate) fn may_end(ends: &[Predicate], view: &View<'_>) -> Result<bool, Predi
     Ok(false)
 }
 
-/// The names of two goals, of which a state at rest satisfies only one. That is no deadlock, although the user may have meant it to be.
+/// The names of two goals, of which a state at rest satisfies only one. That is not a deadlock, although the user may have meant it to be.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct PartialEnd {
     pub(crate) unmet: String,
@@ -42,7 +42,7 @@ pub(crate) struct PartialEnd {
 pub(crate) struct PartialEnds(Arc<Mutex<BTreeSet<PartialEnd>>>);
 
 impl PartialEnds {
-    /// Notes those of a state at rest.
+    /// Notes the goals that a final state misses.
     pub(crate) fn note(&self, ends: &[Predicate], view: &View<'_>) {
         if ends.len() < 2 {
             return;

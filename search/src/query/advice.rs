@@ -131,6 +131,12 @@ impl Query {
             suggest("try a proof with fewer states", &[Some(Suggested::Reduce)]);
         }
 
+        // A strict query rejects a deferred property that reaches its limit, and `auto` would defer it.
+        if self.strict && !self.deferred.is_empty() {
+            return steps;
+        }
+        let auto = auto.filter(|_| !self.strict || self.required.is_empty());
+
         let pass = match self.goals().next() {
             Some(_) => "pass at a limit, if the goals lie within it",
             None => "pass at a limit",
