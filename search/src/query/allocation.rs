@@ -81,11 +81,16 @@ impl Allocation {
     /// Returns the next search, unless the budget is spent or every system is exhausted. Answer it with [`record`](Self::record)
     /// or [`skip`](Self::skip).
     pub fn next_turn(&mut self) -> Option<Turn> {
-        if self.left == 0 {
+        self.next_within(self.left)
+    }
+
+    /// Does the same for a caller that keeps the budget itself.
+    pub(super) fn next_within(&mut self, left: u64) -> Option<Turn> {
+        if left == 0 {
             return None;
         }
         let mut turn = self.next_by_share().or_else(|| self.reserve.pop_front())?;
-        turn.states = turn.states.min(self.left);
+        turn.states = turn.states.min(left);
         // It would only visit the same states again.
         if turn.states <= self.too_few(turn.system) {
             turn.strategy = Strategy::Guided;
@@ -100,7 +105,7 @@ impl Allocation {
         let level = ready.min_by_key(|level| (self.levels[*level].0 + length(*level)) / SHARES[*level])?;
         Some(self.levels[level].1.pop_front().unwrap_or_else(|| {
             self.drawn += 1;
-            Turn::first(self.drawn - 1, self.left)
+            Turn::first(self.drawn - 1, FIRST_STEPS)
         }))
     }
 
@@ -118,19 +123,14 @@ impl Allocation {
         self.skips += 1;
     }
 
-    /// Returns the steps that are left.
-    pub(super) fn left(&self) -> u64 {
-        self.left
+    /// Returns whether a new system may be drawn, or a search waits for its share of the budget.
+    pub(super) fn has_shares(&self) -> bool {
+        self.may_draw() || self.levels.iter().any(|(_, waiting)| !waiting.is_empty())
     }
 
-    /// Changes the steps that are left, for a search that the schedule did not ask for.
-    pub(super) fn set_left(&mut self, left: u64) {
-        self.left = left;
-    }
-
-    /// Queues a turn until no system has a search of its share left.
-    pub(super) fn defer(&mut self, turn: Turn) {
-        self.reserve.push_back(turn);
+    /// Returns whether a search waits for what the shares leave.
+    pub(super) fn has_reserve(&self) -> bool {
+        !self.reserve.is_empty()
     }
 
     /// Returns whether further systems may be drawn.
@@ -153,8 +153,7 @@ impl Allocation {
     fn account(&mut self, turn: Turn, states: u64, is_growing: Option<bool>) {
         let top = self.levels.len() - 1;
         let level = if is_growing.is_some() { (turn.round as usize).min(top) } else { 0 };
-        // Even a system that can do nothing takes time to build.
-        let steps = states.max(FIRST_STEPS / 10);
+        let steps = charge(states);
         self.left = self.left.saturating_sub(steps);
         self.levels[level].0 += steps;
         if turn.round == 0 {
@@ -177,6 +176,11 @@ impl Allocation {
 /// Returns whether a search visited every state of its system, up to the limit on depth.
 pub(super) fn is_complete(report: &Report) -> bool {
     matches!(report.results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(Budget::Depth))
+}
+
+/// Returns the steps that a search takes from the budget. Even a system that can do nothing takes time to build.
+pub(super) fn charge(states: u64) -> u64 {
+    states.max(FIRST_STEPS / 10)
 }
 
 fn length(level: usize) -> u64 {

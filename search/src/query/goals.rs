@@ -202,7 +202,7 @@ impl Run<'_> {
         let mut warnings = Warnings::default();
         let results =
             self.search((&settings, is_lazy), &mut Vec::new(), &mut warnings, &mut |starts, config| {
-                let (results, details) = self.query.search(starts, &config, Some(folder), &|_| true)?;
+                let (results, details) = self.query.search(starts, &config, Some(folder), &mut |_| true)?;
                 is_reduced = matches!(details.reduction, Some(Reduction::On { .. }));
                 if matches!(results.verdict, Verdict::GoalFound { .. }) {
                     usage = vacuity::of_predicate(goal, &starts[0]);

@@ -33,7 +33,7 @@ impl Query {
     ///
     /// Without a start state, or with several for anything but a breadth-first search and [`CanFinish`](crate::Liveness::CanFinish).
     pub fn run(&self, start: &dyn Start) -> Result<Report, QueryError> {
-        self.run_pausing(start, &|_| true)
+        self.run_pausing(start, &mut |_| true)
     }
 
     /// Answers the query, and pauses between the rounds of its breadth-first searches for violations.
@@ -66,13 +66,8 @@ impl Query {
         let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
                 let Self { reduce, reduces_late, .. } = *self;
-                let search = Exhaustive {
-                    settings: config,
-                    reduce,
-                    reduces_late,
-                    max_handler_calls: self.calls(),
-                    pause,
-                };
+                let search =
+                    Exhaustive { settings: config, reduce, reduces_late, max_handler_calls: self.calls() };
                 let Searched { results, reduction, shares, out_of_work, remarks } =
                     match (&self.peers, &self.disk, subfolder) {
                         (Some(peers), ..) => search.run_with(starts, peers)?,
@@ -80,7 +75,7 @@ impl Query {
                         (None, Some(disk), Some(name)) => {
                             search.run_on_disk(starts, &Disk::new(disk.folder.join(name)).or_resume())?
                         }
-                        (None, None, _) => search.run(starts),
+                        (None, None, _) => search.run(starts, pause),
                     };
                 return Ok((
                     results,

@@ -112,11 +112,16 @@ impl Totals {
         self.systems.get(&system).is_some_and(|it| it.longest.1.growing)
     }
 
-    /// Returns whether the walks of an exhausted system check healing, and may not have seen all of it: they still reach new abstract
-    /// states, or it took the reduction to exhaust it.
-    pub(super) fn may_fail_to_heal(&self, system: usize) -> bool {
+    /// Returns the steps of all walks of a system.
+    pub(super) fn walked(&self, system: usize) -> u64 {
+        self.systems.get(&system).map_or(0, |it| it.walked.0)
+    }
+
+    /// Returns whether walks can still find a failure in a system. In an exhausted one they check healing, and may not have seen all of
+    /// it: they still reach new abstract states, or it took the reduction to exhaust it.
+    pub(super) fn needs_walks(&self, system: usize) -> bool {
         let is_open = |reach: &Reach| reach.healed.is_some() && (reach.growing || self.is_reduced(system));
-        self.systems.get(&system).is_some_and(|it| is_open(&it.longest.1))
+        self.systems.get(&system).is_none_or(|it| !it.is_complete || is_open(&it.longest.1))
     }
 
     /// Returns the warning about an option for crashes, if no system had any.

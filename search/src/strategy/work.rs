@@ -8,7 +8,7 @@ use crate::strategy::engine::Engine;
 pub(crate) type Work = u64;
 
 /// Gets the work of an exhaustive search since the last call, and may run other searches meanwhile. Returns whether to continue.
-pub(crate) type Pause<'a> = &'a dyn Fn(Work) -> bool;
+pub(crate) type Pause<'a> = &'a mut dyn FnMut(Work) -> bool;
 
 /// A step of a plain search.
 pub(crate) const PLAIN_STEP: Work = 4;

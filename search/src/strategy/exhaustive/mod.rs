@@ -48,7 +48,6 @@ pub(crate) struct Exhaustive<'c> {
     /// Whether a requested reduction waits until it [pays](reduce::pays).
     pub(crate) reduces_late: bool,
     pub(crate) max_handler_calls: u64,
-    pub(crate) pause: Pause<'c>,
 }
 
 /// The number of states from which a search looks whether the reduction pays. It looks again whenever they have doubled.
@@ -155,7 +154,7 @@ impl<'s> BreadthFirst<'s> {
     ///
     /// As [`bfs_from`](crate::bfs_from).
     pub fn run(self, starts: &[State]) -> Searched {
-        self.configured(starts, |search| search.run(starts))
+        self.configured(starts, |search| search.run(starts, &mut |_| true))
     }
 
     /// Searches with other processes, as [`bfs_with`](crate::bfs_with).
@@ -179,17 +178,17 @@ impl<'s> BreadthFirst<'s> {
     fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
         let settings = &Config::new(self.settings, starts, &[]);
         let Self { reduce, max_handler_calls, .. } = self;
-        run(Exhaustive { settings, reduce, reduces_late: false, max_handler_calls, pause: &|_| true })
+        run(Exhaustive { settings, reduce, reduces_late: false, max_handler_calls })
     }
 }
 
 impl Exhaustive<'_> {
-    pub(crate) fn run(self, starts: &[State]) -> Searched {
-        self.search(starts, Peers::none(), None).expect(IN_MEMORY)
+    pub(crate) fn run(self, starts: &[State], pause: Pause<'_>) -> Searched {
+        self.search(starts, Peers::none(), None, pause).expect(IN_MEMORY)
     }
 
     pub(crate) fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
-        self.search(starts, peers, None).map_err(|failure| match failure {
+        self.search(starts, peers, None, &mut |_| true).map_err(|failure| match failure {
             Failure::Lost(lost) => lost,
             Failure::Disk(_) => unreachable!("the search has no files"),
         })
@@ -205,7 +204,7 @@ impl Exhaustive<'_> {
             let difference = format!("it is reduced, and {reason}");
             return Err(DiskError::Different { folder: disk.folder.clone(), difference });
         }
-        self.search(starts, Peers::none(), Some(&mut files)).map_err(|failure| match failure {
+        self.search(starts, Peers::none(), Some(&mut files), &mut |_| true).map_err(|failure| match failure {
             Failure::Disk(error) => error,
             Failure::Lost(_) => unreachable!("the search has no peers"),
         })
@@ -223,7 +222,13 @@ impl Exhaustive<'_> {
 
     /// Searches, and starts over whenever the plan changes. If the last attempt runs out of budget, a failure that an earlier
     /// one found is the result.
-    fn search(self, starts: &[State], peers: &Peers, mut files: Option<&mut Files>) -> Fallible<Searched> {
+    fn search(
+        self,
+        starts: &[State],
+        peers: &Peers,
+        mut files: Option<&mut Files>,
+        pause: Pause<'_>,
+    ) -> Fallible<Searched> {
         let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let starts = &State::with_crashes_in_init(starts, self.settings);
         let (begun, mut known) = (std::time::Instant::now(), None);
@@ -241,9 +246,16 @@ impl Exhaustive<'_> {
                     starts,
                     &mut plan,
                     &mut known,
+                    pause,
                 )?
             } else {
-                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut plan, &mut known)?
+                self.plain(
+                    Bfs::stored(engine, peers, files.as_deref_mut()),
+                    starts,
+                    &mut plan,
+                    &mut known,
+                    pause,
+                )?
             };
             if let Some(mut searched) = searched {
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
@@ -273,6 +285,7 @@ impl Exhaustive<'_> {
         starts: &[State],
         plan: &mut Plan,
         known: &mut Option<Results>,
+        pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
         bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
         bfs.engine.space.subsume_zones();
@@ -285,7 +298,7 @@ impl Exhaustive<'_> {
                 next_look = Some(bfs.states * 2);
             }
             let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
-            (self.pause)(work - before) && !pays
+            pause(work - before) && !pays
         })?;
         // A finding of the last round stands.
         let pays = pays && matches!(ending, Ending::Verdict(..));
@@ -338,8 +351,9 @@ impl Exhaustive<'_> {
         starts: &[State],
         plan: &mut Plan,
         known: &mut Option<Results>,
+        pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
-        let ending = match search.run(starts, self.pause) {
+        let ending = match search.run(starts, pause) {
             Stop::Failed(failure) => return Err(failure),
             stop if plan.drops_symmetry(&search.engine.space) => {
                 if let Stop::Ended(ending) = stop {
@@ -428,9 +442,8 @@ mod tests {
             reduce: false,
             reduces_late: false,
             max_handler_calls: u64::MAX,
-            pause: &|_| !HAS_FAILED.load(Relaxed),
         };
-        let results = search.run(&starts).results;
+        let results = search.run(&starts, &mut |_| !HAS_FAILED.load(Relaxed)).results;
         assert!(results.coverage.symmetry.starts_with("off"), "{}", results.coverage.symmetry);
         assert_eq!(results.verdict.word(), "violated");
     }

@@ -1,0 +1,57 @@
+//! The attempt to exhaust the query's own system, by one reduced breadth-first search that pauses for the other attempts.
+
+use super::attempt::{Applies, Attempt, Cost, is_final};
+use super::progress::Progress;
+use crate::query::allocation::{FIRST_STEPS, Turn};
+use crate::query::ledger::OWN;
+use crate::query::report::Report;
+use crate::query::{Query, Strategy};
+use crate::results::{Budget, Verdict};
+
+pub(super) struct Exhaustive {
+    /// Whether the reduction begins only once it pays.
+    reduces_late: bool,
+    has_ended: bool,
+}
+
+impl Exhaustive {
+    pub(super) fn new(reduces_late: bool) -> Self {
+        Self { reduces_late, has_ended: false }
+    }
+}
+
+impl Attempt for Exhaustive {
+    fn applies(&self, progress: &Progress) -> Applies {
+        if self.has_ended || progress.totals.is_complete(OWN) { Applies::No } else { Applies::InTurn }
+    }
+
+    /// Leaves half of the budget to the other attempts, or a third if the walks reach nothing new.
+    fn next_turn(&mut self, progress: &Progress, left: u64) -> Option<Turn> {
+        let is_growing = progress.totals.is_growing(OWN);
+        let for_others = if is_growing { left / 2 } else { left.saturating_sub(FIRST_STEPS) / 3 };
+        Some(Turn { system: OWN, strategy: Strategy::Bfs, states: left - for_others, round: 0 })
+    }
+
+    fn adapt(&self, _: Turn, query: &mut Query) {
+        query.reduce = true;
+        query.reduces_late = self.reduces_late;
+    }
+
+    fn pauses(&self) -> bool {
+        true
+    }
+
+    /// Walks need little memory, so they continue when this search has filled it.
+    fn settles(&self, verdict: &Verdict) -> bool {
+        is_final(verdict) && *verdict != Verdict::BudgetSpent(Budget::Memory)
+    }
+
+    /// Its pauses have reported its work.
+    fn cost(&self, turn: Turn, report: &Report) -> Cost {
+        Cost { work: 0, ..Cost::of(turn, report) }
+    }
+
+    fn record(&mut self, _: Turn, _: Option<&Report>) {
+        self.has_ended = true;
+    }
+}

@@ -1,0 +1,50 @@
+//! The attempt to find a failure in the systems that a lab generates, or else to exhaust them. An [`Allocation`] orders their searches.
+
+use super::attempt::{Applies, Attempt, Cost};
+use super::progress::Progress;
+use crate::query::allocation::{self, Allocation, Turn};
+use crate::query::report::Report;
+use crate::query::{Query, Strategy};
+
+pub(super) struct Generated {
+    pub(super) allocation: Allocation,
+    /// Whether its breadth-first searches are reduced.
+    pub(super) reduces: bool,
+}
+
+impl Attempt for Generated {
+    /// New systems and growing ones come first. A lab that never runs out of them gets the whole budget.
+    fn applies(&self, _: &Progress) -> Applies {
+        if self.allocation.has_shares() {
+            Applies::First
+        } else if self.allocation.has_reserve() {
+            Applies::InTurn
+        } else {
+            Applies::No
+        }
+    }
+
+    fn next_turn(&mut self, progress: &Progress, left: u64) -> Option<Turn> {
+        let turn = self.allocation.next_within(left)?;
+        let is_needed = match turn.strategy {
+            Strategy::Bfs => !progress.totals.is_complete(turn.system),
+            _ => progress.totals.needs_walks(turn.system),
+        };
+        is_needed.then_some(turn)
+    }
+
+    fn adapt(&self, turn: Turn, query: &mut Query) {
+        query.reduce |= self.reduces && turn.strategy == Strategy::Bfs;
+    }
+
+    fn cost(&self, turn: Turn, report: &Report) -> Cost {
+        Cost { states: allocation::charge(report.results.stats.states), ..Cost::of(turn, report) }
+    }
+
+    fn record(&mut self, turn: Turn, report: Option<&Report>) {
+        match report {
+            Some(report) => self.allocation.record(turn, report),
+            None => self.allocation.skip(),
+        }
+    }
+}
