@@ -1,8 +1,11 @@
 //! The supervised side of a command: it runs in a child process, and hands its exit code and output to the supervisor.
 //!
 //! Drivers build on this. A [`Demo`] needs nothing more, so a newcomer's first command compiles neither simulation nor deployment.
+//! The hidden module `job` has the options of a search and runs it, for drivers and for `everyorder::Check`.
 
 mod demo;
+#[doc(hidden)]
+pub mod job;
 
 use std::env;
 use std::io::{self, Write};
@@ -42,16 +45,45 @@ pub fn answer_with_traces(
     child: Child,
     run: impl FnOnce(&Process, &mut Console<'_>, &mut Vec<Found>) -> ExitCode,
 ) -> io::Result<()> {
+    answer_search(child, |process, console, found| run(process, console, found).into())
+}
+
+/// The end of a search.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Ending {
+    /// The exit code.
+    pub code: ExitCode,
+    /// Whether the search was to stop at a goal.
+    pub ends_at_goal: bool,
+}
+
+impl From<ExitCode> for Ending {
+    fn from(code: ExitCode) -> Self {
+        Self { code, ends_at_goal: false }
+    }
+}
+
+/// As [`answer_with_traces`], for a search.
+///
+/// # Errors
+///
+/// When the supervisor is gone.
+#[doc(hidden)]
+pub fn answer_search(
+    child: Child,
+    run: impl FnOnce(&Process, &mut Console<'_>, &mut Vec<Found>) -> Ending,
+) -> io::Result<()> {
     let (mut out, mut err, mut found) = (Vec::new(), Vec::new(), Vec::new());
     let process = Process { cancel: child.cancel.clone(), supervision: child.supervision };
     let here = env::current_dir().unwrap_or_default();
     // The process that prints the answer sets the variable if it does so on a terminal.
     let width = columns(false);
-    let code =
+    let Ending { code, ends_at_goal } =
         run(&process, &mut Console { width, ..Console::buffered(&mut out, &mut err, here) }, &mut found);
     let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).into_owned();
-    let answer =
-        Answer { rest: shell::Answer { code: code.number(), out: text(out), err: text(err) }, found };
+    let answer = shell::Answer { code: code.number(), out: text(out), err: text(err) };
+    let answer = Answer { rest: shell::SearchAnswer { answer, ends_at_goal }, found };
     child.finish(&serde_json::to_vec(&answer).map_err(io::Error::other)?)
 }
 

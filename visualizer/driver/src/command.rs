@@ -2,21 +2,21 @@
 
 mod auto;
 mod examine;
-mod job;
 mod output;
+mod prepare;
+mod search;
 
 use std::ffi::OsString;
 
-use child::Process;
+use child::job::{NoScenario, SearchOption};
+use child::{Ending, Process};
 use explainer::Found;
 use framework::testing::Lab;
-use search::{CancelToken, Strategy};
 use shell::{Console, ExitCode};
-use supervisor::{Activity, Supervision};
+use supervisor::{Activity, CancelToken, Supervision};
 
-use self::job::Job;
-use crate::options;
-use crate::set_up::NoScenario;
+use self::prepare::prepare;
+use crate::options::{self, Request};
 use crate::together::Together;
 
 /// The commands of a driver.
@@ -42,46 +42,58 @@ pub(crate) fn run(
     process: &Process,
     console: &mut Console<'_>,
     found: &mut Vec<Found>,
-) -> ExitCode {
+) -> Ending {
     let word = args.split_first().and_then(|(word, rest)| Some((word.to_str()?, rest)));
     let (verb, args) = match word {
         Some(("search", rest)) => (Verb::Search, rest),
         Some(("doctor", rest)) => (Verb::Doctor, rest),
         Some(("explore", rest)) => {
             // The viewer asks only for the help of this command.
-            return options::explore_command(lab)
+            return options::command(lab, "explore")
                 .try_get_matches_from(rest)
-                .map_or_else(|error| console.clap(&error), |_| ExitCode::Success);
+                .map_or_else(|error| console.clap(&error), |_| ExitCode::Success)
+                .into();
         }
         _ => {
             console.error(format_args!(
                 "expected `search`, `doctor` or `explore`; the driver of a lab is started by `cargo lab search {}`",
                 lab.name()
             ));
-            return ExitCode::Usage;
+            return ExitCode::Usage.into();
         }
     };
     let request = match options::parse(lab, verb.word(), args) {
         Ok(request) => request,
-        Err(error) => return console.clap(&error),
+        Err(error) => return console.clap(&error).into(),
     };
+
     if process.supervision.journal.is_some() {
-        let threads = request.threads.unwrap_or(1).max(available_threads());
-        supervisor::limit_memory(supervisor::address_space(request.max_memory, threads));
+        limit_memory(&request);
     }
     let noted = process.supervision.note_text(Activity::SetUp, "the set-up of the lab");
-    let job = Job::new(lab, request, process);
+    let job = prepare(lab, &request, process);
     drop(noted);
-    match job {
-        Ok(job) => match verb {
-            Verb::Search if job.query.strategy == Strategy::Auto => {
-                auto::run(lab, &job, process, console, found)
-            }
-            Verb::Search => job.run(&options::without_output_options(args), console, found),
-            Verb::Doctor => job.examine(lab, console),
-        },
-        Err(problem) => without_system(&problem, lab, verb, console),
+
+    let code = match (job, verb) {
+        (Ok(job), Verb::Search) => search::run(lab, &request, job, console, found),
+        (Ok(job), Verb::Doctor) => examine::run(lab, &request, &job, console),
+        (Err(problem), _) => without_system(&problem, lab, verb, console),
+    };
+    Ending { code, ends_at_goal: request.options.contains(&SearchOption::UntilGoal) }
+}
+
+/// Limits the address space of this process, before any code of the lab builds a system.
+fn limit_memory(request: &Request) {
+    let mut max_memory = None;
+    let mut threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    for option in &request.options {
+        match option {
+            SearchOption::MaxMemory(bytes) => max_memory = Some(*bytes),
+            SearchOption::Threads(count) => threads = threads.max(*count),
+            _ => {}
+        }
     }
+    supervisor::limit_memory(supervisor::address_space(max_memory, threads));
 }
 
 /// Reports that a system cannot be built.
@@ -103,12 +115,11 @@ pub(crate) fn join(lab: &dyn Lab, args: &[OsString]) -> ExitCode {
     let (Ok(request), Ok(together)) = (options::parse(lab, "search", args), Together::join()) else {
         return ExitCode::Usage;
     };
-    let Ok(job) = Job::new(lab, request, &process) else { return ExitCode::Usage };
-    job.search(Some(together)).map_or(ExitCode::NotRunning, |_| ExitCode::Success)
-}
+    let Ok(job) = prepare(lab, &request, &process) else { return ExitCode::Usage };
+    let Ok(mut query) = job.complete_query() else { return ExitCode::Usage };
 
-fn available_threads() -> usize {
-    std::thread::available_parallelism().map_or(1, std::num::NonZero::get)
+    together.share(&mut query, request.processes);
+    query.run(&job.setup.scenario.system).map_or(ExitCode::NotRunning, |_| ExitCode::Success)
 }
 
 #[cfg(test)]
@@ -140,7 +151,7 @@ mod tests {
         let args: Vec<OsString> = line.split_whitespace().map(OsString::from).collect();
         let (mut rest, mut found) = (Vec::new(), Vec::new());
         let mut driver = Console::buffered(&mut rest, console.err, here.to_owned());
-        let code = super::run(lab, &args, &process, &mut driver, &mut found);
+        let code = super::run(lab, &args, &process, &mut driver, &mut found).code;
         found.into_iter().for_each(|found| ::lab::print_found(found, false, &mut console).unwrap());
         out.extend(rest);
         (code.number(), String::from_utf8(out).unwrap(), String::from_utf8(err).unwrap())

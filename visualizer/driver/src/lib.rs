@@ -20,14 +20,13 @@
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `command.rs`, `command/`, `options.rs`, `switches.rs` | `search` and `doctor`, and their options |
+//! | `command.rs`, `command/`, `options.rs` | `search` and `doctor`, and their command lines; `child::job` defines the options of a search |
 //! | `json.rs`, `missed.rs`, `finish.rs` | the JSON report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
 //! | `live.rs` | the system of a viewer's question |
 //! | `cluster/` | the commands that run nodes as processes |
 //! | `together.rs` | a search that several processes share |
 
-mod amount;
 mod bounds;
 mod cluster;
 mod command;
@@ -43,8 +42,6 @@ mod options;
 mod profile;
 #[cfg(test)]
 mod sample;
-mod set_up;
-mod switches;
 mod together;
 
 use std::env;
@@ -52,7 +49,8 @@ use std::ffi::OsString;
 use std::io;
 use std::process::ExitCode as ProcessExitCode;
 
-use child::{answer_with_traces, supervised, unsupervised};
+use child::job::{amount, set_up};
+use child::{answer_search, supervised, unsupervised};
 use deploy::Gateway;
 use framework::testing::Lab;
 use trace::question::Job;
@@ -72,8 +70,8 @@ pub fn lab_main_with(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> ProcessExi
 
 /// The command lines of a lab's driver, for help and completions.
 pub fn definitions(lab: &dyn Lab) -> Vec<clap::Command> {
-    let searches = ["search", "doctor"].map(|verb| options::command(lab, verb));
-    searches.into_iter().chain([options::explore_command(lab)]).chain(cluster::definitions(lab)).collect()
+    let searches = ["search", "doctor", "explore"].map(|verb| options::command(lab, verb));
+    searches.into_iter().chain(cluster::definitions(lab)).collect()
 }
 
 /// Does the work of a driver. Returns `None` if this process has no supervisor and its command needs one.
@@ -95,9 +93,7 @@ pub fn enter(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Option<ProcessExit
     }
     supervised(|child| {
         if child.request.is_empty() {
-            answer_with_traces(child, |process, console, found| {
-                command::run(lab, &args, process, console, found)
-            })
+            answer_search(child, |process, console, found| command::run(lab, &args, process, console, found))
         } else {
             let reply = match serde_json::from_str::<Job>(&child.request) {
                 Ok(job) => perform(lab, &job, &child.cancel, child.supervision),

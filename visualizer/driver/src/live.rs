@@ -2,14 +2,15 @@
 
 use std::ffi::OsString;
 
+use child::job;
 use framework::Address;
 use framework::testing::predicate::Rule;
 use framework::testing::{Envelope, Lab, Local, Scenario};
 use replayer::{Ground, delivery_of};
 use search::record::Asked;
-use search::{CancelToken, Delivery, Faults, Settings, State};
+use search::{CancelToken, State};
 use supervisor::{Activity, Supervision};
-use trace::file::{Encoded, Options, Origin, TraceFile};
+use trace::file::{Encoded, TraceFile};
 use trace::question::{Job, Reply, Setup};
 
 use crate::{options, set_up};
@@ -32,37 +33,37 @@ pub(crate) fn ground(
     supervision: &'static Supervision,
 ) -> Result<(Ground, Vec<Rule>), String> {
     let _noted = supervision.note_text(Activity::SetUp, "the set-up of the lab");
-    let (options, command, switches, network) = match setup {
+    let (mut options, command, given) = match setup {
         Setup::Arguments(args) => {
             let args: Vec<OsString> = args.iter().map(OsString::from).collect();
-            let request = options::parse_explore(lab, &args).map_err(|error| error.to_string())?;
-            (request.lab, request.command, Some(request.switches), None)
+            let request = options::parse(lab, "explore", &args).map_err(|error| error.to_string())?;
+            (request.lab, request.command, request.options)
         }
-        Setup::Trace { options, network } => (options.clone().into(), String::new(), None, Some(network)),
+        Setup::Trace { options, .. } => (options.clone().into(), String::new(), Vec::new()),
     };
-    let mut options = options;
     for own in lab.options() {
         options.own.entry(own.name.to_owned()).or_insert_with(|| own.default.to_owned());
     }
+
     let scenario = set_up::scenario(lab, &options).map_err(|error| error.to_string())?;
-    let nodes: Vec<Address> = scenario.system.nodes().map(|(address, _)| address).collect();
-    if nodes.len() > search::NODES_MAX {
-        return Err(format!("{} nodes are too many: at most {} can be run", nodes.len(), search::NODES_MAX));
+    let nodes = scenario.system.len();
+    if nodes > search::NODES_MAX {
+        return Err(format!("{nodes} nodes are too many: at most {} can be run", search::NODES_MAX));
     }
-    let (delivery, faults) = match (switches, network) {
-        (Some(switches), _) => {
-            let settings = Settings {
-                delivery: switches.delivery(&nodes).0,
-                faults: switches.faults(),
-                ..Settings::default()
-            };
-            settings.check_addresses(&nodes)?;
-            (settings.delivery, settings.faults)
-        }
-        (None, network) => (network.map_or_else(Delivery::default, delivery_of), Faults::default()),
-    };
+
+    let mut search = job::Job::of(lab, options, scenario.into());
+    search.command = command;
+    for option in given {
+        search.set(option);
+    }
+    let mut settings = search.complete_query()?.settings;
+    if let Setup::Trace { network, .. } = setup {
+        settings.delivery = delivery_of(network);
+    }
+
+    let scenario = &search.setup.scenario;
     let start = match &way.start.encoded {
-        Some(encoded) => in_a_run(way, encoded, &scenario, supervision)?,
+        Some(encoded) => in_a_run(way, encoded, scenario, supervision)?,
         None => State::supervised(&scenario.system, supervision).map_err(|error| error.to_string())?,
     };
     let asked = Asked {
@@ -73,16 +74,17 @@ pub(crate) fn ground(
         goals: scenario.goals.clone(),
         prunes: Vec::new(),
     };
-    let rules = lab.rules(&options, &scenario.system);
-    let options = Options {
-        servers: options.servers,
-        clients: options.clients,
-        workload: options.workload,
-        seed: options.seed,
-        own: options.own,
-    };
-    let origin = Origin { lab: lab.name().to_owned(), command, options };
-    Ok((Ground { asked, delivery, faults, start, origin }, rules))
+    let rules = lab.rules(&search.lab_options, &scenario.system);
+    Ok((
+        Ground {
+            asked,
+            delivery: settings.delivery,
+            faults: settings.faults,
+            start,
+            origin: search.origin(),
+        },
+        rules,
+    ))
 }
 
 /// Builds a state in the middle of a recorded run from its bytes.

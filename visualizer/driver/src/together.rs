@@ -9,11 +9,11 @@ use std::sync::Arc;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
-use search::{Lost, Peers, Settings, Share};
+use search::{Lost, Peers, Query, Share};
 use supervisor::{Progress, Supervision};
 use trace::numbers::{counted, rough};
 
-use crate::options::Request;
+use crate::options::{Argument, Request};
 
 /// The program that connects the processes. `cargo lab` builds it beside this one.
 const CONNECTOR: &str = "dataflow";
@@ -36,18 +36,15 @@ pub(crate) struct Together {
 }
 
 impl Together {
-    /// Starts the other processes of a search on this machine, and waits for those on others. `args` start the same search again.
-    pub(crate) fn start(
-        request: &Request,
-        args: &[String],
-        supervision: &'static Supervision,
-    ) -> Result<Self, String> {
+    /// Starts the other processes of a search on this machine, and waits for those on others.
+    pub(crate) fn start(request: &Request, supervision: &'static Supervision) -> Result<Self, String> {
         let hosts = request.hosts.as_deref().unwrap_or_default();
         let this = env::current_exe().map_err(|error| error.to_string())?;
         let connector = this.with_file_name(CONNECTOR);
         let (ours, theirs) = UnixStream::pair().map_err(|error| error.to_string())?;
         let mut command = Command::new(&connector);
-        command.arg(request.processes.to_string()).arg(hosts).arg(&this).arg(JOIN).args(args);
+        command.arg(request.processes.to_string()).arg(hosts).arg(&this).arg(JOIN);
+        command.args(Argument::words(&request.arguments));
         let started =
             command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         // It has a copy of the socket.
@@ -74,8 +71,15 @@ impl Together {
         Ok(Self { peers: Some(Arc::new(Peers::join(UnixStream::from(socket))?)), connector: None })
     }
 
-    pub(crate) fn peers(&self) -> Arc<Peers> {
-        self.peers.clone().expect("they are there until the end")
+    /// Makes a query that of one of these processes. Those of a machine share its memory and its processors.
+    pub(crate) fn share(&self, query: &mut Query, processes: usize) {
+        query.peers.clone_from(&self.peers);
+
+        let settings = &mut query.settings;
+        let memory = settings.max_memory.unwrap_or_else(supervisor::default_limit);
+        let cores = thread::available_parallelism().map_or(1, std::num::NonZero::get);
+        settings.max_memory = Some(memory / processes as u64);
+        settings.threads.get_or_insert((cores / processes).max(1));
     }
 }
 
@@ -90,17 +94,6 @@ impl Drop for Together {
         {
             sleep(PAUSE);
         }
-    }
-}
-
-/// Returns the settings for one of several processes on a machine: they share its memory and its processors.
-pub(crate) fn part_of(settings: &Settings, processes: usize) -> Settings {
-    let memory = settings.max_memory.unwrap_or_else(supervisor::default_limit);
-    let cores = thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    Settings {
-        max_memory: Some(memory / processes as u64),
-        threads: settings.threads.or(Some((cores / processes).max(1))),
-        ..settings.clone()
     }
 }
 

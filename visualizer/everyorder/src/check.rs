@@ -1,21 +1,17 @@
 //! A search as the body of a test.
 
-use std::error::Error;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 use std::{slice, thread};
 
+use child::job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};
 use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
-use search::{
-    Disk, DrawnOption, Liveness, Query, Results, Search, Settings, Start, Strategy, Turn, Unsearched,
-    Variation, Verdict,
-};
-use trace::file::{Options, Origin};
+use search::{Disk, Query, Results, Search, Settings, Start, Strategy, Verdict};
 
-use crate::drawn::{self, Systems};
+use crate::drawn::{self, Prepared, Systems};
 use crate::model::Model;
 use crate::notices;
 use crate::report::{Report, UNNAMED};
@@ -29,36 +25,59 @@ type Build = Rc<dyn Fn(&Host) -> Model>;
 #[derive(Clone)]
 #[must_use = "nothing is checked until `assert_ok` is called"]
 pub struct Check {
-    model: Model,
-    query: Query,
-    origin: Origin,
+    job: Job,
     foreign: Option<(Identity, Build)>,
-    crashes: Crashes,
-    systems: Rc<Systems>,
+    systems: Rc<[Prepared]>,
     /// The warnings about the options of its protocol.
     warnings: Vec<String>,
 }
 
-/// The choices about crashes that must survive later calls.
-#[derive(Clone, Default)]
-struct Crashes {
-    is_given: bool,
-    restarts: Option<u16>,
-    only: Option<Vec<Address>>,
-    spared: Vec<Address>,
-}
+// The method for each option of the command. A new option does not compile until it has one, or is listed among those without.
+const _: fn(Check, SearchOption) -> Check = |check, option| match option {
+    SearchOption::Strategy(strategy) => check.strategy(strategy, 0),
+    SearchOption::MaxDepth(depth) => check.max_depth(depth),
+    SearchOption::MaxStates(states) => check.max_states(states),
+    SearchOption::MaxTime(time) => check.max_time(time),
+    SearchOption::Stuck => check.deadlock(),
+    SearchOption::CanFinish => check.can_finish(),
+    SearchOption::Livelock => check.livelock(),
+    SearchOption::Reduce => check.reduce(),
+    SearchOption::Symmetry => check.symmetry(),
+    SearchOption::Checkpoint(folder) => check.checkpoint(folder),
+    SearchOption::Lose(messages) => check.lose(messages),
+    SearchOption::EventuallyAlways => check.eventually_always(),
+    SearchOption::KeepGoing => check.keep_going(),
+    SearchOption::Strict => check.strict(),
+    SearchOption::AcceptBound => check.accept_bound(),
+    SearchOption::Links(links) => check.links(links),
+    SearchOption::Drift(drift) => check.drift(drift),
+    SearchOption::Crashes(count) => check.crashes(count),
+    SearchOption::Restarts(count) => check.restarts(count),
+    SearchOption::Crash(switch) => check.sparing(switch.node),
+
+    // `configure` changes these settings.
+    SearchOption::MaxMemory(_)
+    | SearchOption::Threads(_)
+    | SearchOption::PruneDone
+    | SearchOption::NoMinimize
+    | SearchOption::NoNetwork
+    | SearchOption::Link(_)
+    | SearchOption::Sender(_)
+    | SearchOption::Receiver(_)
+    | SearchOption::Partition(_)
+    | SearchOption::NoTimers
+    | SearchOption::Timers(_) => check,
+
+    // A check limits walks by their steps, never stops at a goal, and always resumes.
+    SearchOption::Probes(_) | SearchOption::UntilGoal | SearchOption::Resume => check,
+};
 
 impl Check {
     /// A check of a model. Its traces can be shown and exported.
     pub fn new(model: Model) -> Self {
-        let mut query = Query::of(&model.scenario);
-        (query.guidance, query.falls_back) = (model.guidance.clone(), true);
         Self {
-            model,
-            query,
-            origin: Origin::default(),
+            job: Job::new(model.into_setup()),
             foreign: None,
-            crashes: Crashes::default(),
             systems: Rc::default(),
             warnings: Vec::new(),
         }
@@ -85,13 +104,14 @@ impl Check {
         for option in protocol.options() {
             options.own.entry(option.name.to_owned()).or_insert_with(|| option.default.to_owned());
         }
-        let model = Model::of(protocol, &options).expect("the protocol should accept the options");
-        let systems = Rc::new(Systems::draw(protocol, &given, &options));
-        let origin =
-            Origin { lab: protocol.name().to_owned(), options: recorded(options), ..Origin::default() };
-        let mut check = Self { origin, systems, warnings, ..Self::new(model) };
-        check.query.strict = protocol.is_strict();
-        check
+
+        let setup = match Setup::of(protocol, &options) {
+            Ok(setup) => setup,
+            Err(NoScenario::Refused(reason)) => panic!("the protocol should accept the options: {reason:?}"),
+            Err(panicked) => panic!("{panicked}"),
+        };
+        let systems = drawn::prepare(protocol, &given, &options).into();
+        Self { job: Job::of(protocol, options, setup), foreign: None, systems, warnings }
     }
 
     /// A check of [foreign nodes](::foreign), which audits their views and confirms each counterexample on new objects. `build` is
@@ -102,93 +122,77 @@ impl Check {
     }
 
     /// Replaces the guarantees of the model's links.
-    pub fn links(mut self, links: Links) -> Self {
-        self.model = self.model.links(links);
-        self.origin.options.own.insert(shell::LINKS_OPTION.to_owned(), links.to_string());
-        self
+    pub fn links(self, links: Links) -> Self {
+        self.with(SearchOption::Links(links))
     }
 
     /// Replaces the model's bound on clock drift.
-    pub fn drift(mut self, drift: Drift) -> Self {
-        self.model = self.model.drift(drift);
-        self.origin.options.own.insert(shell::DRIFT_OPTION.to_owned(), drift.to_string());
-        self
+    pub fn drift(self, drift: Drift) -> Self {
+        self.with(SearchOption::Drift(drift))
     }
 
     /// Allows this many crashes, and as many restarts unless [`restarts`](Self::restarts) says otherwise.
-    pub fn crashes(mut self, count: u16) -> Self {
-        self.crashes.is_given = true;
-        self.query.settings.faults.crashes(count).restarts(self.crashes.restarts.unwrap_or(count));
-        self
+    pub fn crashes(self, count: u16) -> Self {
+        self.with(SearchOption::Crashes(count))
     }
 
     /// Allows this many restarts. With 0, a node that crashes stays down.
-    pub fn restarts(mut self, count: u16) -> Self {
-        self.crashes.restarts = Some(count);
-        self.query.settings.faults.restarts(count);
-        self
+    pub fn restarts(self, count: u16) -> Self {
+        self.with(SearchOption::Restarts(count))
     }
 
     /// Lets only these nodes have the [`crashes`](Self::crashes), which may include clients. By default, all nodes except clients may.
     pub fn crashing(mut self, nodes: impl IntoIterator<Item = Address>) -> Self {
-        self.crashes.only.get_or_insert_default().extend(nodes);
+        self.job.crashing.get_or_insert_default().extend(nodes);
         self
     }
 
     /// Keeps a node from crashing.
-    pub fn sparing(mut self, node: Address) -> Self {
-        self.crashes.spared.push(node);
-        self
+    pub fn sparing(self, node: Address) -> Self {
+        self.with(SearchOption::Crash(NodeSwitch { node, on: false }))
     }
 
     /// Does not continue from the states in which a predicate holds.
     pub fn prune(mut self, prune: Predicate) -> Self {
-        self.query.settings.prunes.push(prune);
+        self.job.query.settings.prunes.push(prune);
         self
     }
 
     /// Limits the number of events in an execution.
-    pub fn max_depth(mut self, depth: u32) -> Self {
-        self.query.settings.max_depth = Some(depth);
-        self
+    pub fn max_depth(self, depth: u32) -> Self {
+        self.with(SearchOption::MaxDepth(depth))
     }
 
     /// Limits the number of states; walks count every step.
-    pub fn max_states(mut self, states: u64) -> Self {
-        self.query.settings.max_states = Some(states);
-        self
+    pub fn max_states(self, states: u64) -> Self {
+        self.with(SearchOption::MaxStates(states))
     }
 
     /// Limits the time of each search. Unlike the other limits, this makes the result depend on the machine.
-    pub fn max_time(mut self, time: Duration) -> Self {
-        self.query.settings.max_time = Some(time);
-        self
+    pub fn max_time(self, time: Duration) -> Self {
+        self.with(SearchOption::MaxTime(time))
     }
 
     /// Lets the check pass at its limit of depth, states or time. It must still reach each goal. Without a limit of your own,
     /// it still tries [`auto`](Self::auto) first.
-    pub fn accept_bound(mut self) -> Self {
-        self.query.accept_bound = true;
-        self
+    pub fn accept_bound(self) -> Self {
+        self.with(SearchOption::AcceptBound)
     }
 
     /// Continues after a failure, and reports each distinct one.
-    pub fn keep_going(mut self) -> Self {
-        self.query.keep_going = true;
-        self
+    pub fn keep_going(self) -> Self {
+        self.with(SearchOption::KeepGoing)
     }
 
     /// Fails on a [suspicious](search::Omission::is_suspicious) omission, such as an invariant that applies to nothing. Otherwise a pass
     /// only mentions it.
-    pub fn strict(mut self) -> Self {
-        self.query.strict = true;
-        self
+    pub fn strict(self) -> Self {
+        self.with(SearchOption::Strict)
     }
 
     /// Also fails on a deadlock: a state that satisfies no goal, and that no event changes.
-    pub fn deadlock(mut self) -> Self {
-        self.query.settings.stuck = Some(self.query.reachable.clone());
-        self
+    pub fn deadlock(self) -> Self {
+        self.with(SearchOption::Stuck)
     }
 
     /// Also checks that each goal is reachable from every state.
@@ -198,7 +202,7 @@ impl Check {
     /// When the model has no goal.
     #[track_caller]
     pub fn can_finish(self) -> Self {
-        self.for_each_goal(Liveness::CanFinish)
+        self.for_each_goal(SearchOption::CanFinish)
     }
 
     /// Also checks that every fair run reaches each goal.
@@ -208,7 +212,7 @@ impl Check {
     /// When the model has no goal.
     #[track_caller]
     pub fn livelock(self) -> Self {
-        self.for_each_goal(Liveness::Eventually)
+        self.for_each_goal(SearchOption::Livelock)
     }
 
     /// Also checks that in every fair run each goal holds forever from some point on.
@@ -218,45 +222,45 @@ impl Check {
     /// When the model has no goal.
     #[track_caller]
     pub fn eventually_always(self) -> Self {
-        self.for_each_goal(Liveness::EventuallyAlways)
+        self.for_each_goal(SearchOption::EventuallyAlways)
     }
 
     /// Lets the checks of deadlock and liveness lose this many messages, and crash a node between two sends.
-    pub fn lose(mut self, messages: u16) -> Self {
-        self.query.losses = Some(messages);
-        self
+    pub fn lose(self, messages: u16) -> Self {
+        self.with(SearchOption::Lose(messages))
     }
 
     #[track_caller]
-    fn for_each_goal(mut self, property: fn(Predicate) -> Liveness) -> Self {
-        assert!(!self.query.reachable.is_empty(), "the model has no goal; add one with `Model::goal`");
-        self.query.liveness.extend(self.query.reachable.iter().cloned().map(property));
+    fn for_each_goal(self, option: SearchOption) -> Self {
+        assert!(!self.job.query.reachable.is_empty(), "the model has no goal; add one with `Model::goal`");
+        self.with(option)
+    }
+
+    fn with(mut self, option: SearchOption) -> Self {
+        self.job.set(option);
         self
     }
 
     /// Chooses a strategy, and the seed of its walks.
     pub fn strategy(mut self, strategy: Strategy, seed: u64) -> Self {
-        self.query.strategy = strategy;
-        (self.query.seed, self.query.falls_back) = (seed, false);
-        self
+        self.job.query.seed = seed;
+        self.with(SearchOption::Strategy(strategy))
     }
 
     /// Searches breadth first, and [drops dominated states](search::BreadthFirst::reduce). Another strategy after it is refused.
     pub fn reduce(mut self) -> Self {
-        self.query.strategy = Strategy::Bfs;
-        self.query.reduce = true;
-        self
+        self.job.query.strategy = Strategy::Bfs;
+        self.with(SearchOption::Reduce)
     }
 
     /// Visits only one of the states that differ by a permutation of servers. If the servers turn out to differ, the report says how.
-    pub fn symmetry(mut self) -> Self {
-        self.query.settings.symmetry = true;
-        self
+    pub fn symmetry(self) -> Self {
+        self.with(SearchOption::Symmetry)
     }
 
     /// Takes turns between guided walks and an exhaustive search, and so finds deep bugs as well as shallow ones.
     pub fn auto(self) -> Self {
-        let seed = self.query.seed;
+        let seed = self.job.query.seed;
         self.strategy(Strategy::Auto, seed)
     }
 
@@ -271,14 +275,15 @@ impl Check {
     }
 
     /// Writes checkpoints to a folder and spills states to it. Resumes the search that the folder already has.
-    pub fn checkpoint(mut self, folder: impl Into<PathBuf>) -> Self {
-        self.query.disk = Some(Disk::new(folder).or_resume());
-        self
+    pub fn checkpoint(self, folder: impl Into<PathBuf>) -> Self {
+        let Disk { folder, resume, .. } = Disk::new(folder).or_resume();
+        let check = self.with(SearchOption::Checkpoint(folder));
+        if resume { check.with(SearchOption::Resume) } else { check }
     }
 
     /// Changes any other setting of the engine, such as threads or partitions.
     pub fn configure(mut self, change: impl FnOnce(&mut Settings)) -> Self {
-        change(&mut self.query.settings);
+        change(&mut self.job.query.settings);
         self
     }
 
@@ -319,141 +324,33 @@ impl Check {
     /// or a checkpoint is unusable.
     #[track_caller]
     pub fn run(mut self) -> Report {
-        assert!(!self.model.system().is_empty(), "the model has no nodes");
+        assert!(!self.job.setup.scenario.system.is_empty(), "the model has no nodes");
         notices::warn_if_unoptimized();
         let test = test_name();
-        self.origin.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
+        self.job.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
         let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
-        let Query { settings, reachable, .. } = &mut self.query;
+        let Query { settings, reachable, .. } = &mut self.job.query;
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
         settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
-        match self.answer(&name) {
-            Ok(report) => report,
-            Err(error) => panic!("{error}"),
-        }
-    }
 
-    fn answer(&self, name: &str) -> Result<Report, Box<dyn Error>> {
-        let mut query = self.query()?;
-        let links = self.model.system().links();
-        let drift = self.model.system().drift();
-        let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
-            identity: *identity,
-            build,
-            links,
-            drift,
-        });
-        let start = foreign.as_ref().map_or(self.model.system() as &dyn Start, |foreign| foreign);
-        if query.strategy != Strategy::Auto {
-            let mut answer = query.run(start)?;
-            answer.warnings.extend_from_slice(&self.warnings);
-            if answer.details.has_fallen_back {
-                query.strategy = Strategy::Auto;
+        let system = &self.job.setup.scenario.system;
+        let start: &dyn Start = match &self.foreign {
+            Some((identity, build)) => {
+                &Foreign { identity: *identity, build, links: system.links(), drift: system.drift() }
             }
-            return Ok(Report::new(answer, (&query, &self.origin, &self.model.rules), &[], name));
-        }
-        let own = (&query, &self.origin, &self.model.rules[..]);
-        let mut finders = Vec::new();
-        let mut answer = query.run_drawn::<Box<dyn Error>>(Some(start), &mut |turn, adapt| {
-            let (check, variation) = self.drawn(turn)?;
-            let mut query = check.query().map_err(Unsearched::Refused)?;
-            adapt(&mut query);
-            let answer = query.run(check.model.system()).map_err(|error| Unsearched::Error(error.into()))?;
-            if answer.failures().next().is_some() {
-                finders.push((turn, query, check.origin, check.model.rules, variation));
-            }
-            Ok(answer)
-        })?;
-        answer.warnings.extend_from_slice(&self.warnings);
-        answer
-            .notes
-            .extend(finders.iter().map(|(.., variation)| format!("found in the system with {variation}")));
-        let finder = |found_in: &Option<Turn>| {
-            let finder = finders.iter().find(|(turn, ..)| Some(*turn) == *found_in);
-            finder.map_or(own, |(_, query, origin, rules, _)| (query, origin, &rules[..]))
+            None => system,
         };
-        let finders: Vec<_> = answer.details.found_in.iter().map(finder).collect();
-        Ok(Report::new(answer, own, &finders, name))
-    }
+        let mut answer = match self.job.run(start, &Systems { prepared: &self.systems, job: &self.job }, true)
+        {
+            Ok(answer) => answer,
+            Err(error) => panic!("{error}"),
+        };
 
-    /// Returns the complete query, unless an option names a node that the model lacks.
-    fn query(&self) -> Result<Query, String> {
-        let mut query = self.query.clone();
-        let nodes: Vec<Address> = self.model.system().nodes().map(|(address, _)| address).collect();
-        let faults = &mut query.settings.faults;
-        if let Some(only) = &self.crashes.only {
-            for node in nodes.iter().chain(only) {
-                faults.node(*node, only.contains(node));
-            }
-        }
-        for node in &self.crashes.spared {
-            faults.node(*node, false);
-        }
-        query.settings.check_addresses(&nodes)?;
-        query.require(&self.model.requirements);
-        Ok(query)
+        answer.report.warnings.append(&mut self.warnings);
+        Report::new(answer, &name)
     }
-
-    /// Returns the same check of the system of a turn, with the options that were drawn for it.
-    fn drawn(&self, turn: Turn) -> Result<(Self, Variation), Unsearched<Box<dyn Error>>> {
-        let (mut variation, model) = self.systems.get(turn.system)?;
-        variation.of_search.retain(|option| !self.is_given(option.name));
-        if variation.is_empty() {
-            return Err(Unsearched::Absent);
-        }
-        let mut check = Self { model, ..self.clone() };
-        drawn::exchange(&mut check.query.settings, &self.model.scenario, &check.model.scenario);
-        check.query.guidance = check.model.guidance.clone();
-        check.query.seed = Variation::seed(self.query.seed, turn.system);
-        check.origin.options = recorded(variation.options.clone());
-        if self.is_given("links") {
-            check = check.links(self.model.system().links());
-        }
-        if let Some(drift) = self.model.system().drift().filter(|_| self.is_given("drift")) {
-            check = check.drift(drift);
-        }
-        let check = variation
-            .of_search
-            .iter()
-            .try_fold(check, Self::with)
-            .map_err(|problem| Unsearched::Error(problem.into()))?;
-        Ok((check, variation))
-    }
-
-    /// Returns whether a method has fixed an option of the command.
-    fn is_given(&self, option: &str) -> bool {
-        let Settings { faults, max_depth, .. } = &self.query.settings;
-        match option {
-            "links" => self.origin.options.own.contains_key(shell::LINKS_OPTION),
-            "drift" => self.origin.options.own.contains_key(shell::DRIFT_OPTION),
-            "crashes" => self.crashes.is_given || faults.max_crashes() > 0,
-            "restarts" => self.crashes.restarts.is_some(),
-            "max-depth" => max_depth.is_some(),
-            _ => false,
-        }
-    }
-
-    fn with(self, option: &DrawnOption) -> Result<Self, String> {
-        Ok(match option.name {
-            "links" => self.links(option.parse()?),
-            "drift" => self.drift(option.parse()?),
-            "crashes" => self.crashes(option.parse()?),
-            "restarts" => self.restarts(option.parse()?),
-            "max-depth" => self.max_depth(option.parse()?),
-            _ => {
-                let (bound, max) = option.bound(&self.systems.bounds)?;
-                self.prune((bound.beyond)(max))
-            }
-        })
-    }
-}
-
-/// Returns options as a trace stores them.
-fn recorded(options: LabOptions) -> Options {
-    let LabOptions { servers, clients, workload, seed, own } = options;
-    Options { servers, clients, workload, seed, own }
 }
 
 /// The test harness names each thread after its test.

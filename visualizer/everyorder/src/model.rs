@@ -1,12 +1,12 @@
 //! A system together with its properties.
 
+use child::job::Setup;
 use foreign::{Foreign, Host};
 use framework::linearizability::Monitor;
 use framework::testing::picture::Picture;
-use framework::testing::predicate::Rule;
 use framework::testing::{
-    Action, Guidance, Lab, LabOptions, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System,
-    SystemError, Workload,
+    Action, Guidance, Links, Pace, Predicate, Requirements, Scenario, StepPredicate, System, SystemError,
+    Workload,
 };
 use framework::{Address, Client, Drift, Node};
 
@@ -19,7 +19,6 @@ pub struct Model {
     pub(crate) scenario: Scenario,
     pub(crate) guidance: Guidance,
     pub(crate) requirements: Requirements,
-    pub(crate) rules: Vec<Rule>,
 }
 
 impl Model {
@@ -28,18 +27,9 @@ impl Model {
         System::new().into()
     }
 
-    /// Builds the model of a protocol, as the command does.
-    pub(crate) fn of(protocol: &dyn Lab, options: &LabOptions) -> Result<Self, String> {
-        let mut scenario = protocol.scenario(options)?;
-        if let Some(links) = options.own.get(shell::LINKS_OPTION) {
-            scenario.system.set_links(links.parse()?);
-        }
-        if let Some(drift) = options.own.get(shell::DRIFT_OPTION) {
-            scenario.system.set_drift(drift.parse()?);
-        }
-        let guidance = protocol.guidance(options, &scenario.system);
-        let rules = protocol.rules(options, &scenario.system);
-        Ok(Self { scenario, guidance, requirements: protocol.requirements(options), rules })
+    pub(crate) fn into_setup(self) -> Setup {
+        let Self { scenario, guidance, requirements } = self;
+        Setup { scenario, guidance, requirements, rules: Vec::new() }
     }
 
     /// Adds a node.
@@ -177,11 +167,6 @@ impl From<System> for Model {
     fn from(system: System) -> Self {
         let scenario =
             Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] };
-        Self {
-            scenario,
-            guidance: Guidance::default(),
-            requirements: Requirements::default(),
-            rules: Vec::new(),
-        }
+        Self { scenario, guidance: Guidance::default(), requirements: Requirements::default() }
     }
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use explainer::Answer;
-use shell::{Console, ExitCode};
+use shell::{Console, ExitCode, SearchAnswer};
 use supervisor::{Activity, CancelToken, Cause, Death, Output, Supervised, Supervisor};
 use trace::numbers::counted;
 use trace::text;
@@ -38,9 +38,8 @@ pub fn run(driver: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitC
     }
     let supervised = supervisor.run(&mut command);
     drop(line);
-    let ends_at_goal = args.iter().any(|arg| arg == "--until-goal");
     match supervised {
-        Ok(supervised) => show(&supervised, ends_at_goal, &cancel, console),
+        Ok(supervised) => show(&supervised, &cancel, console),
         Err(error) => {
             console.error(format_args!("cannot start `{}`: {error}", driver.display()));
             ExitCode::Internal
@@ -60,16 +59,9 @@ fn listen_for_interrupts(cancel: &CancelToken) {
     });
 }
 
-fn show(
-    supervised: &Supervised,
-    ends_at_goal: bool,
-    cancel: &CancelToken,
-    console: &mut Console<'_>,
-) -> ExitCode {
+fn show(supervised: &Supervised, cancel: &CancelToken, console: &mut Console<'_>) -> ExitCode {
     let answer = match &supervised.result {
-        Ok(bytes) => {
-            serde_json::from_slice::<Answer<shell::Answer>>(bytes).map_err(|error| error.to_string())
-        }
+        Ok(bytes) => serde_json::from_slice::<Answer<SearchAnswer>>(bytes).map_err(|error| error.to_string()),
         Err(death) => {
             if cancel.is_canceled() {
                 console.error("canceled; no report, because the search did not finish");
@@ -80,7 +72,7 @@ fn show(
             return code;
         }
     };
-    let Answer { rest: answer, found } = match answer {
+    let Answer { rest: SearchAnswer { answer, ends_at_goal }, found } = match answer {
         Ok(answer) => answer,
         Err(error) => {
             console.error(format_args!("the process that searches handed over something else: {error}"));
@@ -206,18 +198,17 @@ mod tests {
             (Cause::Exited(0), 20, ExitCode::BudgetSpent, "in an earlier attempt"),
             (Cause::Exited(0), 0, ExitCode::Nondeterministic, "not deterministic"),
         ] {
-            let supervised = Supervised {
-                result: Ok(format!(r#"{{"code": {answer}, "out": "", "err": "", "found": []}}"#).into()),
+            let supervised = |more: &str| Supervised {
+                result: Ok(format!(r#"{{"code": {answer}, "out": "", "err": "", "found": []{more}}}"#).into()),
                 deaths: vec![Death { cause: cause.clone(), at: None }],
-                unrepeated: Some(Death { cause, at: None }),
+                unrepeated: Some(Death { cause: cause.clone(), at: None }),
                 stdout: Output::default(),
                 stderr: Output::default(),
             };
             let (mut out, mut err) = (Vec::new(), Vec::new());
             assert_eq!(
                 show(
-                    &supervised,
-                    false,
+                    &supervised(""),
                     &CancelToken::default(),
                     &mut Console::buffered(&mut out, &mut err, ".".into())
                 ),
@@ -225,7 +216,8 @@ mod tests {
             );
             assert!(String::from_utf8_lossy(&err).contains(text));
             let console = &mut Console::buffered(&mut out, &mut err, ".".into());
-            assert_eq!(show(&supervised, true, &CancelToken::default(), console).number(), answer);
+            let until_goal = supervised(r#", "ends_at_goal": true"#);
+            assert_eq!(show(&until_goal, &CancelToken::default(), console).number(), answer);
         }
     }
 }

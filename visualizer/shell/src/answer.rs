@@ -12,3 +12,15 @@ pub struct Answer {
     /// The standard error output.
     pub err: String,
 }
+
+/// An answer, with what the supervisor has to know about the options of a search.
+#[doc(hidden)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SearchAnswer {
+    /// The exit code and the output.
+    #[serde(flatten)]
+    pub answer: Answer,
+    /// Whether the search was to stop at a goal, so that it may pass before it gets to code that has ended an earlier attempt.
+    #[serde(default)]
+    pub ends_at_goal: bool,
+}

@@ -3,63 +3,55 @@
 use std::path::PathBuf;
 use std::{io, mem};
 
+use child::job::{Answer, Finding, Job};
 use explainer::Found;
 use search::{Conclusion, Report, Results, Verdict};
 use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
-use trace::file::{Options, Origin};
 use trace::numbers::counted;
 use trace::text::{self, Layout, one_line};
 use trace::{TraceFile, TraceFileError};
 
-use super::job::Job;
 use crate::ending::{conclusion_code, exit_code};
+use crate::options::Request;
 use crate::{bounds, finish, json, missed};
 
 /// The intended number of lines for the way to the state nearest to a goal.
 const WAY_LINES: usize = 16;
 
-/// A report, with the job that made it.
-#[derive(Clone, Copy)]
+/// The answer to a request.
 pub(super) struct Output<'a> {
-    pub(super) job: &'a Job<'a>,
-    pub(super) report: &'a Report,
-    /// For each finding, the job that made it, if there were several.
-    pub(super) finders: &'a [&'a Job<'a>],
+    pub(super) request: &'a Request,
+    pub(super) job: &'a Job,
+    pub(super) answer: &'a Answer,
 }
 
 impl<'a> Output<'a> {
     /// Writes everything, and returns the exit code.
     pub(super) fn write(&self, console: &mut Console<'_>, found: &mut Vec<Found>) -> ExitCode {
-        let code = conclusion_code(self.report);
-        if self.report.earlier.is_empty() {
-            self.of_finding(0).write_one(code, console, found)
+        let code = conclusion_code(&self.answer.report);
+        if self.answer.report.earlier.is_empty() {
+            self.write_one(code, console, found)
         } else {
             self.write_all(code, console, found)
         }
     }
 
-    fn of_finding(&self, index: usize) -> Self {
-        Self { job: self.finders.get(index).copied().unwrap_or(self.job), ..*self }
-    }
-
     fn write_one(&self, code: ExitCode, console: &mut Console<'_>, unexplained: &mut Vec<Found>) -> ExitCode {
-        let (request, report) = (&self.job.request, self.report);
-        let found = self.record(&report.results);
-        // The JSON has the events up to the nearest state, so its trace must end there too.
-        let missed = || {
-            replayer::record_missed(&self.job.query, report, self.origin(), &self.job.rules, !request.json)
-        };
-        let way = found.is_none().then(missed).flatten();
-        let trace = found.as_ref().or(way.as_ref());
-        let mut report = report.clone();
+        let request = self.request;
+        let finding = self.answer.findings.first();
+        let found = finding.and_then(|finding| finding.trace.as_ref());
+        let way = self.answer.missed.as_ref();
+        let trace = found.or(way);
+
+        let mut report = self.answer.report.clone();
         if trace.is_none() && request.trace.is_some() {
             report.notes.push("no trace saved: the search found nothing".to_owned());
         }
         let saved =
             trace.map(|trace| self.save(trace, console)).transpose().map_err(|error| console.error(error));
         let path = saved.clone().ok().flatten().flatten();
-        let output = Output { report: &report, ..*self };
+
         let written = if request.json {
             let json = json::Report {
                 trace: path.as_deref(),
@@ -69,15 +61,16 @@ impl<'a> Output<'a> {
                     .iter()
                     .map(|(goal, found)| finish::Report::of(goal, found))
                     .collect(),
-                ..output.json(&report.results, code)
+                notes: &report.notes,
+                ..self.json(finding, &self.answer.report.results, code)
             };
             print_json(&json, console)
         } else {
-            let mut lines = output.summary();
-            lines.extend(self.missed_lines(way.as_ref(), console.width));
+            let mut lines = self.summary(&report);
+            lines.extend(self.missed_lines(way, console.width));
             lines.extend(found.iter().flat_map(|trace| events(trace, console.width)));
             if let Some(trace) = found.or(way.filter(|way| way.wrong_step().is_some())) {
-                unexplained.push(Found { report: lines, trace, saved: path });
+                unexplained.push(Found { report: lines, trace: trace.clone(), saved: path });
                 Ok(())
             } else {
                 let show = |path| {
@@ -95,53 +88,56 @@ impl<'a> Output<'a> {
 
     /// Writes the failures of `--keep-going`.
     fn write_all(&self, code: ExitCode, console: &mut Console<'_>, unexplained: &mut Vec<Found>) -> ExitCode {
-        let failures: Vec<&Results> = self.report.failures().collect();
+        let Answer { report, findings, .. } = self.answer;
+        let failures: Vec<&Results> = report.failures().collect();
         let (mut lines, mut paths) = (Vec::new(), Vec::new());
         for (number, failure) in (1..).zip(&failures) {
-            let finder = self.of_finding(number - 1);
-            let trace = finder.record(failure);
+            let trace = findings[number - 1].trace.clone();
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
             lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
-            if let Some(trace) = trace.filter(|_| !self.job.request.json) {
+            if let Some(trace) = trace.filter(|_| !self.request.json) {
                 lines.extend(events(&trace, console.width));
                 unexplained.push(Found { report: mem::take(&mut lines), trace, saved: path.clone() });
             }
             lines.push(String::new());
             paths.push(path);
         }
-        let written = if self.job.request.json {
+        let written = if self.request.json {
             // The details describe the last search.
             let failure = |i: usize| json::Report {
                 trace: paths[i].as_deref(),
                 guided: None,
                 reduction: None,
-                ..self.of_finding(i).json(failures[i], exit_code(&failures[i].verdict))
+                ..self.json(Some(&findings[i]), failures[i], exit_code(&failures[i].verdict))
             };
             let all = (0..failures.len()).map(failure).collect();
-            let rest = Box::new(self.json(&self.report.results, exit_code(&self.report.results.verdict)));
+            let rest = Box::new(self.json(None, &report.results, exit_code(&report.results.verdict)));
             print_json(&json::Report { failures: all, rest: Some(rest), ..failure(0) }, console)
         } else {
             lines.push(format!("Found {}. The search for more:", counted(failures.len() as u64, "failure")));
-            lines.extend(self.summary());
+            lines.extend(self.summary(report));
             console.print(&lines)
         };
         console.written(written, code)
     }
 
-    fn summary(&self) -> Vec<String> {
-        let (Job { request, scenario, query, .. }, report) = (self.job, self.report);
+    fn summary(&self, report: &Report) -> Vec<String> {
+        let Job { setup, bounds, .. } = self.job;
         let is_exhausted =
             report.conclusion == Conclusion::Passed && report.headline() == Verdict::Exhausted.to_string();
-        let headline = if is_exhausted && (report.is_reduced() || !request.bounds.is_empty()) {
-            bounds::exhausted(&scenario.system, &request.bounds, &report.omissions, &query.settings)
+        let headline = if is_exhausted && (report.is_reduced() || !bounds.is_empty()) {
+            bounds::exhausted(&setup.scenario.system, bounds, &report.omissions, &self.answer.query.settings)
         } else {
             report.headline()
         };
         std::iter::once(headline).chain(report.facts()).collect()
     }
 
-    fn json(&self, results: &'a Results, code: ExitCode) -> json::Report<'a> {
-        let (Job { lab, request, query, .. }, report) = (self.job, self.report);
+    /// Describes one search: that of a finding, or else the user's own.
+    fn json(&self, finding: Option<&'a Finding>, results: &'a Results, code: ExitCode) -> json::Report<'a> {
+        let report = &self.answer.report;
+        let job = finding.map_or(self.job, |finding| &finding.job);
+        let strategy = finding.map_or(self.answer.query.strategy, |finding| finding.strategy);
         json::Report {
             notes: &report.notes,
             warnings: &report.warnings,
@@ -149,22 +145,14 @@ impl<'a> Output<'a> {
             left_out: report.omissions.iter().map(ToString::to_string).collect(),
             reduction: report.details.reduction.as_ref(),
             guided: report.details.reach.as_ref(),
-            bounds: request.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect(),
-            ..json::Report::new(lab, &request.command, query.strategy.name(), results, code)
+            bounds: job.bounds.iter().map(|(bound, max)| (bound.name, *max)).collect(),
+            ..json::Report::new(job.lab, &job.command, strategy.name(), results, code)
         }
-    }
-
-    /// The trace of a finding, with its first wrong step.
-    fn record(&self, results: &search::Results) -> Option<TraceFile> {
-        let Job { query, rules, .. } = self.job;
-        let mut file = query.record(results, self.origin())?;
-        replayer::explain(&mut file, results.trace.as_ref()?, rules, query.settings.supervision);
-        Some(file)
     }
 
     /// Describes a missed goal. `way` leads to the nearest state or into a trap.
     fn missed_lines(&self, way: Option<&TraceFile>, width: usize) -> Vec<String> {
-        let Some(missed) = &self.report.missed else { return Vec::new() };
+        let Some(missed) = &self.answer.report.missed else { return Vec::new() };
         let mut lines = [vec![String::new()], missed.lines()].concat();
         if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
             let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
@@ -174,25 +162,9 @@ impl<'a> Output<'a> {
         lines
     }
 
-    fn origin(&self) -> Origin {
-        let request = &self.job.request;
-        let options = &request.lab;
-        Origin {
-            lab: self.job.lab.to_owned(),
-            command: request.command.clone(),
-            options: Options {
-                servers: options.servers,
-                clients: options.clients,
-                workload: options.workload.clone(),
-                seed: options.seed,
-                own: options.own.clone(),
-            },
-        }
-    }
-
     /// Returns the path that the user chose, or one in the folder of failing traces.
     fn path(&self, kind: &str, console: &Console<'_>) -> Option<PathBuf> {
-        match &self.job.request.trace {
+        match &self.request.trace {
             Some(path) => Some(console.here.join(path)),
             None => {
                 Some(Workspace::find(&console.here).ok()?.trace_path(&format!("{}-{kind}", self.job.lab)))
@@ -202,8 +174,8 @@ impl<'a> Output<'a> {
 
     /// Saves a trace, and returns its path. That of a goal is only saved on request.
     fn save(&self, trace: &TraceFile, console: &Console<'_>) -> Result<Option<String>, TraceFileError> {
-        let is_goal = matches!(self.report.results.verdict, Verdict::GoalFound { .. });
-        let is_wanted = !is_goal || self.job.request.trace.is_some();
+        let is_goal = matches!(self.answer.report.results.verdict, Verdict::GoalFound { .. });
+        let is_wanted = !is_goal || self.request.trace.is_some();
         let Some(path) = self.path(&trace.verdict.kind, console).filter(|_| is_wanted) else {
             return Ok(None);
         };

@@ -245,7 +245,78 @@ fn the_report_covers_all_systems() {
 }
 
 #[test]
-#[should_panic = "building the system with size: 0, crashes: 1 panicked: a dial has no numbers"]
+#[should_panic = "in the system with size: 0, crashes: 1"]
 fn a_panic_in_a_drawn_system_is_reported() {
     dials(&["10", "0"]).assert_ok();
+}
+
+/// Two small dials. The one generated system has this option of the search, with this value.
+struct Varied(&'static str, &'static str);
+
+impl Lab for Varied {
+    fn name(&self) -> &'static str {
+        "varied"
+    }
+
+    fn about(&self) -> &'static str {
+        "Two dials"
+    }
+
+    fn options(&self) -> Vec<LabOption> {
+        Vec::new()
+    }
+
+    fn vary(
+        &self,
+        _: &Options,
+        system: usize,
+        _: &mut dyn FnMut(usize) -> usize,
+    ) -> Vec<(&'static str, String)> {
+        if system == 0 { vec![(self.0, self.1.to_owned())] } else { Vec::new() }
+    }
+
+    fn scenario(&self, _: &Options) -> Result<Scenario, String> {
+        let mut system = System::new();
+        for server in [1, 2] {
+            system.add(Address::server(server), Dial { number: 0, size: 3 }).unwrap();
+        }
+        Ok(Scenario { system, invariants: vec![], step_invariants: vec![], monitors: vec![], goals: vec![] })
+    }
+}
+
+#[test]
+fn a_check_takes_every_generated_option_that_the_command_takes() {
+    let switched_off = Omission::SwitchedOff;
+    for (name, value, omission) in [
+        ("partition", "server1|server2", &switched_off),
+        ("link", "server1:server2=off", &switched_off),
+        ("sender", "server1=off", &switched_off),
+        ("receiver", "server1=off", &switched_off),
+        ("timers", "server1=off", &switched_off),
+        ("max-depth", "1", &Omission::Depth(1)),
+    ] {
+        let report = Check::of(&Varied(name, value), Options::default()).auto().accept_bound().run();
+        assert!(report.is_ok() && report.to_string().contains("searched 2 systems"), "{name}: {report}");
+        assert!(report.left_out().contains(omission), "{name}: {report}");
+    }
+    for (name, value) in
+        [("crash", "server1=off"), ("links", "Duplicating"), ("drift", "1%"), ("restarts", "0")]
+    {
+        let report = Check::of(&Varied(name, value), Options::default()).auto().crashes(1).run();
+        assert!(report.is_ok() && report.to_string().contains("searched 2 systems"), "{name}: {report}");
+    }
+}
+
+#[test]
+fn a_generated_partition_does_not_replace_configured_links() {
+    let check = Check::of(&Varied("partition", "server1,server2"), Options::default()).auto();
+    let report =
+        check.configure(|it| _ = it.delivery.link(Address::server(1), Address::server(2), false)).run();
+    assert!(report.is_ok() && report.to_string().contains("searched 1 system in"), "{report}");
+}
+
+#[test]
+#[should_panic = "the drawn option `--threads 2` is invalid: no such option can be drawn here"]
+fn an_option_that_does_not_describe_a_system_cannot_be_generated() {
+    Check::of(&Varied("threads", "2"), Options::default()).auto().assert_ok();
 }

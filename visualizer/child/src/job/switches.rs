@@ -1,19 +1,20 @@
-//! The options that switch links, nodes, timers and crashes off and on, and the resulting [`Delivery`] and [`Faults`] of a
-//! search.
+//! The options that switch links, nodes, timers and crashes off and on.
 
 use framework::Address;
-use search::{Delivery, Faults};
+use search::Settings;
 
 /// `server1=off`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct NodeSwitch {
-    node: Address,
-    on: bool,
+pub struct NodeSwitch {
+    /// The node.
+    pub node: Address,
+    /// Whether it is switched on.
+    pub on: bool,
 }
 
 /// `server1:server2=off`: messages from the first to the second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LinkSwitch {
+pub struct LinkSwitch {
     from: Address,
     to: Address,
     on: bool,
@@ -21,11 +22,11 @@ pub(crate) struct LinkSwitch {
 
 /// `server1,server2|server3`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Partition {
+pub struct Partition {
     groups: Vec<Vec<Address>>,
 }
 
-/// All options about messages, timers and crashes.
+/// The switches of a job.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Switches {
     pub(crate) partition: Option<Partition>,
@@ -35,25 +36,16 @@ pub(crate) struct Switches {
     pub(crate) timers: Vec<NodeSwitch>,
     pub(crate) no_network: bool,
     pub(crate) no_timers: bool,
-    pub(crate) crashes: u16,
-    /// The number of restarts; by default that of crashes.
-    pub(crate) restarts: Option<u16>,
     pub(crate) crash: Vec<NodeSwitch>,
 }
 
 impl Switches {
-    /// Returns the delivery settings for a system with these nodes, and notes for the user.
-    pub(crate) fn delivery(&self, nodes: &[Address]) -> (Delivery, Vec<String>) {
-        let mut delivery = Delivery::default();
-        let mut notes = Vec::new();
+    pub(crate) fn apply(&self, settings: &mut Settings) {
+        let delivery = &mut settings.delivery;
+
         // The partition comes first, because it replaces the settings of links.
         if let Some(partition) = &self.partition {
             delivery.partition(partition.groups.iter().map(Vec::as_slice));
-            let alone: Vec<&Address> =
-                nodes.iter().filter(|node| !partition.groups.iter().flatten().any(|a| a == *node)).collect();
-            if !alone.is_empty() {
-                notes.push(format!("in no group of the partition, so each is alone: {}", join(alone)));
-            }
         }
         if self.no_network {
             delivery.network(false);
@@ -67,27 +59,27 @@ impl Switches {
         for link in &self.links {
             delivery.link(link.from, link.to, link.on);
         }
-        delivery.timers(!self.no_timers);
+
+        if self.no_timers {
+            delivery.timers(false);
+        }
         for timer in &self.timers {
             delivery.node_timers(timer.node, timer.on);
         }
-        (delivery, notes)
-    }
 
-    /// The permitted crashes and restarts.
-    pub(crate) fn faults(&self) -> Faults {
-        let mut faults = Faults::default();
-        faults.crashes(self.crashes).restarts(self.restarts.unwrap_or(self.crashes));
         for crash in &self.crash {
-            faults.node(crash.node, crash.on);
+            settings.faults.node(crash.node, crash.on);
         }
-        faults
     }
-}
 
-fn join<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> String {
-    let words: Vec<String> = addresses.into_iter().map(Address::to_string).collect();
-    words.join(", ")
+    /// Names the nodes that a partition leaves out, if there are any.
+    pub(crate) fn note_on_lone_nodes(&self, nodes: &[Address]) -> Option<String> {
+        let members = self.partition.as_ref()?.groups.concat();
+        let alone =
+            Vec::from_iter(nodes.iter().filter(|node| !members.contains(node)).map(Address::to_string));
+        (!alone.is_empty())
+            .then(|| format!("in no group of the partition, so each is alone: {}", alone.join(", ")))
+    }
 }
 
 /// Parses `server1=off`.
@@ -151,6 +143,12 @@ mod tests {
     const S3: Address = Address::server(3);
     const C1: Address = Address::client(1);
 
+    fn settings(switches: &Switches) -> Settings {
+        let mut settings = Settings::default();
+        switches.apply(&mut settings);
+        settings
+    }
+
     #[test]
     fn every_switch_reaches_the_delivery() {
         let switches = Switches {
@@ -161,20 +159,12 @@ mod tests {
             no_timers: true,
             ..Switches::default()
         };
-        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]);
+        let delivery = settings(&switches).delivery;
+        let note = switches.note_on_lone_nodes(&[S1, S2, S3, C1]);
         assert!(!delivery.may_deliver(S1, S2) && delivery.may_deliver(S2, S1));
         assert!(!delivery.may_deliver(S3, S1) && !delivery.may_deliver(S1, C1));
         assert!(delivery.may_fire(C1) && !delivery.may_fire(S1));
-        assert!(notes.is_empty());
-    }
-
-    #[test]
-    fn restarts_default_to_crashes() {
-        let switches = Switches { crashes: 2, ..Switches::default() };
-        assert_eq!(switches.faults(), *Faults::default().crashes(2).restarts(2));
-        let crash = vec![node_switch("server2=off").unwrap()];
-        let switches = Switches { crashes: 1, restarts: Some(0), crash, ..Switches::default() };
-        assert_eq!(switches.faults(), *Faults::default().crashes(1).node(S2, false));
+        assert_eq!(note, None);
     }
 
     #[test]
@@ -184,12 +174,13 @@ mod tests {
             links: vec![link_switch("server1:server3=on").unwrap()],
             ..Switches::default()
         };
-        let (delivery, notes) = switches.delivery(&[S1, S2, S3, C1]);
+        let delivery = settings(&switches).delivery;
+        let note = switches.note_on_lone_nodes(&[S1, S2, S3, C1]);
         assert!(
             delivery.may_deliver(S1, S2) && delivery.may_deliver(S1, S3) && !delivery.may_deliver(S3, S1)
         );
         assert!(!delivery.may_deliver(C1, S1));
-        assert_eq!(notes, ["in no group of the partition, so each is alone: client1"]);
+        assert_eq!(note.unwrap(), "in no group of the partition, so each is alone: client1");
     }
 
     #[test]

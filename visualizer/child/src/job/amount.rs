@@ -6,7 +6,7 @@ use std::time::Duration;
 const THREADS_MAX: usize = 1024;
 
 /// Parses a duration: a number followed by `ms`, `s`, `m` or `h`.
-pub(crate) fn duration(text: &str) -> Result<Duration, String> {
+pub fn duration(text: &str) -> Result<Duration, String> {
     let error = || {
         format!(
             "`{text}` is not a duration: expected a number and a unit, such as `500ms`, `30s`, `2m` or `1h`"
@@ -26,7 +26,7 @@ pub(crate) fn duration(text: &str) -> Result<Duration, String> {
 }
 
 /// Parses a size in bytes: a number followed by `K`, `M`, `G` or `T`, which are powers of 1024.
-pub(crate) fn size(text: &str) -> Result<u64, String> {
+pub fn size(text: &str) -> Result<u64, String> {
     let error =
         || format!("`{text}` is not a size: expected a number and a unit, such as `512M`, `4G` or `1.5G`");
     let (number, unit) = split(text);
@@ -48,7 +48,7 @@ pub(crate) fn size(text: &str) -> Result<u64, String> {
 }
 
 /// Parses a number of threads.
-pub(crate) fn threads(text: &str) -> Result<usize, String> {
+pub(super) fn threads(text: &str) -> Result<usize, String> {
     match trace::numbers::count(text).map(usize::try_from)? {
         Ok(threads) if threads <= THREADS_MAX => Ok(threads),
         _ => Err(format!("`{text}` threads are too many; give {THREADS_MAX} at the most")),
@@ -59,12 +59,6 @@ fn split(text: &str) -> (&str, &str) {
     let digits = text.find(|c: char| !(c.is_ascii_digit() || c == '.')).unwrap_or(text.len());
     let (number, unit) = text.split_at(digits);
     (number, unit.trim())
-}
-
-/// Parses a number of processes.
-pub(crate) fn processes(text: &str) -> Result<usize, String> {
-    let count = text.parse().ok().filter(|count| (1..=search::PROCESSES_MAX).contains(count));
-    count.ok_or_else(|| format!("expected a number from 1 to {}", search::PROCESSES_MAX))
 }
 
 #[cfg(test)]

@@ -1,0 +1,143 @@
+//! A search as a user asks for it, on the command line or with `everyorder::Check`.
+//!
+//! Both front ends make a [`Job`] of a system, [`set`](Job::set) each [option](SearchOption) on it, and [`run`](Job::run) it. With `auto`,
+//! each generated system gets a [copy of the job](Job::for_system), on which the options that the lab chose are set in the same way.
+
+pub mod amount;
+mod generated;
+pub mod options;
+mod run;
+pub mod set_up;
+mod switches;
+
+use framework::Address;
+use framework::testing::{Bound, Lab, LabOptions, Predicate};
+use search::{Liveness, Query};
+use trace::file::{Options, Origin};
+
+pub use self::generated::Generated;
+pub use self::options::SearchOption;
+pub use self::run::{Answer, Finding, Generator, JobError};
+pub use self::set_up::{NoScenario, Setup};
+pub use self::switches::NodeSwitch;
+use self::switches::Switches;
+
+/// A system, and the options of its search.
+#[derive(Clone, Debug)]
+pub struct Job {
+    /// The name of the lab or protocol, if there is one.
+    pub lab: &'static str,
+    /// The options from which it has built the system.
+    pub lab_options: LabOptions,
+    /// The command that repeats the search.
+    pub command: String,
+    /// The system and its properties.
+    pub setup: Setup,
+    /// The query so far. [`complete_query`](Self::complete_query) adds what depends on all options.
+    pub query: Query,
+    /// The bounds of the lab that prune the search, with their numbers.
+    pub bounds: Vec<(Bound, u64)>,
+    /// The only nodes that may crash, if the user has listed them.
+    pub crashing: Option<Vec<Address>>,
+    switches: Switches,
+    /// The names of the options that were set.
+    given: Vec<&'static str>,
+    /// The options that the lab chose, if it has generated this system.
+    generated: Vec<search::DrawnOption>,
+}
+
+impl Job {
+    /// Returns the default search of a system.
+    pub fn new(setup: Setup) -> Self {
+        let mut query = Query::of(&setup.scenario);
+        query.guidance = setup.guidance.clone();
+        query.falls_back = true;
+
+        Self {
+            lab: "",
+            lab_options: LabOptions::default(),
+            command: String::new(),
+            setup,
+            query,
+            bounds: Vec::new(),
+            crashing: None,
+            switches: Switches::default(),
+            given: Vec::new(),
+            generated: Vec::new(),
+        }
+    }
+
+    /// Returns the default search of a system that a lab has built from these options.
+    pub fn of(lab: &dyn Lab, lab_options: LabOptions, setup: Setup) -> Self {
+        let mut job = Self { lab: lab.name(), lab_options, ..Self::new(setup) };
+        job.query.strict = lab.is_strict();
+        job
+    }
+
+    /// Gives an option its effect.
+    pub fn set(&mut self, option: SearchOption) {
+        self.given.push(option.name());
+        option.add_to(&mut self.lab_options);
+        option.apply(self);
+    }
+
+    /// Prunes the states beyond a bound of the lab.
+    pub fn bound(&mut self, bound: Bound, max: u64) {
+        self.bounds.push((bound, max));
+        self.query.settings.prunes.push((bound.beyond)(max));
+    }
+
+    /// Returns whether the option with this name was set.
+    pub fn is_given(&self, name: &str) -> bool {
+        self.given.contains(&name)
+    }
+
+    fn require_of_each_goal(&mut self, property: fn(Predicate) -> Liveness) {
+        self.query.liveness.extend(self.query.reachable.iter().cloned().map(property));
+    }
+
+    /// Returns the query to run. The switches and the system's requirements come last, so that the order of options does not matter.
+    ///
+    /// # Errors
+    ///
+    /// When an option names a node that the system lacks.
+    pub fn complete_query(&self) -> Result<Query, String> {
+        let mut query = self.query.clone();
+        let nodes = self.nodes();
+
+        if let Some(crashing) = &self.crashing {
+            for node in nodes.iter().chain(crashing) {
+                query.settings.faults.node(*node, crashing.contains(node));
+            }
+        }
+        self.switches.apply(&mut query.settings);
+        query.settings.check_addresses(&nodes)?;
+
+        query.require(&self.setup.requirements);
+        Ok(query)
+    }
+
+    /// Returns the facts about the network and the clocks that the user may not expect.
+    pub fn assumptions(&self) -> Vec<String> {
+        let system = &self.setup.scenario.system;
+        let mut notes = Vec::from_iter(self.switches.note_on_lone_nodes(&self.nodes()));
+        if system.links().consume() {
+            notes.push(format!("assumed that links are {}", system.links()));
+        }
+        if let Some(drift) = system.drift() {
+            notes.push(format!("assumed that clocks drift by at most {drift}"));
+        }
+        notes
+    }
+
+    /// Returns what a trace needs to build the system again.
+    pub fn origin(&self) -> Origin {
+        let LabOptions { servers, clients, workload, seed, own } = self.lab_options.clone();
+        let options = Options { servers, clients, workload, seed, own };
+        Origin { lab: self.lab.to_owned(), command: self.command.clone(), options }
+    }
+
+    fn nodes(&self) -> Vec<Address> {
+        self.setup.scenario.system.nodes().map(|(address, _)| address).collect()
+    }
+}

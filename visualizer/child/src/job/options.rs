@@ -1,0 +1,391 @@
+//! The options of a search, each with its name, its help and its effect.
+//!
+//! A row of the table below is all that the command line, its help and generated systems need. `Check` does not compile until it has
+//! decided on a method for the option.
+
+use std::error::Error;
+use std::path::PathBuf;
+use std::str::FromStr;
+use std::time::Duration;
+
+use clap::builder::{BoolValueParser, PathBufValueParser, PossibleValuesParser, TypedValueParser};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgAction, ArgMatches, Command, ValueHint, value_parser};
+use framework::Drift;
+use framework::testing::predicate::clients_done;
+use framework::testing::{LabOptions, Links};
+use search::{Disk, DrawnOption, Liveness, Strategy};
+use shell::{DRIFT_OPTION, LINKS_OPTION};
+use trace::numbers::count;
+
+use super::switches::{self, LinkSwitch, NodeSwitch, Partition};
+use super::{Job, amount};
+
+/// The heading of the options that `explore` lacks.
+pub const SEARCH: &str = "Search";
+const NETWORK: &str = "Network and timers";
+const CRASHES: &str = "Crashes";
+
+/// A fact about an option that a front end acts on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Trait {
+    /// A lab may choose it for a generated system.
+    CanBeGenerated,
+    /// It would check nothing in a system without goals.
+    NeedsGoals,
+    /// `doctor` refuses it.
+    NotForDoctor,
+    /// It does not change the result and may concern a private path, so the command line in a trace leaves it out.
+    Unrecorded,
+}
+
+/// Defines [`SearchOption`] from rows of this form. A flag has no value, and `traits` may be left out.
+///
+/// ```text
+/// /// The help.
+/// Variant(value: Type = parser) { name: "on-the-command-line", arg: clap's Arg, traits: [..], effect: a change of the job }
+/// ```
+macro_rules! options {
+    (@parser $variant:ident) => { BoolValueParser::new().map(|_| SearchOption::$variant) };
+    (@parser $variant:ident $parser:expr) => { TypedValueParser::map($parser, SearchOption::$variant) };
+    (|$job:ident| $(
+        #[doc = $help:literal]
+        $variant:ident $(($value:ident: $type:ty = $parser:expr))? {
+            name: $name:literal,
+            arg: $arg:expr,
+            $(traits: [$($trait:ident),*],)?
+            effect: $effect:expr,
+        }
+    )*) => {
+        /// An option with its value.
+        #[derive(Clone, Debug, PartialEq)]
+        pub enum SearchOption {
+            $(#[doc = $help] $variant $(($type))?,)*
+        }
+
+        impl SearchOption {
+            /// Returns its name, without the dashes.
+            pub fn name(&self) -> &'static str {
+                match self {
+                    $(Self::$variant { .. } => $name,)*
+                }
+            }
+
+            pub(super) fn apply(self, $job: &mut Job) {
+                match self {
+                    $(Self::$variant $(($value))? => $effect,)*
+                }
+            }
+        }
+
+        /// Returns all options, in the order in which they are listed and take effect.
+        pub fn definitions() -> Vec<Definition> {
+            vec![$(Definition {
+                name: $name,
+                arg: $arg.id($name).long($name).help($help.trim()).value_parser(options!(@parser $variant $($parser)?)),
+                traits: &[$($(Trait::$trait),*)?],
+            },)*]
+        }
+    };
+}
+
+options! { |job|
+    /// Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for walks and exhaustive searches of many systems
+    Strategy(strategy: Strategy = one_of(Strategy::ALL, Strategy::name)) {
+        name: "strategy",
+        arg: valued(SEARCH, "STRATEGY").default_value("bfs"),
+        effect: {
+            job.query.strategy = strategy;
+            job.query.falls_back = false;
+        },
+    }
+    /// Check states up to this many events from the start
+    MaxDepth(depth: u32 = value_parser!(u32)) {
+        name: "max-depth",
+        arg: valued(SEARCH, "N"),
+        traits: [CanBeGenerated],
+        effect: job.query.settings.max_depth = Some(depth),
+    }
+    /// Stop after this many states; walks count every step. 3000000 unless another limit is given
+    MaxStates(states: u64 = count) {
+        name: "max-states",
+        arg: valued(SEARCH, "N"),
+        effect: job.query.settings.max_states = Some(states),
+    }
+    /// Stop after this time, such as `30s`
+    MaxTime(time: Duration = amount::duration) {
+        name: "max-time",
+        arg: valued(SEARCH, "TIME"),
+        effect: job.query.settings.max_time = Some(time),
+    }
+    /// Memory limit, such as `4G`; with `--checkpoint`, spill to disk instead of stopping
+    MaxMemory(bytes: u64 = amount::size) {
+        name: "max-memory",
+        arg: valued(SEARCH, "SIZE"),
+        effect: job.query.settings.max_memory = Some(bytes),
+    }
+    /// Number of threads; all cores by default. Results do not depend on it
+    Threads(threads: usize = amount::threads) {
+        name: "threads",
+        arg: valued(SEARCH, "N"),
+        effect: job.query.settings.threads = Some(threads),
+    }
+    /// Number of walks with `--strategy random`
+    Probes(walks: u64 = count) {
+        name: "probes",
+        arg: valued(SEARCH, "N"),
+        effect: job.query.probes = Some(walks),
+    }
+    /// Stop at the first state that satisfies a goal
+    UntilGoal {
+        name: "until-goal",
+        arg: flag(SEARCH),
+        traits: [NeedsGoals],
+        effect: job.query.settings.goals = job.query.reachable.clone(),
+    }
+    /// Look for deadlocks: states that satisfy no goal and that no event changes
+    Stuck {
+        name: "stuck",
+        arg: flag(SEARCH),
+        effect: job.query.settings.stuck = Some(job.query.reachable.clone()),
+    }
+    /// Also check that each goal is reachable from every state
+    CanFinish {
+        name: "can-finish",
+        arg: flag(SEARCH),
+        traits: [NeedsGoals],
+        effect: job.require_of_each_goal(Liveness::CanFinish),
+    }
+    /// Look for livelocks: fair cycles that never reach a goal
+    Livelock {
+        name: "livelock",
+        arg: flag(SEARCH),
+        traits: [NeedsGoals],
+        effect: job.require_of_each_goal(Liveness::Eventually),
+    }
+    /// Drop a state if another has the same nodes and more messages; checks the same invariants in far fewer states
+    Reduce {
+        name: "reduce",
+        arg: flag(SEARCH),
+        traits: [NotForDoctor],
+        effect: job.query.reduce = true,
+    }
+    /// Symmetry reduction: visit one of the states that differ only by a permutation of servers
+    Symmetry {
+        name: "symmetry",
+        arg: flag(SEARCH),
+        effect: job.query.settings.symmetry = true,
+    }
+    /// Write periodic checkpoints to a folder, and spill states to it when memory is full
+    Checkpoint(folder: PathBuf = PathBufValueParser::new()) {
+        name: "checkpoint",
+        arg: valued(SEARCH, "DIR").value_hint(ValueHint::AnyPath),
+        traits: [NotForDoctor, Unrecorded],
+        effect: job.query.disk = Some(Disk::new(folder)),
+    }
+    /// Resume the search in the folder of `--checkpoint`, even after a kill
+    Resume {
+        name: "resume",
+        arg: flag(SEARCH).requires("checkpoint"),
+        traits: [NotForDoctor, Unrecorded],
+        effect: job.query.disk = job.query.disk.take().map(|disk| Disk { resume: true, ..disk }),
+    }
+    /// Prune states in which all clients are done
+    PruneDone {
+        name: "prune-done",
+        arg: flag(SEARCH),
+        effect: job.query.settings.prunes.push(clients_done()),
+    }
+    /// Do not minimize counterexamples
+    NoMinimize {
+        name: "no-minimize",
+        arg: flag(SEARCH),
+        effect: job.query.settings.minimize = false,
+    }
+    /// Let the checks of deadlock and liveness lose this many messages, and crash a node between two sends
+    Lose(messages: u16 = value_parser!(u16)) {
+        name: "lose",
+        arg: valued(SEARCH, "N"),
+        traits: [NotForDoctor],
+        effect: job.query.losses = Some(messages),
+    }
+    /// Also check that in every fair run each goal holds forever from some point on
+    EventuallyAlways {
+        name: "eventually-always",
+        arg: flag(SEARCH),
+        traits: [NeedsGoals, NotForDoctor],
+        effect: job.require_of_each_goal(Liveness::EventuallyAlways),
+    }
+    /// Continue after a failure, and save one trace for each distinct failure
+    KeepGoing {
+        name: "keep-going",
+        arg: flag(SEARCH),
+        traits: [NotForDoctor],
+        effect: job.query.keep_going = true,
+    }
+    /// Fail if serde skips a field, or a property is vacuous or skips a node
+    Strict {
+        name: "strict",
+        arg: flag(SEARCH),
+        traits: [NotForDoctor],
+        effect: job.query.strict = true,
+    }
+    /// Pass at a limit on depth, states, walks or time, if every goal was reached within it
+    AcceptBound {
+        name: "accept-bound",
+        arg: flag(SEARCH),
+        traits: [NotForDoctor],
+        effect: job.query.accept_bound = true,
+    }
+
+    /// Deliver no messages between nodes
+    NoNetwork {
+        name: "no-network",
+        arg: flag(NETWORK),
+        effect: job.switches.no_network = true,
+    }
+    /// Disable or enable the link from one node to another, such as `server1:server2=off`
+    Link(link: LinkSwitch = switches::link_switch) {
+        name: "link",
+        arg: repeated(NETWORK, "FROM:TO=off"),
+        traits: [CanBeGenerated],
+        effect: job.switches.links.push(link),
+    }
+    /// Disable or enable all links from a node
+    Sender(node: NodeSwitch = switches::node_switch) {
+        name: "sender",
+        arg: repeated(NETWORK, "NODE=off"),
+        traits: [CanBeGenerated],
+        effect: job.switches.senders.push(node),
+    }
+    /// Disable or enable all links to a node
+    Receiver(node: NodeSwitch = switches::node_switch) {
+        name: "receiver",
+        arg: repeated(NETWORK, "NODE=off"),
+        traits: [CanBeGenerated],
+        effect: job.switches.receivers.push(node),
+    }
+    /// Deliver messages within groups only, such as `server1,server2|server3`
+    Partition(groups: Partition = switches::partition) {
+        name: "partition",
+        arg: valued(NETWORK, "GROUPS"),
+        traits: [CanBeGenerated],
+        effect: job.switches.partition = Some(groups),
+    }
+    /// Disable all timers
+    NoTimers {
+        name: "no-timers",
+        arg: flag(NETWORK),
+        effect: job.switches.no_timers = true,
+    }
+    /// Disable or enable a node's timers
+    Timers(node: NodeSwitch = switches::node_switch) {
+        name: "timers",
+        arg: repeated(NETWORK, "NODE=off"),
+        traits: [CanBeGenerated],
+        effect: job.switches.timers.push(node),
+    }
+    /// The guarantees of all links, instead of the system's own
+    Links(links: Links = one_of(Links::ALL, Links::name)) {
+        name: "links",
+        arg: valued(NETWORK, "KIND"),
+        traits: [CanBeGenerated],
+        effect: job.setup.scenario.system.set_links(links),
+    }
+    /// The bound on clock drift for leases and waits, such as `1%` or `200ppm`, instead of the system's own
+    Drift(drift: Drift = Drift::from_str) {
+        name: "drift",
+        arg: valued(NETWORK, "RATE").allow_hyphen_values(true),
+        traits: [CanBeGenerated],
+        effect: job.setup.scenario.system.set_drift(drift),
+    }
+
+    /// Maximum number of crashes; persisted data survives them
+    Crashes(crashes: u16 = value_parser!(u16)) {
+        name: "crashes",
+        arg: valued(CRASHES, "N").default_value("0"),
+        traits: [CanBeGenerated],
+        effect: {
+            job.query.settings.faults.crashes(crashes);
+            if !job.is_given("restarts") {
+                job.query.settings.faults.restarts(crashes);
+            }
+        },
+    }
+    /// Maximum number of restarts; the same as crashes unless given
+    Restarts(restarts: u16 = value_parser!(u16)) {
+        name: "restarts",
+        arg: valued(CRASHES, "N"),
+        traits: [CanBeGenerated],
+        effect: _ = job.query.settings.faults.restarts(restarts),
+    }
+    /// Keep a node from crashing, or let a client crash (`client1=on`)
+    Crash(node: NodeSwitch = switches::node_switch) {
+        name: "crash",
+        arg: repeated(CRASHES, "NODE=off"),
+        traits: [CanBeGenerated],
+        effect: job.switches.crash.push(node),
+    }
+}
+
+/// The way in which an option is written.
+#[derive(Clone, Debug)]
+pub struct Definition {
+    /// Its name, without the dashes.
+    pub name: &'static str,
+    /// Its syntax and its help. The values are [`SearchOption`]s.
+    pub arg: Arg,
+    /// The facts about it.
+    pub traits: &'static [Trait],
+}
+
+impl Definition {
+    /// Returns the option once for each time that the user gave it.
+    pub fn given(&self, matches: &ArgMatches) -> Vec<SearchOption> {
+        if matches.value_source(self.name) != Some(ValueSource::CommandLine) {
+            return Vec::new();
+        }
+        matches.get_many(self.name).unwrap_or_default().cloned().collect()
+    }
+
+    /// Parses the value that a lab has chosen for a generated system, as the command line would.
+    pub(super) fn parse(&self, generated: &DrawnOption) -> Result<SearchOption, String> {
+        let command = Command::new(self.name).no_binary_name(true).arg(self.arg.clone().ignore_case(true));
+        match command.try_get_matches_from([format!("--{}={}", self.name, generated.value)]) {
+            Ok(matches) => Ok(self.given(&matches).remove(0)),
+            Err(error) => Err(generated
+                .invalid(&error.source().map_or_else(|| error.kind().to_string(), ToString::to_string))),
+        }
+    }
+}
+
+impl SearchOption {
+    /// Adds the option to those of a lab if it changes the system, so that a trace can build that again.
+    pub fn add_to(&self, options: &mut LabOptions) {
+        match self {
+            Self::Links(links) => _ = options.own.insert(LINKS_OPTION.to_owned(), links.to_string()),
+            Self::Drift(drift) => _ = options.own.insert(DRIFT_OPTION.to_owned(), drift.to_string()),
+            _ => {}
+        }
+    }
+}
+
+fn flag(heading: &'static str) -> Arg {
+    Arg::default().help_heading(heading).action(ArgAction::SetTrue)
+}
+
+fn valued(heading: &'static str, value: &'static str) -> Arg {
+    Arg::default().help_heading(heading).value_name(value).allow_negative_numbers(true)
+}
+
+fn repeated(heading: &'static str, value: &'static str) -> Arg {
+    valued(heading, value).action(ArgAction::Append)
+}
+
+/// Returns a parser for the names of these values, which the help lists.
+fn one_of<T>(all: &[T], name: fn(T) -> &'static str) -> impl TypedValueParser<Value = T> + use<T>
+where
+    T: Copy + FromStr<Err = String> + Send + Sync + 'static,
+{
+    PossibleValuesParser::new(all.iter().copied().map(name)).try_map(|name| name.parse())
+}

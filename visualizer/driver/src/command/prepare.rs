@@ -1,0 +1,79 @@
+//! Turns a request into a job, and refuses what cannot be searched.
+
+use std::sync::Arc;
+
+use child::Process;
+use child::job::options::{Trait, definitions};
+use child::job::{Job, NoScenario, Setup};
+use framework::testing::Lab;
+use search::{Feature, Peers};
+use supervisor::Supervision;
+
+use crate::options::Request;
+
+pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Result<Job, NoScenario> {
+    let mut job = Job::of(lab, request.lab.clone(), Setup::of(lab, &request.lab)?);
+    job.command.clone_from(&request.command);
+    for (bound, max) in &request.bounds {
+        job.bound(*bound, *max);
+    }
+    for option in &request.options {
+        job.set(option.clone());
+    }
+
+    let query = &mut job.query;
+    query.seed = request.lab.seed;
+    query.peers = placeholder_peers(request);
+    query.settings.cancel = process.cancel.clone();
+    query.settings.supervision = process.supervision;
+    // After a death, the search is slower and has fewer reductions, so a limit may end it before it gets back to the cause.
+    query.accept_bound &= !is_repeated(process.supervision);
+
+    validate(request, &job).map_err(NoScenario::Refused)?;
+    Ok(job)
+}
+
+/// Returns whether some code has killed the process that began the search. This one finds out which code it was.
+pub(super) fn is_repeated(supervision: &Supervision) -> bool {
+    supervision.thorough || !supervision.fatal.is_empty()
+}
+
+/// Stands for the other processes while they are not running.
+pub(super) fn placeholder_peers(request: &Request) -> Option<Arc<Peers>> {
+    (request.processes > 1 || request.hosts.is_some()).then(|| Arc::new(Peers::alone()))
+}
+
+/// Refuses a system that is too large, or that lacks the goals which an option needs.
+pub(super) fn check_system(job: &Job) -> Result<(), String> {
+    let scenario = &job.setup.scenario;
+    let nodes = scenario.system.len();
+    if nodes > search::NODES_MAX {
+        return Err(format!("{nodes} nodes are too many: a search takes at most {}", search::NODES_MAX));
+    }
+
+    if scenario.goals.is_empty()
+        && let Some(option) =
+            definitions().iter().find(|it| it.traits.contains(&Trait::NeedsGoals) && job.is_given(it.name))
+    {
+        return Err(format!("{} has no goals; leave `--{}` out", job.lab, option.name));
+    }
+    Ok(())
+}
+
+/// Refuses what the lab, this program or the query cannot do.
+fn validate(request: &Request, job: &Job) -> Result<(), String> {
+    let query = job.complete_query()?;
+    check_system(job)?;
+    if query.peers.is_some() && shell::Standalone::get().is_some() {
+        return Err("only `cargo lab` shares a search among processes; use `--threads`".to_owned());
+    }
+
+    let option = |feature| match (feature, request.bounds.first()) {
+        (Feature::Prune, Some((bound, _))) => format!("`--{}`", bound.name),
+        (Feature::Prune, None) => "`--prune-done`".to_owned(),
+        (Feature::Processes, _) if request.hosts.is_some() => "`--hosts`".to_owned(),
+        (Feature::StepInvariants, _) => "the step invariants".to_owned(),
+        _ => format!("`--{feature}`"),
+    };
+    query.validate().map_err(|refusal| refusal.text(&option))
+}

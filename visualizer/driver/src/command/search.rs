@@ -1,0 +1,110 @@
+//! The command `search`: runs a job, with other processes if there are any, and adds the command's notes to its report.
+
+use child::job::{Answer, Job, JobError};
+use explainer::Found;
+use framework::testing::Lab;
+use search::{Disk, DiskError, QueryError, Syntax};
+use shell::{Console, ExitCode};
+use supervisor::Activity;
+
+use super::auto::Systems;
+use super::output::Output;
+use super::prepare::{is_repeated, placeholder_peers};
+use super::{Verb, without_system};
+use crate::options::Request;
+use crate::together::{self, Together};
+
+/// Searches and reports.
+pub(super) fn run(
+    lab: &dyn Lab,
+    request: &Request,
+    mut job: Job,
+    console: &mut Console<'_>,
+    found: &mut Vec<Found>,
+) -> ExitCode {
+    let supervision = job.query.settings.supervision;
+    let is_repeated = is_repeated(supervision);
+    if let Some(disk) = job.query.disk.take() {
+        let disk = Disk { folder: console.here.join(&disk.folder), ..disk };
+        job.query.disk = Some(if is_repeated { disk.or_resume() } else { disk });
+    }
+
+    let is_shared = job.query.peers.take().is_some();
+    let mut together = None;
+    if is_shared && !is_repeated {
+        match Together::start(request, supervision) {
+            Ok(started) => together = Some(started),
+            Err(problem) => {
+                console.error(problem);
+                return ExitCode::NotRunning;
+            }
+        }
+    }
+
+    let mut answer = match search(lab, request, &job, together) {
+        Ok(answer) => answer,
+        Err(JobError::Query(error)) => return failed(&error, console),
+        Err(JobError::System(problem)) => return without_system(&problem, lab, Verb::Search, console),
+    };
+
+    // The report of a single finding is about its system alone.
+    let finding = answer.findings.first().filter(|_| answer.report.earlier.is_empty());
+    let mut notes = finding.map_or(&job, |finding| &finding.job).assumptions();
+    if is_shared && is_repeated {
+        notes.push("repeated in one process, because some code ends the process".to_owned());
+    } else if is_shared {
+        notes.extend(together::lines(&answer.report.details.shares));
+    }
+    answer.report.notes.splice(..0, notes);
+
+    // A repeated search accepts no bound, so that must not be suggested.
+    let mut advised = answer.query.clone();
+    advised.accept_bound |= is_repeated;
+    advised.peers = placeholder_peers(request);
+    answer.report.notes.extend(advised.next_steps(&answer.report, Syntax::Flags));
+
+    let _noted = supervision.note_text(Activity::Report, "the report");
+    Output { request, job: &job, answer: &answer }.write(console, found)
+}
+
+fn search(
+    lab: &dyn Lab,
+    request: &Request,
+    job: &Job,
+    together: Option<Together>,
+) -> Result<Answer, JobError> {
+    let mut job = job.clone();
+    if let Some(together) = &together {
+        together.share(&mut job.query, request.processes);
+    }
+
+    // The JSON has the events up to the state nearest to a missed goal, so its trace must end there too.
+    let mut answer =
+        job.run(&job.setup.scenario.system, &Systems { lab, request, job: &job }, !request.json)?;
+
+    // `together` waits for the connection to close, so nothing may keep that.
+    answer.query.peers = None;
+    for finding in &mut answer.findings {
+        finding.job.query.peers = None;
+    }
+    Ok(answer)
+}
+
+/// Reports that a search has no results.
+fn failed(error: &QueryError, console: &mut Console<'_>) -> ExitCode {
+    let here = format!("{}/", console.here.display());
+    let (advice, code) = match error {
+        QueryError::Lost(_) => (
+            ", so the search has no result. A search without `--processes` and `--hosts` names code that ends its process",
+            ExitCode::NotRunning,
+        ),
+        QueryError::Disk(DiskError::Io { .. } | DiskError::Damaged(_)) => ("", ExitCode::BadFile),
+        _ => ("", ExitCode::Usage),
+    };
+    console.error(format_args!("{}{advice}", error.to_string().replace(&here, "")));
+    if let QueryError::Disk(DiskError::Io { .. }) = error {
+        let help = "the search continues from its last checkpoint if you repeat the command with `--resume`";
+        let _reader_is_gone = writeln!(console.err, "\n{help}");
+    }
+    code
+}
