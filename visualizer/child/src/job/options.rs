@@ -43,15 +43,14 @@ pub enum Trait {
 ///
 /// ```text
 /// /// The help.
-/// Variant(value: Type = parser) { name: "on-the-command-line", arg: clap's Arg, traits: [..], effect: a change of the job }
+/// "name" => Variant(value: Type = parser) { arg: clap's Arg, traits: [..], effect: a change of the job }
 /// ```
 macro_rules! options {
     (@parser $variant:ident) => { BoolValueParser::new().map(|_| SearchOption::$variant) };
     (@parser $variant:ident $parser:expr) => { TypedValueParser::map($parser, SearchOption::$variant) };
     (|$job:ident| $(
         #[doc = $help:literal]
-        $variant:ident $(($value:ident: $type:ty = $parser:expr))? {
-            name: $name:literal,
+        $name:literal => $variant:ident $(($value:ident: $type:ty = $parser:expr))? {
             arg: $arg:expr,
             $(traits: [$($trait:ident),*],)?
             effect: $effect:expr,
@@ -91,8 +90,7 @@ macro_rules! options {
 
 options! { |job|
     /// Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for walks and exhaustive searches of many systems
-    Strategy(strategy: Strategy = one_of(Strategy::ALL, Strategy::name)) {
-        name: "strategy",
+    "strategy" => Strategy(strategy: Strategy = one_of(Strategy::ALL, Strategy::name)) {
         arg: valued(SEARCH, "STRATEGY").default_value("bfs"),
         effect: {
             job.query.strategy = strategy;
@@ -100,209 +98,178 @@ options! { |job|
         },
     }
     /// Check states up to this many events from the start
-    MaxDepth(depth: u32 = value_parser!(u32)) {
-        name: "max-depth",
+    "max-depth" => MaxDepth(depth: u32 = value_parser!(u32)) {
         arg: valued(SEARCH, "N"),
         traits: [CanBeGenerated],
         effect: job.query.settings.max_depth = Some(depth),
     }
     /// Stop after this many states; walks count every step. 3000000 unless another limit is given
-    MaxStates(states: u64 = count) {
-        name: "max-states",
+    "max-states" => MaxStates(states: u64 = count) {
         arg: valued(SEARCH, "N"),
         effect: job.query.settings.max_states = Some(states),
     }
     /// Stop after this time, such as `30s`
-    MaxTime(time: Duration = amount::duration) {
-        name: "max-time",
+    "max-time" => MaxTime(time: Duration = amount::duration) {
         arg: valued(SEARCH, "TIME"),
         effect: job.query.settings.max_time = Some(time),
     }
     /// Memory limit, such as `4G`; with `--checkpoint`, spill to disk instead of stopping
-    MaxMemory(bytes: u64 = amount::size) {
-        name: "max-memory",
+    "max-memory" => MaxMemory(bytes: u64 = amount::size) {
         arg: valued(SEARCH, "SIZE"),
         effect: job.query.settings.max_memory = Some(bytes),
     }
     /// Number of threads; all cores by default. Results do not depend on it
-    Threads(threads: usize = amount::threads) {
-        name: "threads",
+    "threads" => Threads(threads: usize = amount::threads) {
         arg: valued(SEARCH, "N"),
         effect: job.query.settings.threads = Some(threads),
     }
     /// Number of walks with `--strategy random`
-    Probes(walks: u64 = count) {
-        name: "probes",
+    "probes" => Probes(walks: u64 = count) {
         arg: valued(SEARCH, "N"),
         effect: job.query.probes = Some(walks),
     }
     /// Stop at the first state that satisfies a goal
-    UntilGoal {
-        name: "until-goal",
+    "until-goal" => UntilGoal {
         arg: flag(SEARCH),
         traits: [NeedsGoals],
         effect: job.query.settings.goals = job.query.reachable.clone(),
     }
     /// Look for deadlocks: states that satisfy no goal and that no event changes
-    Stuck {
-        name: "stuck",
+    "stuck" => Stuck {
         arg: flag(SEARCH),
         effect: job.query.settings.stuck = Some(job.query.reachable.clone()),
     }
     /// Also check that each goal is reachable from every state
-    CanFinish {
-        name: "can-finish",
+    "can-finish" => CanFinish {
         arg: flag(SEARCH),
         traits: [NeedsGoals],
         effect: job.require_of_each_goal(Liveness::CanFinish),
     }
     /// Look for livelocks: fair cycles that never reach a goal
-    Livelock {
-        name: "livelock",
+    "livelock" => Livelock {
         arg: flag(SEARCH),
         traits: [NeedsGoals],
         effect: job.require_of_each_goal(Liveness::Eventually),
     }
     /// Drop a state if another has the same nodes and more messages; checks the same invariants in far fewer states
-    Reduce {
-        name: "reduce",
+    "reduce" => Reduce {
         arg: flag(SEARCH),
         traits: [NotForDoctor],
         effect: job.query.reduce = true,
     }
     /// Symmetry reduction: visit one of the states that differ only by a permutation of servers
-    Symmetry {
-        name: "symmetry",
+    "symmetry" => Symmetry {
         arg: flag(SEARCH),
         effect: job.query.settings.symmetry = true,
     }
     /// Write periodic checkpoints to a folder, and spill states to it when memory is full
-    Checkpoint(folder: PathBuf = PathBufValueParser::new()) {
-        name: "checkpoint",
+    "checkpoint" => Checkpoint(folder: PathBuf = PathBufValueParser::new()) {
         arg: valued(SEARCH, "DIR").value_hint(ValueHint::AnyPath),
         traits: [NotForDoctor, Unrecorded],
         effect: job.query.disk = Some(Disk::new(folder)),
     }
     /// Resume the search in the folder of `--checkpoint`, even after a kill
-    Resume {
-        name: "resume",
+    "resume" => Resume {
         arg: flag(SEARCH).requires("checkpoint"),
         traits: [NotForDoctor, Unrecorded],
         effect: job.query.disk = job.query.disk.take().map(|disk| Disk { resume: true, ..disk }),
     }
     /// Prune states in which all clients are done
-    PruneDone {
-        name: "prune-done",
+    "prune-done" => PruneDone {
         arg: flag(SEARCH),
         effect: job.query.settings.prunes.push(clients_done()),
     }
     /// Do not minimize counterexamples
-    NoMinimize {
-        name: "no-minimize",
+    "no-minimize" => NoMinimize {
         arg: flag(SEARCH),
         effect: job.query.settings.minimize = false,
     }
     /// Let the checks of deadlock and liveness lose this many messages, and crash a node between two sends
-    Lose(messages: u16 = value_parser!(u16)) {
-        name: "lose",
+    "lose" => Lose(messages: u16 = value_parser!(u16)) {
         arg: valued(SEARCH, "N"),
         traits: [NotForDoctor],
         effect: job.query.losses = Some(messages),
     }
     /// Also check that in every fair run each goal holds forever from some point on
-    EventuallyAlways {
-        name: "eventually-always",
+    "eventually-always" => EventuallyAlways {
         arg: flag(SEARCH),
         traits: [NeedsGoals, NotForDoctor],
         effect: job.require_of_each_goal(Liveness::EventuallyAlways),
     }
     /// Continue after a failure, and save one trace for each distinct failure
-    KeepGoing {
-        name: "keep-going",
+    "keep-going" => KeepGoing {
         arg: flag(SEARCH),
         traits: [NotForDoctor],
         effect: job.query.keep_going = true,
     }
     /// Fail if serde skips a field, or a property is vacuous or skips a node
-    Strict {
-        name: "strict",
+    "strict" => Strict {
         arg: flag(SEARCH),
         traits: [NotForDoctor],
         effect: job.query.strict = true,
     }
     /// Pass at a limit on depth, states, walks or time, if every goal was reached within it
-    AcceptBound {
-        name: "accept-bound",
+    "accept-bound" => AcceptBound {
         arg: flag(SEARCH),
         traits: [NotForDoctor],
         effect: job.query.accept_bound = true,
     }
 
     /// Deliver no messages between nodes
-    NoNetwork {
-        name: "no-network",
+    "no-network" => NoNetwork {
         arg: flag(NETWORK),
         effect: job.switches.no_network = true,
     }
     /// Disable or enable the link from one node to another, such as `server1:server2=off`
-    Link(link: LinkSwitch = switches::link_switch) {
-        name: "link",
+    "link" => Link(link: LinkSwitch = switches::link_switch) {
         arg: repeated(NETWORK, "FROM:TO=off"),
         traits: [CanBeGenerated],
         effect: job.switches.links.push(link),
     }
     /// Disable or enable all links from a node
-    Sender(node: NodeSwitch = switches::node_switch) {
-        name: "sender",
+    "sender" => Sender(node: NodeSwitch = switches::node_switch) {
         arg: repeated(NETWORK, "NODE=off"),
         traits: [CanBeGenerated],
         effect: job.switches.senders.push(node),
     }
     /// Disable or enable all links to a node
-    Receiver(node: NodeSwitch = switches::node_switch) {
-        name: "receiver",
+    "receiver" => Receiver(node: NodeSwitch = switches::node_switch) {
         arg: repeated(NETWORK, "NODE=off"),
         traits: [CanBeGenerated],
         effect: job.switches.receivers.push(node),
     }
     /// Deliver messages within groups only, such as `server1,server2|server3`
-    Partition(groups: Partition = switches::partition) {
-        name: "partition",
+    "partition" => Partition(groups: Partition = switches::partition) {
         arg: valued(NETWORK, "GROUPS"),
         traits: [CanBeGenerated],
         effect: job.switches.partition = Some(groups),
     }
     /// Disable all timers
-    NoTimers {
-        name: "no-timers",
+    "no-timers" => NoTimers {
         arg: flag(NETWORK),
         effect: job.switches.no_timers = true,
     }
     /// Disable or enable a node's timers
-    Timers(node: NodeSwitch = switches::node_switch) {
-        name: "timers",
+    "timers" => Timers(node: NodeSwitch = switches::node_switch) {
         arg: repeated(NETWORK, "NODE=off"),
         traits: [CanBeGenerated],
         effect: job.switches.timers.push(node),
     }
     /// The guarantees of all links, instead of the system's own
-    Links(links: Links = one_of(Links::ALL, Links::name)) {
-        name: "links",
+    "links" => Links(links: Links = one_of(Links::ALL, Links::name)) {
         arg: valued(NETWORK, "KIND"),
         traits: [CanBeGenerated],
         effect: job.setup.scenario.system.set_links(links),
     }
     /// The bound on clock drift for leases and waits, such as `1%` or `200ppm`, instead of the system's own
-    Drift(drift: Drift = Drift::from_str) {
-        name: "drift",
+    "drift" => Drift(drift: Drift = Drift::from_str) {
         arg: valued(NETWORK, "RATE").allow_hyphen_values(true),
         traits: [CanBeGenerated],
         effect: job.setup.scenario.system.set_drift(drift),
     }
 
     /// Maximum number of crashes; persisted data survives them
-    Crashes(crashes: u16 = value_parser!(u16)) {
-        name: "crashes",
+    "crashes" => Crashes(crashes: u16 = value_parser!(u16)) {
         arg: valued(CRASHES, "N").default_value("0"),
         traits: [CanBeGenerated],
         effect: {
@@ -313,15 +280,13 @@ options! { |job|
         },
     }
     /// Maximum number of restarts; the same as crashes unless given
-    Restarts(restarts: u16 = value_parser!(u16)) {
-        name: "restarts",
+    "restarts" => Restarts(restarts: u16 = value_parser!(u16)) {
         arg: valued(CRASHES, "N"),
         traits: [CanBeGenerated],
         effect: _ = job.query.settings.faults.restarts(restarts),
     }
     /// Keep a node from crashing, or let a client crash (`client1=on`)
-    Crash(node: NodeSwitch = switches::node_switch) {
-        name: "crash",
+    "crash" => Crash(node: NodeSwitch = switches::node_switch) {
         arg: repeated(CRASHES, "NODE=off"),
         traits: [CanBeGenerated],
         effect: job.switches.crash.push(node),
