@@ -122,6 +122,8 @@ pub use strategy::exhaustive::Reduction;
 pub use strategy::guided::{Reach, Situations};
 pub use strategy::walk::random::Random;
 
+#[doc(hidden)]
+pub use counterexample::cursor::{PathCursor, StepOutcome};
 pub use counterexample::minimize::{Target, is_one_minimal, minimize};
 pub use counterexample::replay::{ReplayError, replay};
 pub use counterexample::{record, shorten};

@@ -212,6 +212,17 @@ impl Settings {
         ))
     }
 
+    /// Returns these settings without goals and prunes, and with only the invariants, step invariants and monitors of one name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn only_invariant(&self, name: &str) -> Self {
+        let mut only = Self { goals: Vec::new(), prunes: Vec::new(), ..self.clone() };
+        only.invariants.retain(|invariant| invariant.name() == name);
+        only.step_invariants.retain(|invariant| invariant.name() == name);
+        only.monitors.retain(|monitor| monitor.name() == name);
+        only
+    }
+
     /// Returns the name of an invariant by its number: those of states, then those of steps, then the monitors.
     pub(crate) fn name_of_invariant(&self, number: usize) -> &str {
         self.invariant_names().nth(number).expect("a finding has the number of an invariant")

@@ -1,7 +1,7 @@
 //! Makes a trace short and readable: no event in it can be left out, and causes stand next to their effects.
 
 use std::borrow::Cow;
-use std::cell::{Cell, OnceCell};
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,30 +10,27 @@ use std::time::Duration;
 use ahash::AHashMap;
 use crossbeam::channel;
 use framework::Address;
-use framework::testing::{Event, Payload, Step, View};
-use im::ordset::DiffItem;
+use framework::testing::{Event, Payload};
 use supervisor::Stopwatch;
 
 use crate::config::Config;
-use crate::counterexample::stand_in::{added, stand_in};
+use crate::counterexample::cursor::{PathCursor, StepOutcome};
+use crate::counterexample::record::new_messages;
+use crate::counterexample::stand_in::stand_in;
 use crate::model::deadlock;
-use crate::model::observe::Follower;
 use crate::model::order;
-use crate::model::state::{State, StepError};
-use crate::results::{HandlerFault, Trace, Verdict};
+use crate::model::state::State;
+use crate::results::{Trace, Verdict};
 use crate::settings::Settings;
-use framework::testing::guard;
 
 /// The finding that a trace has to show, under the search's own settings.
 #[derive(Debug)]
 pub struct Target<'a> {
-    aim: Aim<'a>,
+    verdict: &'a Verdict,
     settings: &'a Settings,
     /// The same with the search's assumptions, which a shorter trace must respect too.
     config: Option<&'a Config>,
     alive: Option<&'a Alive>,
-    /// The violated monitor at the start of the trace.
-    monitor_at_start: OnceCell<Option<Follower<'a>>>,
     /// The number of steps that may still be tried: the same on every machine, and a limit for very long minimizations.
     steps_left: Cell<u64>,
 }
@@ -45,33 +42,11 @@ const STEPS_MAX: u64 = 2_000_000;
 /// a longer one that is still as long consists of commands that all matter, and says little.
 const PATIENCE: u64 = 100_000;
 
-#[derive(Debug)]
-enum Aim<'a> {
-    Violation(&'a str),
-    Goal(&'a str),
-    Stuck,
-    HandlerPanic(&'a HandlerFault),
-    HandlerDeath(&'a HandlerFault),
-    PredicatePanic(&'a str),
-    /// A finding that should not be tried again.
-    Nothing,
-}
-
 impl<'a> Target<'a> {
     /// Returns the target for a verdict. Some verdicts have no trace that could be shortened: those without a state to
     /// show, a handler that does not return, and a handler that is not deterministic.
     pub fn new(verdict: &'a Verdict, settings: &'a Settings) -> Self {
-        let aim = match verdict {
-            Verdict::Violated { invariant, .. } => Aim::Violation(invariant),
-            Verdict::GoalFound { goal } => Aim::Goal(goal),
-            Verdict::Stuck { .. } => Aim::Stuck,
-            Verdict::HandlerPanicked(fault) => Aim::HandlerPanic(fault),
-            Verdict::HandlerDied(fault) => Aim::HandlerDeath(fault),
-            Verdict::PredicatePanicked { predicate, .. } => Aim::PredicatePanic(predicate),
-            _ => Aim::Nothing,
-        };
-        let (monitor_at_start, steps_left) = (OnceCell::new(), Cell::new(STEPS_MAX));
-        Self { aim, settings, config: None, alive: None, monitor_at_start, steps_left }
+        Self { verdict, settings, config: None, alive: None, steps_left: Cell::new(STEPS_MAX) }
     }
 
     /// Returns the target for a verdict of the engine.
@@ -86,100 +61,62 @@ impl<'a> Target<'a> {
         self
     }
 
-    /// Takes a step that the search could have taken.
-    fn step(&self, state: &State, event: &Event) -> Result<State, StepError> {
-        state.step_seeking(event, &self.settings.delivery, self.settings.stuck.is_some())
-    }
-
-    /// Returns whether the target shows in a state to which `events` led.
-    fn is_state(&self, state: &State, events: &[Event]) -> bool {
-        let settings = self.settings;
-        match self.aim {
-            Aim::Violation(name) => settings
-                .invariants
-                .iter()
-                .any(|p| p.name() == name && guard::catch(|| p.check(&state.view()).is_ok()) == Ok(false)),
-            Aim::Goal(_) if state.initializing().next().is_some() => false,
-            Aim::Goal(name) => settings
-                .goals
-                .iter()
-                .any(|p| p.name() == name && guard::catch(|| p.check(&state.view()).is_ok()) == Ok(true)),
-            Aim::PredicatePanic(name) => {
-                let predicates = settings.invariants.iter().chain(&settings.goals).chain(&settings.prunes);
-                let ends = settings.stuck.iter().flatten();
-                predicates
-                    .chain(ends)
-                    .any(|p| p.name() == name && guard::catch(|| p.check(&state.view())).is_err())
+    /// Returns a cursor that checks nothing but the target.
+    fn cursor(&self, start: &State) -> PathCursor {
+        let all = self.settings;
+        let mut own =
+            Settings { delivery: all.delivery.clone(), stuck: all.stuck.clone(), ..Settings::default() };
+        match self.verdict {
+            Verdict::Violated { invariant, .. } => own = all.only_invariant(invariant),
+            Verdict::GoalFound { goal } => {
+                own.goals.extend(all.goals.iter().filter(|it| it.name() == goal).cloned())
             }
-            Aim::Stuck => deadlock::is_stuck(state, events, settings),
-            Aim::HandlerPanic(_) | Aim::HandlerDeath(_) | Aim::Nothing => false,
+            Verdict::PredicatePanicked { predicate, .. } => {
+                own = all.only_invariant(predicate);
+                // Only their panics matter, so prunes and ends can pass for goals.
+                let others = all.goals.iter().chain(&all.prunes).chain(all.stuck.iter().flatten());
+                own.goals.extend(others.filter(|it| it.name() == predicate).cloned());
+            }
+            _ => {}
         }
+        PathCursor::new(own, start)
     }
 
-    /// Returns whether the target shows in a step.
-    fn is_step(&self, before: &State, event: &Event, after: &State) -> bool {
-        let (Aim::Violation(name) | Aim::PredicatePanic(name)) = self.aim else { return false };
-        let wanted = matches!(self.aim, Aim::Violation(_)).then_some(false);
-        let shows = self.settings.step_invariants.iter().filter(|p| p.name() == name).any(|p| {
-            let (before, after): (View<'_>, View<'_>) = (before.view(), after.view());
-            let step = Step { before: &before, event, after: &after };
-            guard::catch(|| p.check(&step).is_ok()).ok() == wanted
-        });
-        // In this order, because almost no step shows it, and comparing the bytes of nodes takes longer than all the
-        // rest.
-        shows && !before.is_same_state(after)
-    }
-
-    /// Returns the violated monitor at the start of the trace, if the target is a monitor.
-    fn watch(&self, start: &State) -> Option<Follower<'a>> {
-        let begin = || {
-            let Aim::Violation(name) = self.aim else { return None };
-            let monitor = self.settings.monitors.iter().find(|monitor| monitor.name() == name)?;
-            Follower::at(monitor, start).ok()
-        };
-        self.monitor_at_start.get_or_init(begin).clone()
-    }
-
-    /// Returns whether a step fails as the target does.
-    fn is_error(&self, error: &StepError) -> bool {
-        match (&self.aim, error) {
-            (Aim::HandlerPanic(wanted), StepError::Panicked(fault))
-            | (Aim::HandlerDeath(wanted), StepError::Died(fault)) => *wanted == fault,
+    /// Returns whether the target shows where `events` have led a cursor.
+    fn shows(&self, checked: &StepOutcome, state: &State, events: &[Event]) -> bool {
+        match (self.verdict, checked) {
+            (wanted, StepOutcome::HandlerFailed(found) | StepOutcome::Failed(found)) => {
+                wanted.is_same_finding(found)
+            }
+            (Verdict::GoalFound { .. }, StepOutcome::Goal(_)) => true,
+            (Verdict::Stuck { .. }, _) => deadlock::is_stuck(state, events, self.settings),
             _ => false,
         }
     }
 
     /// Applies `events` in order until the target shows, and skips those that are not possible. Returns the events that
     /// happened, or `None` if the target never shows.
-    fn reach<'e>(&self, start: &State, events: impl Iterator<Item = &'e Event>) -> Option<Vec<Event>> {
-        self.way(start, events, Replay::default()).map(|way| way.events)
-    }
-
-    /// Like [`reach`](Self::reach), with the states between.
     fn way<'e>(
         &self,
-        start: &State,
+        start: &PathCursor,
         events: impl Iterator<Item = &'e Event>,
         replay: Replay<'_>,
-    ) -> Option<Way<'a>> {
-        let place = Place { state: start.clone(), watch: self.watch(start), added: Vec::new() };
-        let seen = place.watch.as_ref().is_some_and(|watch| !watch.outcome.is_ok());
-        if seen || self.is_state(start, &[]) {
+    ) -> Option<Way> {
+        if self.shows(&start.check(), start.state(), &[]) {
             return Some(Way { events: Vec::new(), places: Vec::new() });
         }
-        self.continue_from((&[], &[]), place, events, replay)
+        self.continue_from((&[], &[]), start.clone(), events, replay)
     }
 
-    /// Continues from a place to which `before` led: events, and the places at which they happened. The returned way has only the
+    /// Continues from a cursor to which `before` led: events, and the places at which they happened. The returned way has only the
     /// places from there on.
     fn continue_from<'e>(
         &self,
-        (before, places_before): (&[Event], &[Place<'a>]),
-        place: Place<'a>,
+        (before, places_before): (&[Event], &[Place]),
+        mut cursor: PathCursor,
         events: impl Iterator<Item = &'e Event>,
         replay: Replay<'_>,
-    ) -> Option<Way<'a>> {
-        let Place { mut state, mut watch, .. } = place;
+    ) -> Option<Way> {
         let mut way = Way { events: before.to_vec(), places: Vec::new() };
         for event in events {
             let steps_left = self.steps_left.get();
@@ -190,63 +127,62 @@ impl<'a> Target<'a> {
             if let Some(alive) = self.alive {
                 alive.steps.fetch_add(1, Ordering::Relaxed);
             }
+
+            let mut place = Place { cursor: cursor.clone(), added: Vec::new() };
             let mut event = Cow::Borrowed(event);
-            let mut step = self.step(&state, &event);
+            let mut checked = cursor.step(&event);
             if replay.stand_ins
-                && let Err(reason) = &step
+                && let StepOutcome::Impossible(reason) = &checked
             {
                 let added = places_before.iter().chain(&way.places).rev().map(|place| &place.added[..]);
                 let past = way.events.iter().rev().zip(added);
-                if let Some(other) = stand_in(&event, reason, &state, past) {
-                    step = self.step(&state, &other);
+                if let Some(other) = stand_in(&event, reason, cursor.state(), past) {
+                    checked = cursor.step(&other);
                     event = Cow::Owned(other);
                 }
             }
-            let event = &*event;
-            match step {
-                Ok(next) if self.config.is_some_and(|config| config.excluding(&next.view()).is_some()) => {}
-                Ok(next) => {
-                    way.events.push(event.clone());
-                    let added = if replay.stand_ins { added(&state, event, &next) } else { Vec::new() };
-                    way.places.push(Place { state: state.clone(), watch: watch.clone(), added });
-                    let seen = watch.as_mut().is_some_and(|watch| {
-                        watch.see_states(&state, event, &next).is_ok() && !watch.outcome.is_ok()
-                    });
-                    if seen || self.is_state(&next, &way.events) || self.is_step(&state, event, &next) {
-                        return Some(way);
-                    }
-                    state = next;
-                }
-                Err(error) if self.is_error(&error) => {
-                    way.events.push(event.clone());
-                    way.places.push(Place { state, watch, added: Vec::new() });
-                    return Some(way);
-                }
-                Err(_) => {}
+
+            let is_skipped = match &checked {
+                StepOutcome::Impossible(_) => true,
+                StepOutcome::HandlerFailed(found) => !self.verdict.is_same_finding(found),
+                _ => self.config.is_some_and(|config| config.excluding(&cursor.state().view()).is_some()),
+            };
+            if is_skipped {
+                cursor = place.cursor;
+                continue;
+            }
+
+            if replay.stand_ins {
+                place.added = new_messages(place.cursor.state(), cursor.state(), event.node());
+            }
+            way.events.push(event.into_owned());
+            way.places.push(place);
+            if self.shows(&checked, cursor.state(), &way.events) {
+                return Some(way);
             }
         }
-        replay.at_end.is_some_and(|shows| shows(&state)).then_some(way)
+        replay.at_end.is_some_and(|shows| shows(cursor.state())).then_some(way)
     }
 
     /// Returns whether exactly these events lead to the target, and no fewer.
     pub fn is_reached_by(&self, start: &State, events: &[Event]) -> bool {
-        self.reach(start, events.iter()).is_some_and(|happened| happened.len() == events.len())
+        let way = self.way(&self.cursor(start), events.iter(), Replay::default());
+        way.is_some_and(|way| way.events.len() == events.len())
     }
 }
 
 /// Events that lead to the target, and the places at which they happened.
 #[derive(Debug)]
-struct Way<'a> {
+struct Way {
     events: Vec<Event>,
-    places: Vec<Place<'a>>,
+    places: Vec<Place>,
 }
 
-/// A state, and the violated monitor there.
-#[derive(Clone, Debug)]
-struct Place<'a> {
-    state: State,
-    watch: Option<Follower<'a>>,
-    /// The messages that the event which happened there has added to the network, if stand-ins are looked for.
+/// The position before an event.
+#[derive(Debug)]
+struct Place {
+    cursor: PathCursor,
+    /// The messages that the event has added to the network, if stand-ins are looked for.
     added: Vec<(Address, Payload)>,
 }
 
@@ -264,7 +200,8 @@ struct Replay<'r> {
 /// Both try events in combinations that the search may not have met, and in some of them a handler may not return. So
 /// this runs on a separate thread; if that gets stuck, the result is the shortest trace found until then.
 pub(crate) fn explain(trace: Trace, verdict: &Verdict, settings: &Config) -> Trace {
-    if matches!(Target::new(verdict, settings).aim, Aim::Nothing) {
+    // No trace shows such a finding again, as with a handler that hangs.
+    if !verdict.is_same_finding(verdict) {
         return trace;
     }
     let work = {
@@ -331,15 +268,16 @@ pub(crate) struct Alive {
 
 fn explain_now(trace: Trace, target: &Target<'_>, exact: Replay<'_>) -> Trace {
     let shorten = target.settings.minimize && !target.settings.supervision.keep_traces;
+    let start = target.cursor(&trace.start);
     let mut events = trace.events;
     loop {
         let mut len = usize::MAX;
         while shorten && events.len() < len {
             len = events.len();
-            events = minimize_with(&trace.start, events, target, Replay { stand_ins: true, ..exact });
-            events = minimize_with(&trace.start, events, target, exact);
+            events = minimize_with(&start, events, target, Replay { stand_ins: true, ..exact });
+            events = minimize_with(&start, events, target, exact);
         }
-        let ordered = reading_order(&trace.start, &events, target, exact);
+        let ordered = reading_order(&start, &events, target, exact);
         match ordered {
             // In this order the target shows earlier, so some events can be left out after all.
             Some(shorter) if shorten && shorter.len() < events.len() => events = shorter,
@@ -358,10 +296,15 @@ fn explain_now(trace: Trace, target: &Target<'_>, exact: Replay<'_>) -> Trace {
 ///
 /// Source: Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (ddmin); DSLabs `TraceMinimizer`.
 pub fn minimize(start: &State, events: Vec<Event>, target: &Target<'_>) -> Vec<Event> {
-    minimize_with(start, events, target, Replay::default())
+    minimize_with(&target.cursor(start), events, target, Replay::default())
 }
 
-fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay: Replay<'_>) -> Vec<Event> {
+fn minimize_with(
+    start: &PathCursor,
+    events: Vec<Event>,
+    target: &Target<'_>,
+    replay: Replay<'_>,
+) -> Vec<Event> {
     let Some(mut way) = target.way(start, events.iter(), replay) else { return events };
     let direct = without_detours(&way);
     if direct.len() < way.events.len()
@@ -383,7 +326,7 @@ fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay:
             }
             let begin = end.saturating_sub(size);
             let (before, rest) = ((&way.events[..begin], &way.places[..begin]), &way.events[end..]);
-            match target.continue_from(before, way.places[begin].clone(), rest.iter(), replay) {
+            match target.continue_from(before, way.places[begin].cursor.clone(), rest.iter(), replay) {
                 Some(fewer) if fewer.events.len() < way.events.len() => {
                     (shorter, left_at_success) = (true, target.steps_left.get());
                     way.places.truncate(begin);
@@ -406,7 +349,7 @@ fn minimize_with(start: &State, events: Vec<Event>, target: &Target<'_>, replay:
 
 /// Leaves out all events of one kind at one node, for each kind with which the target still shows: the requests that a client repeats,
 /// the heartbeats of a server. There are hundreds of them in a long run, and few kinds.
-fn leave_out_kinds<'a>(start: &State, way: &mut Way<'a>, target: &Target<'a>, replay: Replay<'_>) {
+fn leave_out_kinds(start: &PathCursor, way: &mut Way, target: &Target<'_>, replay: Replay<'_>) {
     let kind = |event: &Event| (event.node(), event.handler());
     let kinds: BTreeSet<(Address, String)> = order::inserted(way.events.iter().map(kind));
     for unwanted in kinds {
@@ -422,15 +365,15 @@ fn leave_out_kinds<'a>(start: &State, way: &mut Way<'a>, target: &Target<'a>, re
 /// Leaves out the detours of every node: its events from one component (fields, timers, durable state, sent messages) to
 /// the next time that it has the same one. No other node notices, because delivering a message does not remove it. So
 /// the thousands of heartbeats of a long run go at once.
-fn without_detours(way: &Way<'_>) -> Vec<Event> {
+fn without_detours(way: &Way) -> Vec<Event> {
     let Some((last, before)) = way.events.split_last() else { return Vec::new() };
     let mut kept = vec![true; before.len()];
-    for (node, address) in way.places[0].state.addresses().iter().enumerate() {
+    for (node, address) in way.places[0].cursor.state().addresses().iter().enumerate() {
         let steps: Vec<usize> = (0..before.len()).filter(|step| before[*step].node() == *address).collect();
         // The component before each step, and the one in which the last event finds the node.
         let places = steps.iter().copied().chain([before.len()]);
         let components: Vec<(u128, usize)> =
-            places.map(|place| way.places[place].state.component(node)).collect();
+            places.map(|place| way.places[place].cursor.state().component(node)).collect();
         let latest: AHashMap<_, usize> = components.iter().enumerate().map(|(at, key)| (key, at)).collect();
         let mut at = 0;
         while at < steps.len() {
@@ -453,7 +396,7 @@ const READABLE_MAX: usize = 2_000;
 ///
 /// Source: DSLabs `SearchState.humanReadableTrace`.
 fn reading_order(
-    start: &State,
+    start: &PathCursor,
     events: &[Event],
     target: &Target<'_>,
     exact: Replay<'_>,
@@ -461,7 +404,7 @@ fn reading_order(
     if events.len() > READABLE_MAX {
         return None;
     }
-    let causes = causes(start, events, target.settings)?;
+    let causes = causes(start.state(), events, target.settings)?;
     let mut left: Vec<usize> = (0..events.len()).collect();
     let mut is_left = vec![true; events.len()];
     let mut order: Vec<usize> = Vec::with_capacity(events.len());
@@ -481,7 +424,7 @@ fn reading_order(
     let ordered: Vec<Event> = order.into_iter().map(|i| events[i].clone()).collect();
     let happened = target.way(start, ordered.iter(), exact)?.events;
     // The two orders end differently only if a handler is nondeterministic.
-    (happened.len() < events.len() || ends_the_same(start, events, &ordered, target.settings))
+    (happened.len() < events.len() || ends_the_same(start.state(), events, &ordered, target.settings))
         .then_some(happened)
 }
 
@@ -504,11 +447,8 @@ fn causes(start: &State, events: &[Event], settings: &Settings) -> Option<Vec<Ve
         causes.push(own);
         match state.step(event, &settings.delivery) {
             Ok(next) => {
-                let place = start.addresses().iter().position(|a| *a == node)?;
-                for change in state.sent[place].diff(&next.sent[place]) {
-                    if let DiffItem::Add((to, message)) = change {
-                        sent.push((node, *to, message.clone(), i));
-                    }
+                for (to, message) in new_messages(&state, &next, node) {
+                    sent.push((node, to, message, i));
                 }
                 state = next;
             }
@@ -533,9 +473,10 @@ fn ends_the_same(start: &State, a: &[Event], b: &[Event], settings: &Settings) -
 
 /// Returns whether a trace shows the target, but no longer does without any one of its events.
 pub fn is_one_minimal(trace: &Trace, target: &Target<'_>) -> bool {
+    let start = target.cursor(&trace.start);
     target.is_reached_by(&trace.start, &trace.events)
         && (0..trace.events.len()).all(|i| {
             let rest = trace.events[..i].iter().chain(&trace.events[i + 1..]);
-            target.reach(&trace.start, rest).is_none()
+            target.way(&start, rest, Replay::default()).is_none()
         })
 }

@@ -1,19 +1,19 @@
 //! Makes a finding readable: shortens its trace, and works out its reason again from the trace that is left.
 
+pub(crate) mod cursor;
 mod hidden_state;
 pub(crate) mod minimize;
 pub mod record;
 pub(crate) mod replay;
 mod stand_in;
 
-use framework::testing::{Outcome, Step};
+use framework::testing::Outcome;
 
+use self::cursor::{PathCursor, StepOutcome};
 use crate::config::Config;
 use crate::model::deadlock;
-use crate::model::observe::Follower;
 use crate::results::{Trace, Verdict};
 use crate::settings::Settings;
-use framework::testing::guard;
 
 /// Shortens the trace that shows a verdict, if the settings say so, and puts it in reading order.
 ///
@@ -44,31 +44,11 @@ pub(crate) fn shorten_with(verdict: Verdict, trace: Trace, settings: &Config) ->
     (verdict, trace)
 }
 
-/// Returns the outcome of an invariant of states or steps at the end of a trace.
+/// Returns the outcome of an invariant or a monitor at the end of a trace, if it is violated there.
 fn outcome_at_end(settings: &Settings, invariant: &str, trace: &Trace) -> Option<Outcome> {
-    let states = crate::counterexample::replay::replay(trace, &settings.delivery).ok()?;
-    let last = states.last()?;
-    let explained = |check: &dyn Fn() -> Outcome| guard::catch(check).ok();
-    if let Some(predicate) = settings.invariants.iter().find(|p| p.name() == invariant) {
-        let outcome = explained(&|| predicate.explained(&last.view()))?;
-        if !outcome.is_ok() {
-            return Some(outcome);
-        }
+    let states = replay::replay(trace, &settings.delivery).ok()?;
+    match PathCursor::at_end(settings.only_invariant(invariant), &states, &trace.events).check() {
+        StepOutcome::Failed(Verdict::Violated { outcome, .. }) => Some(outcome),
+        _ => None,
     }
-    if let Some(monitor) = settings.monitors.iter().find(|monitor| monitor.name() == invariant) {
-        let mut follower = Follower::at(monitor, &trace.start).ok()?;
-        for (pair, event) in states.windows(2).zip(&trace.events) {
-            follower.see_states(&pair[0], event, &pair[1]).ok()?;
-        }
-        if !follower.outcome.is_ok() {
-            return Some(follower.outcome);
-        }
-    }
-    let predicate = settings.step_invariants.iter().find(|p| p.name() == invariant)?;
-    let before = &states[states.len().checked_sub(2)?];
-    let event = trace.events.last()?;
-    let outcome =
-        explained(&|| predicate.explained(&Step { before: &before.view(), event, after: &last.view() }))?;
-    let named = Outcome::fails(format!("{} (in the step: {event})", outcome.reason()));
-    Some(outcome.blame().iter().fold(named, |named, blame| named.blaming(blame.node, &blame.field)))
 }

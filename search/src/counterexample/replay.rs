@@ -28,14 +28,7 @@ pub fn replay(trace: &Trace, delivery: &Delivery) -> Result<Vec<State>, ReplayEr
     for (i, event) in trace.events.iter().enumerate() {
         match states[i].step(event, delivery) {
             Ok(state) => states.push(state),
-            Err(
-                StepError::Panicked(_)
-                | StepError::NotSerializable(_)
-                | StepError::Died(_)
-                | StepError::Hung(_),
-            ) if i + 1 == trace.events.len() => {
-                break;
-            }
+            Err(error) if error.is_fault() && i + 1 == trace.events.len() => break,
             Err(cause) => {
                 return Err(ReplayError { number: i + 1, event: event.to_string(), cause: Box::new(cause) });
             }

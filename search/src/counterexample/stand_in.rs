@@ -7,27 +7,14 @@
 
 use framework::Address;
 use framework::testing::{Envelope, Event, Payload};
-use im::ordset::DiffItem;
 
 use crate::model::state::{State, StepError};
 
 /// The number of steps in which a message is looked for. It keeps very long traces fast, which soon get shorter than this.
 const STEPS_MAX: usize = 1_000;
 
-/// Returns the messages that a step has added to the network, with their receivers.
-pub(crate) fn added(before: &State, event: &Event, after: &State) -> Vec<(Address, Payload)> {
-    let node = before.addresses().iter().position(|address| *address == event.node());
-    let changes = node.into_iter().flat_map(|node| before.sent[node].diff(&after.sent[node]));
-    changes
-        .filter_map(|change| match change {
-            DiffItem::Add(message) => Some(message.clone()),
-            _ => None,
-        })
-        .collect()
-}
-
 /// Returns the event that takes the place of one that cannot happen in a state, for a reason. `past` are the events before, the last one
-/// first, each with what it has [`added`].
+/// first, each with the messages that it has added to the network.
 pub(crate) fn stand_in<'p>(
     event: &Event,
     reason: &StepError,

@@ -6,6 +6,8 @@
 //! lease or a wait of the client fixes its time. The monitor is therefore shown each invocation as late as possible. A later invocation
 //! only adds to the real-time order, so this finds the violations of all earlier times too.
 
+use std::borrow::Cow;
+
 use framework::Address;
 use framework::linearizability::{Monitor, MonitorStep, WorkerStep};
 use framework::model::{Applied, Input, Transition};
@@ -214,7 +216,7 @@ fn finish(before: &Local, event: &Event) -> Option<(Local, Applied)> {
 /// this way.
 #[derive(Clone, Debug)]
 pub struct Follower<'m> {
-    monitor: &'m Monitor,
+    monitor: Cow<'m, Monitor>,
     pub(crate) residual: Vec<u8>,
     /// The outcome after the last step.
     pub(crate) outcome: Outcome,
@@ -256,15 +258,24 @@ impl<'m> Follower<'m> {
             Ok(known.write(outcome))
         });
         let MonitorStep { residual, outcome } = first.unwrap_or_else(|panic| Err(panic.text))?;
-        let mut watch = Self { monitor, residual, outcome };
+        let mut watch = Self { monitor: Cow::Borrowed(monitor), residual, outcome };
         state.for_each_past_step(|address, step| watch.see(address, step))?;
         watch.check(state)?;
         Ok(watch)
     }
 
+    /// Returns the same with its own copy of the monitor.
+    pub(crate) fn into_owned(self) -> Follower<'static> {
+        Follower {
+            monitor: Cow::Owned(self.monitor.into_owned()),
+            residual: self.residual,
+            outcome: self.outcome,
+        }
+    }
+
     fn check(&mut self, state: &State) -> Result<(), String> {
         if self.outcome.is_ok() {
-            self.outcome = check(self.monitor, &self.residual, &state.view())?;
+            self.outcome = check(&self.monitor, &self.residual, &state.view())?;
         }
         Ok(())
     }
@@ -283,7 +294,7 @@ impl<'m> Follower<'m> {
     pub(crate) fn see(&mut self, address: Address, step: (&Local, &Event, &Local)) -> Result<(), String> {
         if self.outcome.is_ok()
             && let Some(MonitorStep { residual, outcome }) =
-                self::step(self.monitor, &self.residual, address, step)?
+                self::step(&self.monitor, &self.residual, address, step)?
         {
             (self.residual, self.outcome) = (residual, outcome);
         }

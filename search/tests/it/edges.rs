@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-use framework::testing::{Action, Guidance, Links, Predicate, System, View};
+use framework::testing::{Action, Guidance, Links, Predicate, StepPredicate, System, View};
 use framework::{Address, Context, Data, Durable, Node};
-use search::{BreadthFirst, RandomDfs, Results, Settings, State, Verdict};
+use search::{BreadthFirst, PathCursor, RandomDfs, Results, Settings, State, StepOutcome, Verdict};
 use serde::{Deserialize, Serialize};
 
 const A: Address = Address::server(1);
@@ -120,6 +120,33 @@ fn walked(start: &State, settings: &Settings) -> [Results; 2] {
         search::random_dfs(start, settings, RandomDfs { seed: 1, probes: Some(300) }),
         search::guided(start, settings, &Guidance::default(), 1).results,
     ]
+}
+
+#[test]
+fn no_step_invariant_sees_a_crash_in_init() {
+    let system = system::<Boot<1>>(2);
+    let trace = find(&system, crashes(1), |view| view.durable(A).is_none()).trace.unwrap();
+    let kept = StepPredicate::new("kept", |step| step.after.durable(A).is_some().into());
+    let settings = crashes(1).restarts(0).max_depth(1).step_invariant(kept);
+    assert!(!search::bfs(&trace.start, &settings).verdict.is_failure());
+
+    let mut cursor = PathCursor::new(settings, &trace.start);
+    assert_eq!(cursor.step(&trace.events[0]), StepOutcome::Passed);
+    assert!(cursor.state().view().durable(A).is_none());
+}
+
+#[test]
+fn a_cursor_prunes_no_start_and_sees_no_goal_while_an_init_chooses() {
+    let pruning = Settings::default().prune(Predicate::always());
+    let start = State::initial(&system::<Boot<1>>(2)).unwrap();
+    let mut cursor = PathCursor::new(pruning.clone(), &start);
+    assert_eq!(cursor.check(), StepOutcome::Passed);
+    assert_eq!(cursor.step(&start.events(&pruning.delivery)[0]), StepOutcome::Pruned);
+
+    let start = State::initial(&system::<Toss<true>>(2)).unwrap();
+    let mut cursor = PathCursor::new(Settings::default().goal(Predicate::always()), &start);
+    assert_eq!(cursor.check(), StepOutcome::Passed);
+    assert_eq!(cursor.step(&start.events(&pruning.delivery)[0]), StepOutcome::Goal("true".to_owned()));
 }
 
 #[test]

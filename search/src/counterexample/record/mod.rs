@@ -24,7 +24,7 @@ use tracefile::file::{
 
 pub use self::handler_log::{Recording, is_recording, unrecorded};
 use self::times::{Paused, Timeline};
-use crate::model::observe::Follower;
+use super::cursor::{Answer, PathCursor, answer};
 use crate::model::state::State;
 use crate::results::{HandlerFault, Results, Trace, Verdict};
 use crate::settings::Settings;
@@ -97,6 +97,11 @@ impl Asked {
         }
     }
 
+    /// Returns a cursor that follows the monitors. The recorder asks it for the other predicates one by one.
+    fn cursor(&self, start: &State) -> PathCursor {
+        PathCursor::new(Settings { monitors: self.monitors.clone(), ..Settings::default() }, start)
+    }
+
     /// Returns the names, in the order in which [`truth`](Recorder::truth) evaluates the predicates. A monitor counts
     /// as an invariant of the whole way.
     fn infos(&self) -> Vec<PredicateInfo> {
@@ -117,8 +122,8 @@ pub struct Recorder<'a> {
     pub file: TraceFile,
     asked: &'a Asked,
     messages: BTreeMap<Envelope, MessageId>,
-    /// One for each monitor, from the start on, or the reason why the monitor cannot judge.
-    followers: Vec<Result<Follower<'a>, String>>,
+    /// `None` until a state is recorded.
+    cursor: Option<PathCursor>,
     /// The source locations of the effects of each step.
     sites: Vec<Sites>,
     /// Those of the events of earlier stages, if they were repeated.
@@ -138,7 +143,7 @@ impl<'a> Recorder<'a> {
             file,
             asked,
             messages: BTreeMap::new(),
-            followers: Vec::new(),
+            cursor: None,
             sites: Vec::new(),
             earlier_sites: Vec::new(),
             disabled: Vec::new(),
@@ -251,21 +256,16 @@ impl<'a> Recorder<'a> {
 
     /// Starts the monitors at a state, and returns the truth of the predicates there.
     fn begin(&mut self, start: &State) -> Vec<Truth> {
-        self.followers = self.asked.monitors.iter().map(|monitor| Follower::at(monitor, start)).collect();
+        self.cursor = Some(self.asked.cursor(start));
         self.note_disabled(start);
-        self.truth(None, start)
+        self.truth()
     }
 
     /// Shows a step to the monitors, and returns the truth of the predicates after it.
     fn advance(&mut self, before: &State, event: &Event, after: &State) -> Vec<Truth> {
-        for follower in &mut self.followers {
-            let seen = follower.as_mut().map(|follower| follower.see_states(before, event, after));
-            if let Ok(Err(problem)) = seen {
-                *follower = Err(problem);
-            }
-        }
+        self.cursor.get_or_insert_with(|| self.asked.cursor(before)).follow(before, event, after);
         self.note_disabled(after);
-        self.truth(Some((before, event)), after)
+        self.truth()
     }
 
     fn note_disabled(&mut self, state: &State) {
@@ -293,7 +293,7 @@ impl<'a> Recorder<'a> {
         let (before, paused) = (before.view(), Paused(after));
         let step = framework::testing::Step { before: &before, event, after: &View::new(&paused) };
         let is_excused = |truth: &Truth, name: &str, check: &dyn Fn() -> Outcome| {
-            truth.holds == Some(false) && self.ask(name, || Some(check())).holds == Some(true)
+            truth.holds == Some(false) && self.ask(name, || Some(answer(check))).holds == Some(true)
         };
         let mut of_states = self.asked.invariants.iter().zip(truth);
         let mut of_steps = self.asked.step_invariants.iter().zip(&truth[self.asked.invariants.len()..]);
@@ -321,44 +321,33 @@ impl<'a> Recorder<'a> {
     }
 
     /// Returns the outcome of every predicate for a state, and for the step that leads there.
-    fn truth(&self, step: Option<(&State, &Event)>, after: &State) -> Vec<Truth> {
-        let states = |predicates: &[Predicate]| -> Vec<Truth> {
-            let ask = |p: &Predicate| self.ask(p.name(), || Some(p.explained(&after.view())));
-            predicates.iter().map(ask).collect()
-        };
-        let mut truth = states(&self.asked.invariants);
-        truth.extend(self.asked.step_invariants.iter().map(|predicate| {
-            self.ask(predicate.name(), || {
-                let (before, event) = step?;
-                // Steps that change nothing are not checked.
-                if before.is_same_state(after) {
-                    return None;
-                }
-                let (before, after) = (before.view(), after.view());
-                Some(predicate.explained(&framework::testing::Step { before: &before, event, after: &after }))
-            })
+    fn truth(&self) -> Vec<Truth> {
+        let Some(cursor) = &self.cursor else { return Vec::new() };
+        let asked = self.asked;
+        let of_state = |it: &Predicate| self.ask(it.name(), || Some(cursor.ask(it)));
+
+        let mut truth = Vec::from_iter(asked.invariants.iter().map(of_state));
+        truth.extend(asked.step_invariants.iter().map(|it| self.ask(it.name(), || cursor.ask_step(it))));
+        truth.extend(cursor.ask_monitors().map(|answer| match answer {
+            Ok(outcome) => to_truth(&outcome),
+            Err(reason) => Truth { reason, ..Truth::default() },
         }));
-        truth.extend(self.followers.iter().map(|follower| match follower {
-            Ok(follower) => to_truth(follower.outcome()),
-            Err(problem) => Truth { reason: problem.clone(), ..Truth::default() },
-        }));
-        truth.extend(states(&self.asked.goals));
-        truth.extend(states(&self.asked.prunes));
+        truth.extend(asked.goals.iter().chain(&asked.prunes).map(of_state));
         truth
     }
 
     /// Returns the answer of one predicate. It is empty if the predicate does not apply, panics, or is known to end the
     /// process.
-    fn ask(&self, name: &str, ask: impl FnOnce() -> Option<Outcome>) -> Truth {
+    fn ask(&self, name: &str, ask: impl FnOnce() -> Option<Answer>) -> Truth {
         let supervision = self.asked.supervision;
         if let Some(fatal) = supervision.fate_of(Activity::Predicate, name) {
             return Truth { reason: fatal.problem.clone(), ..Truth::default() };
         }
         let _noted = supervision.note_text(Activity::Predicate, name);
-        match guard::catch(ask) {
-            Ok(Some(outcome)) => to_truth(&outcome),
-            Ok(None) => Truth::default(),
-            Err(panic) => Truth { reason: format!("it panicked: {}", panic.text), ..Truth::default() },
+        match ask() {
+            Some(Ok(outcome)) => to_truth(&outcome),
+            Some(Err(panic)) => Truth { reason: format!("it panicked: {panic}"), ..Truth::default() },
+            None => Truth::default(),
         }
     }
 

@@ -206,6 +206,20 @@ pub enum StepError {
     NotSerializable(HandlerFault),
 }
 
+impl StepError {
+    /// Returns whether the event could happen, and its handler is at fault.
+    pub(crate) fn is_fault(&self) -> bool {
+        matches!(
+            self,
+            Self::Panicked(_)
+                | Self::Nondeterministic(_)
+                | Self::Hung(_)
+                | Self::Died(_)
+                | Self::NotSerializable(_)
+        )
+    }
+}
+
 impl State {
     /// Returns the state in which every node has run its `init`, in the order in which they were added, and nothing
     /// else has happened.
