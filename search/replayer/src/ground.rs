@@ -87,6 +87,12 @@ impl Ground {
         }
     }
 
+    /// Returns some settings with the invariants, step invariants and monitors of this system.
+    pub(super) fn with_invariants(&self, settings: Settings) -> Settings {
+        let Asked { invariants, step_invariants, monitors, .. } = self.asked.clone();
+        Settings { invariants, step_invariants, monitors, ..settings }
+    }
+
     /// Repeats the events of a job's path, preceded by those of the earlier stages.
     pub(super) fn walk(&self, job: &Job) -> Result<Walk, String> {
         self.check_nodes(&job.way)?;

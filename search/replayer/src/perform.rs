@@ -31,7 +31,7 @@ pub fn perform_with_rules(
     let mut reply = match &job.ask {
         Ask::Run => run(ground, job, &walk),
         Ask::Search { aim, within } => seek::search(ground, job, &walk, (aim, *within), cancel)?,
-        Ask::Minimize { predicate } => seek::minimize(ground, &walk, predicate, cancel)?,
+        Ask::Minimize { predicate } => seek::minimize(ground, &walk, predicate, cancel),
         Ask::Orders { races, predicate } => {
             Reply::Orders(orders::orders(ground, job, &walk, races, predicate))
         }

@@ -1,15 +1,15 @@
 //! Searches from the end of a path, and shortens a path.
 
-use framework::testing::{Outcome, Predicate, Step, guard};
+use framework::testing::Predicate;
 use search::record::{fault, snapshot};
-use search::{CancelToken, Follower, Target, Trace, Verdict};
+use search::{CancelToken, PathCursor, Settings, StepOutcome, Target, Trace, Verdict};
 use trace::file::Network;
 use trace::model::Model;
 use trace::model::expression::{Datum, Expression};
 use trace::numbers::counted;
 use trace::question::{Aim, Job, Reply, Setup};
 
-use super::ground::{Ground, Walk, failing};
+use super::ground::{Ground, Walk};
 use super::perform::recorder;
 use super::resolve::Resolver;
 
@@ -28,8 +28,13 @@ pub(super) fn search(
     }
     let mut start = walk.end().clone();
     Resolver::new(&job.way).drop(&job.dropped, &mut start);
+
+    // A predicate that panics here neither holds nor is violated: it stays in the search, which reports it.
+    let check = |settings| PathCursor::new(settings, &start).check();
     let holds =
-        |predicate: &Predicate| guard::catch(|| predicate.check(&start.view()).is_ok()).unwrap_or(true);
+        |goal: &Predicate| matches!(check(Settings::default().goal(goal.clone())), StepOutcome::Goal(_));
+    let is_violated = |settings| matches!(check(settings), StepOutcome::Failed(Verdict::Violated { .. }));
+
     let mut settings = ground.settings(cancel);
     settings.max_states = Some(within);
     let wanted = match aim {
@@ -48,12 +53,9 @@ pub(super) fn search(
             format!("satisfies {}", names.join(" or "))
         }
         Aim::Violation => {
-            settings.invariants = ground.asked.invariants.iter().filter(|i| holds(i)).cloned().collect();
-            settings.step_invariants = ground.asked.step_invariants.clone();
-            let intact = |monitor: &&framework::linearizability::Monitor| {
-                Follower::at(monitor, &start).map_or(true, |follower| follower.outcome().is_ok())
-            };
-            settings.monitors = ground.asked.monitors.iter().filter(intact).cloned().collect();
+            settings = ground.with_invariants(settings);
+            settings.invariants.retain(|it| !is_violated(Settings::default().invariant(it.clone())));
+            settings.monitors.retain(|it| !is_violated(Settings::default().monitor(it.clone())));
             "violates anything more than here".to_owned()
         }
         Aim::Expression(text) => {
@@ -97,7 +99,7 @@ pub(super) fn search(
 }
 
 /// The limits of a search from a step. A trace may have faults that this search does not try, since a file does not record their budget.
-fn scope(settings: &search::Settings, setup: &Setup) -> String {
+fn scope(settings: &Settings, setup: &Setup) -> String {
     let faults = match settings.faults.max_crashes() {
         _ if settings.faults.is_off() => "without crashes or restarts".to_owned(),
         crashes => format!("with a crash budget of {crashes}"),
@@ -107,47 +109,29 @@ fn scope(settings: &search::Settings, setup: &Setup) -> String {
 }
 
 /// Removes the events that the finding at the end of the path does not need.
-pub(super) fn minimize(
-    ground: &Ground,
-    walk: &Walk,
-    predicate: &str,
-    cancel: &CancelToken,
-) -> Result<Reply, String> {
-    let mut settings = ground.settings(cancel);
-    let asked = &ground.asked;
-    settings.invariants.clone_from(&asked.invariants);
-    settings.step_invariants.clone_from(&asked.step_invariants);
-    settings.monitors.clone_from(&asked.monitors);
-    settings.goals.clone_from(&asked.goals);
+pub(super) fn minimize(ground: &Ground, walk: &Walk, predicate: &str, cancel: &CancelToken) -> Reply {
+    let mut settings = ground.with_invariants(ground.settings(cancel));
+    settings.goals.clone_from(&ground.asked.goals);
+
     let mut events = walk.events.clone();
-    let verdict = match &walk.failed {
-        Some((event, error)) => {
-            events.push(event.clone());
-            let fault = failing(error).map(|(_, fault)| fault.clone());
-            let fault = fault.ok_or("the last event cannot happen")?;
-            match error {
-                search::StepError::Panicked(_) => Verdict::HandlerPanicked(fault),
-                search::StepError::Died(_) => Verdict::HandlerDied(fault),
-                _ => {
-                    return Ok(Reply::Nothing(
-                        "what this handler does is better not tried again and again".to_owned(),
-                    ));
-                }
-            }
+    let verdict = if let Some((event, error)) = &walk.failed {
+        events.push(event.clone());
+        let verdict = Verdict::from(error.clone());
+        if !matches!(verdict, Verdict::HandlerPanicked(_) | Verdict::HandlerDied(_)) {
+            return Reply::Nothing("what this handler does is better not tried again and again".to_owned());
         }
-        None => match shown(ground, walk, predicate) {
-            Some(verdict) => verdict,
-            None => {
-                let why = "nothing is violated and no goal holds at the end of this branch";
-                return Ok(Reply::Nothing(why.to_owned()));
-            }
-        },
+        verdict
+    } else if let Some(verdict) = shown(&settings, walk, predicate) {
+        verdict
+    } else {
+        return Reply::Nothing("nothing is violated and no goal holds at the end of this branch".to_owned());
     };
+
     let (start, before) = (&walk.states[0], events.len());
     let target = Target::new(&verdict, &settings);
     let events = search::minimize(start, events, &target);
     if events.len() == before {
-        return Ok(Reply::Nothing(format!("every one of its {} is needed", counted(before as u64, "step"))));
+        return Reply::Nothing(format!("every one of its {} is needed", counted(before as u64, "step")));
     }
     let after = events.len();
     let trace = Trace { start: start.clone(), events, found_len: before };
@@ -156,40 +140,15 @@ pub(super) fn minimize(
     recorder.steps(&trace, &verdict, &settings.delivery);
     let left = if fault(&verdict).is_some() { "the handler still fails" } else { "it shows the same" };
     let what = format!("{after} of {} are enough; {left}", counted(before as u64, "step"));
-    Ok(Reply::Found { trace: Box::new(recorder.finish()), what })
+    Reply::Found { trace: Box::new(recorder.finish()), what }
 }
 
-/// The finding at the end of a path: the requested predicate if it is broken, else another broken one, else a goal.
-fn shown(ground: &Ground, walk: &Walk, predicate: &str) -> Option<Verdict> {
-    let asked = &ground.asked;
-    let end = walk.end();
-    let violated = |name: &str, outcome: Outcome| {
-        (!outcome.is_ok()).then(|| Verdict::Violated { invariant: name.to_owned(), outcome })
+/// The finding at the end of a path: the failure of the requested invariant, or else what a search would report there.
+fn shown(settings: &Settings, walk: &Walk, invariant: &str) -> Option<Verdict> {
+    let finding = |settings| match PathCursor::at_end(settings, &walk.states, &walk.events).check() {
+        StepOutcome::Failed(verdict) => Some(verdict),
+        StepOutcome::Goal(goal) => Some(Verdict::GoalFound { goal }),
+        _ => None,
     };
-    let mut broken: Vec<Verdict> = Vec::new();
-    for invariant in &asked.invariants {
-        let outcome = guard::catch(|| invariant.explained(&end.view())).ok();
-        broken.extend(outcome.and_then(|outcome| violated(invariant.name(), outcome)));
-    }
-    if let ([.., before, after], Some(event)) = (walk.states.as_slice(), walk.events.last()) {
-        for invariant in &asked.step_invariants {
-            let (before, after) = (before.view(), after.view());
-            let step = Step { before: &before, event, after: &after };
-            let outcome = guard::catch(|| invariant.explained(&step)).ok();
-            broken.extend(outcome.and_then(|outcome| violated(invariant.name(), outcome)));
-        }
-    }
-    for monitor in &asked.monitors {
-        let follower = Follower::at(monitor, end).ok();
-        broken.extend(follower.and_then(|follower| violated(monitor.name(), follower.outcome().clone())));
-    }
-    let wanted = broken
-        .iter()
-        .position(|verdict| matches!(verdict, Verdict::Violated { invariant, .. } if invariant == predicate));
-    if !broken.is_empty() {
-        return Some(broken.swap_remove(wanted.unwrap_or(0)));
-    }
-    let goal =
-        asked.goals.iter().find(|goal| guard::catch(|| goal.check(&end.view()).is_ok()) == Ok(true))?;
-    Some(Verdict::GoalFound { goal: goal.name().to_owned() })
+    finding(settings.only_invariant(invariant)).or_else(|| finding(settings.clone()))
 }
