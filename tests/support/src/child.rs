@@ -78,7 +78,7 @@ pub(crate) fn answer(part: &Part, job: Job, child: Option<Child>) -> ! {
     replay.answer(&context, Err(problem), None)
 }
 
-fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> Context {
+pub(crate) fn context(part: &Part, test: &Test, request: Request, child: Option<Child>) -> Context {
     let supervision = child.as_ref().map_or(Supervision::none(), |child| child.supervision);
     Context {
         lab: part.lab.to_owned(),

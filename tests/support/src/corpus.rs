@@ -8,8 +8,8 @@ use std::fs;
 use std::path::Path;
 
 use format::Judgement;
-use framework::testing::{Event, Outcome, Step, guard};
-use search::{Coverage, Follower, Results, Settings, State, Stats, StepError, Trace, Verdict};
+use framework::testing::Event;
+use search::{PathCursor, Results, Settings, State, StepOutcome, Trace, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::context::StageContext;
@@ -96,23 +96,14 @@ pub(crate) fn find_again(stage: &StageContext<'_>) -> Option<Found> {
     let kept = Kept::read(stage.context.corpus.as_ref()?)?.trace.filter(|kept| kept.stage == stage.name)?;
     stage.starts.iter().find_map(|start| {
         let find = |state: &State, wanted: &String| event_with_key(stage.settings, state, wanted);
-        let (verdict, events) = replay(stage.settings, start, &kept.events, find)?;
-        let found_len = events.len();
-        let trace = Trace { start: start.clone(), events, found_len };
+        let (verdict, trace) = replay(stage.settings, start, &kept.events, find)?;
         let (verdict, trace) = search::shorten(verdict, trace, stage.settings);
         Some(Found { results: results(verdict, trace), start: start.clone() })
     })
 }
 
 pub(crate) fn results(verdict: Verdict, trace: Trace) -> Results {
-    Results {
-        verdict,
-        trace: Some(trace),
-        goal_states: Vec::new(),
-        missed: None,
-        stats: Stats::default(),
-        coverage: Coverage::default(),
-    }
+    Results { trace: Some(trace), ..verdict.into() }
 }
 
 /// Whether repeating the trace shows the failure: yes for violations and panics, but not for handlers that hang or
@@ -146,8 +137,7 @@ fn hex(bytes: &[u8]) -> String {
 
 /// Returns the first failure on a path, with the events up to there.
 pub(crate) fn failure_on(settings: &Settings, trace: &Trace) -> Option<(Verdict, Trace)> {
-    let (verdict, events) = replay(settings, &trace.start, &trace.events, |_, event| Some(event.clone()))?;
-    Some((verdict, Trace { start: trace.start.clone(), found_len: events.len(), events }))
+    replay(settings, &trace.start, &trace.events, |_, event| Some(event.clone()))
 }
 
 fn event_with_key(settings: &Settings, state: &State, wanted: &str) -> Option<Event> {
@@ -160,86 +150,28 @@ fn event_with_key(settings: &Settings, state: &State, wanted: &str) -> Option<Ev
     state.events(delivery).into_iter().chain(crashes).find(|event| key(event) == wanted)
 }
 
-/// Performs the events one after the other, without those for which `find` finds none, until something fails.
+/// Performs the events one after the other, without those for which `find` finds none, until something fails or a search would
+/// not go on.
 fn replay<T>(
     settings: &Settings,
     start: &State,
     steps: &[T],
     find: impl Fn(&State, &T) -> Option<Event>,
-) -> Option<(Verdict, Vec<Event>)> {
-    let mut state = start.clone();
-    let mut happened = Vec::new();
-    // One that cannot judge these clients is left to the search.
-    let monitors = settings.monitors.iter();
-    let mut followers: Vec<_> = monitors.filter_map(|monitor| Follower::at(monitor, start).ok()).collect();
-    if let Some(verdict) = violated(settings, &state).or_else(|| unexplained(&followers)) {
-        return Some((verdict, happened));
-    }
+) -> Option<(Verdict, Trace)> {
+    let mut cursor = PathCursor::new(settings.clone(), start);
+    let mut checked = cursor.check();
+    let mut events = Vec::new();
     for step in steps {
-        let Some(event) = find(&state, step) else { continue };
-        happened.push(event.clone());
-        let next = match state.step(&event, &settings.delivery) {
-            Ok(next) => next,
-            Err(StepError::Panicked(fault)) => return Some((Verdict::HandlerPanicked(fault), happened)),
-            Err(StepError::Hung(fault)) => return Some((Verdict::HandlerHung(fault), happened)),
-            Err(StepError::Died(fault)) => return Some((Verdict::HandlerDied(fault), happened)),
-            Err(StepError::Nondeterministic(fault) | StepError::NotSerializable(fault)) => {
-                return Some((Verdict::Nondeterministic(fault), happened));
-            }
-            Err(_) => return None,
-        };
-        for follower in &mut followers {
-            follower.see_states(&state, &event, &next).ok()?;
+        let is_at_max_depth = settings.max_depth.is_some_and(|max| cursor.state().depth() >= max);
+        if checked != StepOutcome::Passed || is_at_max_depth {
+            break;
         }
-        let verdict = step_violated(settings, &state, &event, &next).or_else(|| violated(settings, &next));
-        if let Some(verdict) = verdict.or_else(|| unexplained(&followers)) {
-            return Some((verdict, happened));
+        if let Some(event) = find(cursor.state(), step) {
+            checked = cursor.step(&event);
+            events.push(event);
         }
-        if !goes_on(settings, &next) {
-            return None;
-        }
-        state = next;
     }
-    None
-}
 
-/// Whether the search would continue from a state: it is not pruned, not a goal, and not too deep.
-fn goes_on(settings: &Settings, state: &State) -> bool {
-    let mut ends = settings.prunes.iter().chain(&settings.goals);
-    let over = ends.any(|p| guard::catch(|| p.check(&state.view()).is_ok()) != Ok(false));
-    !over && settings.max_depth.is_none_or(|max| state.depth() < max)
-}
-
-/// The first invariant that fails or panics in a state.
-pub(crate) fn violated(settings: &Settings, state: &State) -> Option<Verdict> {
-    settings.invariants.iter().find_map(|it| failed(it.name(), || it.explained(&state.view())))
-}
-
-fn failed(name: &str, check: impl FnOnce() -> Outcome) -> Option<Verdict> {
-    match guard::catch(check) {
-        Ok(outcome) => (!outcome.is_ok()).then(|| Verdict::Violated { invariant: name.to_owned(), outcome }),
-        Err(panic) => Some(Verdict::PredicatePanicked { predicate: name.to_owned(), panic: panic.text }),
-    }
-}
-
-/// The violation of the first monitor that cannot explain the results.
-pub(crate) fn unexplained(followers: &[Follower<'_>]) -> Option<Verdict> {
-    let follower = followers.iter().find(|follower| !follower.outcome().is_ok())?;
-    Some(Verdict::Violated { invariant: follower.name().to_owned(), outcome: follower.outcome().clone() })
-}
-
-pub(crate) fn step_violated(
-    settings: &Settings,
-    before: &State,
-    event: &Event,
-    after: &State,
-) -> Option<Verdict> {
-    if before.is_same_state(after) {
-        return None;
-    }
-    settings.step_invariants.iter().find_map(|invariant| {
-        let (before, after) = (before.view(), after.view());
-        let step = Step { before: &before, event, after: &after };
-        failed(invariant.name(), || invariant.explained(&step))
-    })
+    let (StepOutcome::HandlerFailed(verdict) | StepOutcome::Failed(verdict)) = checked else { return None };
+    Some((verdict, Trace { start: start.clone(), found_len: events.len(), events }))
 }

@@ -45,6 +45,8 @@
 //! - [`Failed`]: the failure of a test. [`TestRecord`]: its record.
 //! - [`main`]: the command line, the environment, the files.
 
+#[cfg(test)]
+mod agreement;
 mod audit;
 mod causes;
 mod channel;

@@ -7,7 +7,8 @@ use std::collections::VecDeque;
 
 use framework::testing::{Envelope, Event, Local, Predicate, guard};
 use search::{
-    Budget, Query, QueryError, Report, Results, Settings, State, StepError, Strategy, Trace, Verdict,
+    Budget, PathCursor, Query, QueryError, Report, Results, Settings, State, StepOutcome, Strategy, Trace,
+    Verdict,
 };
 
 use crate::corpus;
@@ -123,11 +124,12 @@ fn is_pruned(state: &State, settings: &Settings) -> bool {
 }
 
 /// A run in which messages arrive in the order of their sending, and the timers take turns whenever no message is left. It passes over the
-/// events that the stage disables or prunes.
+/// events that the stage disables or prunes, where the healing run of a guided search would end.
 struct FairRun<'a> {
     settings: &'a Settings,
     trace: Trace,
-    state: State,
+    /// It checks only goals and prunes: a failure counts only within the depth limit, which a run may exceed.
+    cursor: PathCursor,
     in_flight: VecDeque<Envelope>,
     tried: usize,
 }
@@ -135,10 +137,17 @@ struct FairRun<'a> {
 impl<'a> FairRun<'a> {
     fn new(start: &State, settings: &'a Settings) -> Self {
         let trace = Trace { start: start.clone(), events: Vec::new(), found_len: 0 };
-        Self { settings, trace, state: start.clone(), in_flight: start.network().into(), tried: 0 }
+        let unchecked = Settings {
+            invariants: Vec::new(),
+            step_invariants: Vec::new(),
+            monitors: Vec::new(),
+            ..settings.clone()
+        };
+        let cursor = PathCursor::new(unchecked, start);
+        Self { settings, trace, cursor, in_flight: start.network().into(), tried: 0 }
     }
 
-    /// Returns the events up to the first goal state or faulty handler, or all.
+    /// Returns the events up to the first goal state, faulty handler or panic, or all.
     fn run(mut self) -> Trace {
         let mut timers = VecDeque::new();
         while self.tried < RUN_EVENTS {
@@ -151,7 +160,7 @@ impl<'a> FairRun<'a> {
                 }
             }
             if timers.is_empty() {
-                let events = self.state.events(&self.settings.delivery).into_iter();
+                let events = self.cursor.state().events(&self.settings.delivery).into_iter();
                 timers.extend(events.filter(|event| matches!(event, Event::Fire { .. })));
             }
             match timers.pop_front() {
@@ -166,34 +175,26 @@ impl<'a> FairRun<'a> {
     /// Takes an event if the stage allows it. Returns whether the run ends with it.
     fn take(&mut self, event: Event) -> bool {
         self.tried += 1;
-        let next = match self.state.step(&event, &self.settings.delivery) {
-            Ok(next) => next,
-            Err(
-                StepError::Panicked(_)
-                | StepError::Nondeterministic(_)
-                | StepError::NotSerializable(_)
-                | StepError::Hung(_)
-                | StepError::Died(_),
-            ) => {
-                self.trace.events.push(event);
-                return true;
-            }
-            Err(_) => return false,
+        let mut next = self.cursor.clone();
+        let is_last = match next.step(&event) {
+            StepOutcome::Impossible(_) | StepOutcome::Pruned => return false,
+            StepOutcome::HandlerFailed(_) | StepOutcome::Failed(_) | StepOutcome::Goal(_) => true,
+            StepOutcome::Passed => false,
         };
-        let is_goal = self.settings.goals.iter().any(|goal| holds(goal, &next));
-        if !is_goal && is_pruned(&next, self.settings) {
-            return false;
-        }
-        // The network does not show a message that is sent again.
-        for message in sent_in(&self.state, &event) {
-            if !self.in_flight.contains(&message) {
-                self.in_flight.push_back(message);
+
+        if !is_last {
+            // The network does not show a message that is sent again.
+            for message in sent_in(self.cursor.state(), &event) {
+                if !self.in_flight.contains(&message) {
+                    self.in_flight.push_back(message);
+                }
             }
         }
-        self.state = next;
+
+        self.cursor = next;
         self.trace.events.push(event);
         self.trace.found_len += 1;
-        is_goal
+        is_last
     }
 }
 

@@ -3,14 +3,14 @@
 use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Envelope, Event, Lab, LabOptions, Payload, Predicate, View};
-use search::{Budget, Follower, Settings, State, Stats, StepError, Trace, Verdict};
+use search::{Budget, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
 use trace::text::fit;
 
 use crate::context::{Context, StageContext};
 use crate::corpus::results;
 use crate::failed::{Failed, Failure};
 use crate::search_test::{Reached, SearchTest};
-use crate::{corpus, judge, replay};
+use crate::{judge, replay};
 
 /// The name of a script among the stages of its test.
 const STAGE: &str = "the scripted events";
@@ -24,7 +24,7 @@ pub struct Script {
     context: Context,
     settings: Settings,
     start: State,
-    state: State,
+    cursor: PathCursor,
     events: Vec<Event>,
     /// The messages in the order in which they were first sent.
     sent: Vec<Envelope>,
@@ -53,7 +53,7 @@ impl SearchTest {
             context: self.context.clone(),
             settings: self.common.clone(),
             start: start.clone(),
-            state: start.clone(),
+            cursor: PathCursor::new(self.common.clone(), start),
             events: Vec::new(),
             sent: start.network(),
         };
@@ -87,7 +87,7 @@ fn parse(lab: &dyn Lab, text: &str) -> Result<LabOptions, String> {
 impl Script {
     /// The present state.
     pub fn state(&self) -> &State {
-        &self.state
+        self.cursor.state()
     }
 
     /// Delivers the oldest matching message that this script has not delivered yet; after all of them, the newest again.
@@ -106,7 +106,7 @@ impl Script {
 
     /// Fires the first matching timer of a node.
     pub fn fire(&mut self, node: &str, timer: &str) -> Result<(), Failed> {
-        let (node, view) = (self.address(node)?, self.state.view());
+        let (node, view) = (self.address(node)?, self.state().view());
         let timers =
             view.timers(node).iter().map(|timer| (&timer.timer, Event::Fire { node, timer: timer.clone() }));
         let mut events = self.matching(timers.collect(), timer, &format!("timer of {node}"))?;
@@ -125,29 +125,21 @@ impl Script {
 
     /// Performs any event, such as one of [`State::events`].
     pub fn step(&mut self, event: Event) -> Result<(), Failed> {
-        let verdict = match self.state.step(&event, &self.settings.delivery) {
-            Ok(next) => {
-                let from = event.node();
-                let new = search::record::new_messages(&self.state, &next, from).into_iter();
-                self.sent.extend(new.map(|(to, message)| Envelope { from, to, message }));
-                let before = std::mem::replace(&mut self.state, next);
-                let monitors = self.settings.monitors.iter();
-                let followers: Vec<_> =
-                    monitors.filter_map(|monitor| Follower::at(monitor, &self.state).ok()).collect();
-                corpus::step_violated(&self.settings, &before, &event, &self.state)
-                    .or_else(|| corpus::violated(&self.settings, &self.state))
-                    .or_else(|| corpus::unexplained(&followers))
-            }
-            Err(StepError::Panicked(fault)) => Some(Verdict::HandlerPanicked(fault)),
-            Err(StepError::Hung(fault)) => Some(Verdict::HandlerHung(fault)),
-            Err(StepError::Died(fault)) => Some(Verdict::HandlerDied(fault)),
-            Err(error) => return Err(self.fail(format!("the next event cannot happen: {error}"))),
-        };
-        self.events.push(event);
-        match verdict {
-            Some(verdict) => Err(judge::failing(&self.stage(), &results(verdict, self.trace()), None).into()),
-            None => Ok(()),
+        let before = self.cursor.clone();
+        let checked = self.cursor.step(&event);
+        if let StepOutcome::Impossible(error) = checked {
+            return Err(self.fail(format!("the next event cannot happen: {error}")));
         }
+
+        let from = event.node();
+        let new = search::record::new_messages(before.state(), self.state(), from).into_iter();
+        self.sent.extend(new.map(|(to, message)| Envelope { from, to, message }));
+        self.events.push(event);
+
+        let (StepOutcome::HandlerFailed(verdict) | StepOutcome::Failed(verdict)) = checked else {
+            return Ok(());
+        };
+        Err(judge::failing(&self.stage(), &results(verdict, self.trace()), None).into())
     }
 
     /// Asserts a condition on the present state.
@@ -156,7 +148,7 @@ impl Script {
     ///
     /// When it does not hold.
     pub fn check(&self, claim: &str, holds: impl FnOnce(&View<'_>) -> bool) -> Result<(), Failed> {
-        if holds(&self.state.view()) { Ok(()) } else { Err(self.fail(format!("`{claim}` does not hold"))) }
+        if holds(&self.state().view()) { Ok(()) } else { Err(self.fail(format!("`{claim}` does not hold"))) }
     }
 
     /// Asserts a predicate and ends the script. A [`Stage`](crate::Stage) can search on from the result.
@@ -165,7 +157,7 @@ impl Script {
     ///
     /// When it does not hold.
     pub fn reaches(self, goal: &Predicate) -> Result<Reached, Failed> {
-        let outcome = goal.explained(&self.state.view());
+        let outcome = goal.explained(&self.state().view());
         if !outcome.is_ok() {
             return Err(self.fail(format!("`{}` does not hold: {}", goal.name(), outcome.reason())));
         }
@@ -175,16 +167,20 @@ impl Script {
             ended: "goal-found".to_owned(),
             goal: true,
             states: self.events.len() as u64 + 1,
-            depth: self.state.depth(),
+            depth: self.state().depth(),
             seconds: 0.0,
         });
-        Ok(Reached { goal: goal.name().to_owned(), states: vec![self.state], stats: Stats::default() })
+        Ok(Reached {
+            goal: goal.name().to_owned(),
+            states: vec![self.state().clone()],
+            stats: Stats::default(),
+        })
     }
 
     fn address(&self, name: &str) -> Result<Address, Failed> {
-        let names: Vec<String> = self.state.addresses().iter().map(Address::to_string).collect();
+        let names: Vec<String> = self.state().addresses().iter().map(Address::to_string).collect();
         match names.iter().position(|known| known == name) {
-            Some(node) => Ok(self.state.addresses()[node]),
+            Some(node) => Ok(self.state().addresses()[node]),
             None => Err(self.fail(format!("unknown node `{name}`; the nodes are {}", names.join(", ")))),
         }
     }
