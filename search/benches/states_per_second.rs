@@ -1,10 +1,9 @@
-//! Compares states per second: the search on one and two threads, Stateright and a naive engine, over the same nodes.
+//! Compares states per second: the search on one and two threads, and Stateright, over the same nodes.
 //!
 //! `cargo bench -p search` prints a report in Markdown and writes nothing else; `-- raft paxos` runs the workloads whose
-//! name contains one of the words; `-- --quick` runs small sizes in less than a minute; `-- --random` only measures random
-//! searches; `-- --disk FOLDER` visits a billion states, with some 10 GB in that folder. All engines must count the same
-//! states. Invariants and all checks of the search are on, as they always are. The report begins with the time to exhaust the
-//! lab's Raft; `-- --exhaust` measures only that.
+//! name contains one of the words; `-- --quick` runs small sizes in less than a minute; `-- --disk FOLDER` visits a billion
+//! states, with some 10 GB in that folder. All engines must count the same states. Invariants and all checks of the search are
+//! on, as they always are. The report begins with the time to exhaust the lab's Raft; `-- --exhaust` measures only that.
 //!
 //! Each workload has a size that all engines search and, where that is small, a larger one for the search alone. Memory
 //! is touched before it is measured: the first touch of a page can cost more than the search. All engines have the same
@@ -23,13 +22,11 @@ use framework::testing::predicate::results_ok;
 use framework::testing::{Lab, LabOptions, Predicate, System};
 use search::{Budget, Disk, Settings, State, Stats, Verdict};
 
-mod bugs;
 mod exhaust;
 mod peers;
-mod probes;
 
+use peers::stateright_model;
 use peers::world::SharedNodes;
-use peers::{naive, stateright_model};
 
 /// Read by the allocator when the program starts; -1 keeps freed memory.
 const KEEP_MEMORY: &str = "MIMALLOC_PURGE_DELAY";
@@ -48,7 +45,7 @@ struct Case {
     invariants: Vec<Predicate>,
     max_depth: Option<u32>,
     states: u64,
-    /// Whether the peers search it, too.
+    /// Whether Stateright searches it, too.
     compared: bool,
     targets: &'static [Target],
     /// Crashes and monitors.
@@ -60,8 +57,6 @@ struct Case {
 enum Target {
     /// At least so many times the rate of Stateright, on one thread.
     TimesStateright(f64),
-    /// At least so many times the rate of the naive engine, on one thread.
-    TimesNaive(f64),
     /// Two threads are at least so many times as fast as one.
     SpeedUp(f64),
     /// At most so many bytes for a state.
@@ -77,7 +72,6 @@ struct Measured {
     one_thread: f64,
     two_threads: f64,
     stateright: Option<f64>,
-    naive: Option<f64>,
     stats: Stats,
     resident: Option<f64>,
 }
@@ -103,12 +97,12 @@ fn main() -> ExitCode {
         search_on_disk(folder);
         return ExitCode::SUCCESS;
     }
-    if let Some(unknown) = args.iter().find(|arg| {
-        arg.starts_with("--")
-            && !["--bench", "--quick", "--random", "--exhaust", "--bugs"].contains(&&arg[..])
-    }) {
+    if let Some(unknown) = args
+        .iter()
+        .find(|arg| arg.starts_with("--") && !["--bench", "--quick", "--exhaust"].contains(&&arg[..]))
+    {
         say(&format!(
-            "unknown option `{unknown}`: there are `--quick`, `--random`, `--exhaust`, `--bugs`, and words that select workloads"
+            "unknown option `{unknown}`: there are `--quick`, `--exhaust`, `--disk`, and words that select workloads"
         ));
         return ExitCode::FAILURE;
     }
@@ -119,20 +113,12 @@ fn main() -> ExitCode {
     }
     let words: Vec<&String> = args.iter().filter(|arg| !arg.starts_with("--")).collect();
     let selected = |workload: &str| words.is_empty() || words.iter().any(|word| workload.contains(*word));
-    if has("--bugs") {
-        bugs::run(quick);
-        return ExitCode::SUCCESS;
-    }
-    if !has("--random") && selected("raft") {
+    if selected("raft") {
         exhaust::run(quick);
     }
-    if has("--exhaust") {
-        return ExitCode::SUCCESS;
-    }
-    if !has("--random") {
+    if !has("--exhaust") {
         run(cases(quick), quick, |case| selected(case.workload));
     }
-    probes::run(quick, selected);
     ExitCode::SUCCESS
 }
 
@@ -152,7 +138,6 @@ fn cases(quick: bool) -> Vec<Case> {
         ];
     }
     const FAST: &[Target] = &[Target::TimesStateright(60.0)];
-    const NEVER_SLOWER: &[Target] = &[Target::TimesNaive(1.0)];
     const MILLION: &[Target] = &[Target::Million(1.0)];
     const LARGE: &[Target] = &[Target::SpeedUp(1.5), Target::Bytes(40.0)];
     vec![
@@ -166,9 +151,9 @@ fn cases(quick: bool) -> Vec<Case> {
         raft("raft, 2 clients", (2, 2, 3), 12, 13_603_886, false, LARGE),
         two_phase_commit(7, 296_448, true),
         two_phase_commit(9, 10_340_352, false),
-        delivery_log(3, Some(14), 405_518, true, NEVER_SLOWER),
+        delivery_log(3, Some(14), 405_518, true, &[]),
         delivery_log(3, None, 9_510_278, false, &[]),
-        flood(50, 140_608, NEVER_SLOWER),
+        flood(50, 140_608, &[]),
         crashes(9, 553_504, MILLION),
         monitored(8, 7_288_353, MILLION),
     ]
@@ -327,9 +312,9 @@ fn run(cases: Vec<Case>, quick: bool, selected: impl Fn(&Case) -> bool) {
         "{threads} hardware threads. Rates are different states a second; M is a million, K a thousand.\n"
     ));
     say(
-        "| workload | size | states | 1 thread | 2 threads | speed-up | Stateright | naive | × Stateright | × naive | handler calls per state | bytes per state, accounted | resident | memo hits | waited |",
+        "| workload | size | states | 1 thread | 2 threads | speed-up | Stateright | × Stateright | handler calls per state | bytes per state, accounted | resident | memo hits | waited |",
     );
-    say("|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
+    say("|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|--:|");
     let mut judged = Vec::new();
     for (number, case) in cases.iter().enumerate().filter(|(_, case)| selected(case)) {
         let measured = measure(case, number, quick);
@@ -342,7 +327,7 @@ fn run(cases: Vec<Case>, quick: bool, selected: impl Fn(&Case) -> bool) {
         judged.iter().for_each(|line| say(line));
     }
     say(
-        "\n`× …` is the rate of the search on one thread by that of the other engine on one thread. Accounted bytes are those of records, tables and components when the search ends; resident ones are the peak of a fresh process that searches on one thread, frontier and allocator included. Waited is the time in which a thread of the process was ready and had no core, as a share of the time of the searches on one thread: above a few percent the machine was busy with something else, and the rates say little. Stateright does not evaluate the invariants in the last level of a search with a depth limit; the others do.",
+        "\n`× Stateright` is the rate of the search by that of Stateright, both on one thread. Accounted bytes are those of records, tables and components when the search ends; resident ones are the peak of a fresh process that searches on one thread, frontier and allocator included. Waited is the time in which a thread of the process was ready and had no core, as a share of the time of the searches on one thread: above a few percent the machine was busy with something else, and the rates say little. Stateright does not evaluate the invariants in the last level of a search with a depth limit; the search does.",
     );
 }
 
@@ -365,29 +350,27 @@ fn measure(case: &Case, number: usize, quick: bool) -> Measured {
             break;
         }
     }
-    let peer = |count: &dyn Fn(SharedNodes) -> u64| {
-        case.compared.then(|| {
-            let mut elapsed = Vec::new();
-            while elapsed.is_empty() || elapsed.len() < runs && elapsed[0] < LONG / 10 {
-                let model = SharedNodes::new(&case.system, &case.invariants);
-                let begun = Instant::now();
-                let states = count(model);
-                elapsed.push(begun.elapsed());
-                assert_eq!(states, case.states, "{}, {}: a peer", case.workload, case.size);
-            }
-            rate(case, elapsed)
-        })
-    };
     let on_one_thread: f64 = one.iter().map(Duration::as_secs_f64).sum();
     Measured {
         waited: waited.map(|waited| waited / on_one_thread),
         one_thread: rate(case, one),
         two_threads: rate(case, two),
-        stateright: peer(&|model| stateright_model::count_states(model, case.max_depth)),
-        naive: peer(&|model| naive::count_states(&model, case.max_depth)),
+        stateright: case.compared.then(|| rate_of_stateright(case, runs)),
         stats,
         resident: resident(number, quick),
     }
+}
+
+fn rate_of_stateright(case: &Case, runs: usize) -> f64 {
+    let mut elapsed = Vec::new();
+    while elapsed.is_empty() || elapsed.len() < runs && elapsed[0] < LONG / 10 {
+        let model = SharedNodes::new(&case.system, &case.invariants);
+        let begun = Instant::now();
+        let states = stateright_model::count_states(model, case.max_depth);
+        elapsed.push(begun.elapsed());
+        assert_eq!(states, case.states, "{}, {}: Stateright", case.workload, case.size);
+    }
+    rate(case, elapsed)
 }
 
 /// Searches with invariants and all checks.
@@ -447,9 +430,6 @@ fn rate(case: &Case, mut elapsed: Vec<Duration>) -> f64 {
 
 fn row(case: &Case, measured: &Measured) -> String {
     let optional = |value: Option<f64>, text: &dyn Fn(f64) -> String| value.map_or("–".to_owned(), text);
-    let times = |peer: Option<f64>| {
-        optional(peer.map(|peer| measured.one_thread / peer), &|times| format!("{times:.1}"))
-    };
     let cells = [
         case.workload.to_owned(),
         case.size.clone(),
@@ -458,9 +438,7 @@ fn row(case: &Case, measured: &Measured) -> String {
         short(measured.two_threads),
         format!("{:.2}", measured.two_threads / measured.one_thread),
         optional(measured.stateright, &short),
-        optional(measured.naive, &short),
-        times(measured.stateright),
-        times(measured.naive),
+        optional(measured.stateright, &|rate| format!("{:.1}", measured.one_thread / rate)),
         format!("{:.5}", measured.stats.handler_calls as f64 / case.states as f64),
         format!("{:.1}", measured.stats.bytes_per_state()),
         optional(measured.resident, &|bytes| format!("{bytes:.1}")),
@@ -477,7 +455,6 @@ fn judge(case: &Case, target: Target, measured: &Measured) -> String {
         Target::TimesStateright(least) => {
             ("Stateright on 1 thread", by(measured.stateright), least, "×", true)
         }
-        Target::TimesNaive(least) => ("the naive engine on 1 thread", by(measured.naive), least, "×", true),
         Target::SpeedUp(least) => ("1 thread on 2 threads", measured.two_threads / one, least, "×", true),
         Target::Million(least) => ("states a second on 1 thread", one / 1e6, least, " M", true),
         Target::Bytes(most) => {

@@ -1,4 +1,4 @@
-//! A system modeled by hand for a checker of whole states. The engines that the search is compared with run on it.
+//! A system modeled by hand for a checker of whole states. Stateright runs on it.
 //!
 //! It is written to be fast in such a checker. Nodes and network are shared by the states that have the same ones and
 //! cloned when they change; the bytes by which a node is hashed and compared are kept with it; addresses are small
@@ -21,8 +21,6 @@ pub(crate) struct SharedNodes {
     addresses: Vec<Address>,
     invariants: Vec<Predicate>,
     initial: World,
-    /// The number of steps after which a random path ends; `None` in a search, where a state does not count its steps.
-    pub(crate) steps_max: Option<u32>,
     /// The states that are not expanded.
     pub(crate) prune: Option<Predicate>,
 }
@@ -32,8 +30,6 @@ pub(crate) struct SharedNodes {
 pub(crate) struct World {
     nodes: Vec<Arc<NodeState>>,
     network: Arc<BTreeSet<Message>>,
-    /// The number of steps before it on a random path.
-    steps: u32,
 }
 
 /// A node with its timers and the canonical bytes of both, by which it is hashed and compared.
@@ -82,8 +78,7 @@ impl SharedNodes {
         let mut model = Self {
             addresses: system.nodes().map(|(address, _)| address).collect(),
             invariants: invariants.to_vec(),
-            initial: World { nodes: Vec::new(), network: Arc::default(), steps: 0 },
-            steps_max: None,
+            initial: World { nodes: Vec::new(), network: Arc::default() },
             prune: None,
         };
         for (address, node) in system.nodes() {
@@ -112,7 +107,7 @@ impl SharedNodes {
     /// Appends the possible events of a state.
     pub(crate) fn push_actions(&self, world: &World, actions: &mut Vec<Action>) {
         let holds = |prune: &Predicate| prune.check(&View::new(&Seen { model: self, world })).is_ok();
-        if self.steps_max.is_some_and(|max| world.steps >= max) || self.prune.as_ref().is_some_and(holds) {
+        if self.prune.as_ref().is_some_and(holds) {
             return;
         }
         actions.extend(world.network.iter().cloned().map(Action::Deliver));
@@ -146,7 +141,6 @@ impl SharedNodes {
             return None;
         }
         let mut next = world.clone();
-        next.steps += u32::from(self.steps_max.is_some());
         if changed {
             next.nodes[i] = Arc::new(NodeState { local, bytes });
         }

@@ -1,4 +1,4 @@
-//! Stateright and a simple engine count the same states of the same nodes.
+//! Stateright and the search count the same states of the same nodes.
 
 use framework::testing::predicate::results_ok;
 use framework::testing::{Lab, LabOptions, Predicate, System};
@@ -7,20 +7,15 @@ use search::{Settings, State};
 #[path = "../../benches/peers/mod.rs"]
 mod peers;
 
+use peers::stateright_model;
 use peers::world::SharedNodes;
-use peers::{naive, stateright_model};
 
 fn assert_same_count(name: &str, system: &System, invariants: &[Predicate], max_depth: Option<u32>) {
     let settings = Settings { invariants: invariants.to_vec(), max_depth, ..Settings::default() };
     let results = search::bfs(&State::initial(system).expect("the nodes start"), &settings);
     assert!(results.trace.is_none(), "{name}: {}", results.verdict);
-    let model = || SharedNodes::new(system, invariants);
-    assert_eq!(
-        stateright_model::count_states(model(), max_depth),
-        results.stats.states,
-        "{name}, Stateright"
-    );
-    assert_eq!(naive::count_states(&model(), max_depth), results.stats.states, "{name}, naive");
+    let model = SharedNodes::new(system, invariants);
+    assert_eq!(stateright_model::count_states(model, max_depth), results.stats.states, "{name}");
 }
 
 #[test]
