@@ -1,7 +1,6 @@
 //! The nodes that may crash and restart in a search, and the limits for both.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use framework::Address;
 use framework::testing::AnyNode;
@@ -21,7 +20,7 @@ use crate::model::ignored::Ignored;
 /// faults.crashes(1).restarts(1).node(Address::server(3), false);
 /// assert!(!faults.is_off());
 /// ```
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Faults {
     crashes: u16,
     restarts: u16,
@@ -30,21 +29,6 @@ pub struct Faults {
     /// Carries [`Config::ignored`](crate::config::Config) through the callback of the public [`keep_going`](fn@crate::keep_going), which
     /// takes only settings. Only entry points read it.
     pub(crate) ignored: Ignored,
-}
-
-// Checkpoints store this text.
-impl fmt::Debug for Faults {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut text = f.debug_struct("Faults");
-        text.field("crashes", &self.crashes).field("restarts", &self.restarts).field("nodes", &self.nodes);
-        if self.spares_other_servers {
-            text.field("spares_other_servers", &true);
-        }
-        if self.ignored != Ignored::default() {
-            text.field("ignored", &self.ignored);
-        }
-        text.finish()
-    }
 }
 
 impl Faults {
@@ -126,6 +110,19 @@ impl Faults {
         let nodes: Vec<String> = may_crash.iter().map(Address::to_string).collect();
         let of = if self.crashes == 0 { String::new() } else { format!(" of {}", nodes.join(", ")) };
         format!("{}{of}; {}", counted(self.crashes, "crash"), counted(self.restarts, "restart"))
+    }
+
+    /// Returns the text that checkpoints store and compare. A new field may appear only if it differs from its default.
+    pub(crate) fn checkpoint_text(&self) -> String {
+        let Self { crashes, restarts, nodes, spares_other_servers, ignored } = self;
+        let mut fields = format!("crashes: {crashes}, restarts: {restarts}, nodes: {nodes:?}");
+        if *spares_other_servers {
+            fields += ", spares_other_servers: true";
+        }
+        if *ignored != Ignored::default() {
+            fields += &format!(", ignored: {ignored:?}");
+        }
+        format!("Faults {{ {fields} }}")
     }
 
     /// Returns the budget in the form of the faults used.

@@ -315,21 +315,11 @@ impl Identity {
             // A state without canonical bytes has already ended the search.
             hash.update(&start.encode().unwrap_or_default());
         }
-        let settings = Settings {
-            max_depth: None,
-            max_states: None,
-            max_time: None,
-            max_memory: None,
-            threads: None,
-            ..settings.clone()
-        };
-        let Settings { commutation, symmetry, max_goal_states, .. } = settings;
-        let reduce = if reduce { ", reduce" } else { "" };
         Self {
             version: VERSION,
             program: 0,
             starts: hash.digest(),
-            settings: format!("{settings:?}, {commutation}, {symmetry}, {max_goal_states}{reduce}"),
+            settings: settings_text(settings, reduce),
         }
     }
 
@@ -346,6 +336,21 @@ impl Identity {
         };
         Some(difference.to_owned())
     }
+}
+
+/// Encodes the settings that must not change when a search is resumed. Stored checkpoints have these bytes, including the
+/// placeholders for the budgets, which may change.
+fn settings_text(settings: &Settings, reduce: bool) -> String {
+    let Settings { invariants, step_invariants, monitors, goals, prunes, stuck, delivery, .. } = settings;
+    let Settings { commutation, symmetry, max_goal_states, .. } = settings;
+    let faults = settings.faults.checkpoint_text();
+    let reduce = if reduce { ", reduce" } else { "" };
+    format!(
+        "Settings {{ invariants: {invariants:?}, step_invariants: {step_invariants:?}, monitors: {monitors:?}, \
+         goals: {goals:?}, prunes: {prunes:?}, stuck: {stuck:?}, delivery: {delivery:?}, faults: {faults}, \
+         max_depth: None, max_states: None, max_time: None, max_memory: None, threads: None, .. }}, \
+         {commutation}, {symmetry}, {max_goal_states}{reduce}"
+    )
 }
 
 /// Hashes what is written to a file.
@@ -436,5 +441,44 @@ fn replay(engine: &mut Engine<'_>, learned: &Learned) -> Option<usize> {
             space.bare(node, component);
             Some(0)
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use framework::Address;
+    use framework::testing::{Outcome, Predicate, StepPredicate};
+
+    use super::*;
+
+    /// A change of these texts, even by the `Debug` of a part, makes stored checkpoints unusable.
+    #[test]
+    fn settings_have_the_bytes_of_stored_checkpoints() {
+        let mut settings = Settings::default().max_states(7).threads(2);
+        assert_eq!(
+            settings_text(&settings, false),
+            "Settings { invariants: [], step_invariants: [], monitors: [], goals: [], prunes: [], stuck: None, \
+             delivery: Delivery { links: {}, senders: {}, receivers: {}, network: true, node_timers: {}, timers: true }, \
+             faults: Faults { crashes: 0, restarts: 0, nodes: {} }, \
+             max_depth: None, max_states: None, max_time: None, max_memory: None, threads: None, .. }, true, false, 1"
+        );
+
+        settings.invariants.push(Predicate::holds("safe", |_| true));
+        settings.step_invariants.push(StepPredicate::new("steady", |_| Outcome::holds()));
+        settings.monitors.push(clientserver::store_linearizable());
+        settings.stuck = Some(vec![Predicate::holds("done", |_| true)]);
+        settings.delivery.link(Address::server(1), Address::client(1), false);
+        settings.faults.crashes(2).restarts(1).only_servers(&[Address::server(3)]);
+        settings.faults.ignored.add_panic("no leader, at a.rs:1");
+        assert_eq!(
+            settings_text(&settings, true),
+            "Settings { invariants: [Predicate(safe)], step_invariants: [StepPredicate(steady)], \
+             monitors: [Monitor(results are linearizable)], goals: [], prunes: [], stuck: Some([Predicate(done)]), \
+             delivery: Delivery { links: {(server1, client1): false}, senders: {}, receivers: {}, network: true, \
+             node_timers: {}, timers: true }, \
+             faults: Faults { crashes: 2, restarts: 1, nodes: {server3: true}, spares_other_servers: true, \
+             ignored: Ignored { panics: {\"a.rs:1\"}, liveness: false } }, \
+             max_depth: None, max_states: None, max_time: None, max_memory: None, threads: None, .. }, true, false, 1, reduce"
+        );
     }
 }
