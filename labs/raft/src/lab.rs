@@ -15,10 +15,7 @@ use crate::lease_server::{LeaseMessage, LeaseServer};
 use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
-use crate::predicates::{
-    Group, durable_state_is_current, durable_state_survives, lease_guidance, lease_reads_are_current,
-    lease_rules, snapshot_is_persisted, some_leader, term_above, thorough_properties,
-};
+use crate::predicates::{Group, Scope, Topic, lease_guidance, lease_rules, some_leader, term_above};
 use crate::server::RaftServer;
 
 /// Lab 3 as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
@@ -178,7 +175,6 @@ impl Lab for Raft {
         }
         let mut scenario = scenario(&Leased, options)?;
         scenario.system.set_drift(CLOCK_DRIFT);
-        scenario.step_invariants.push(lease_reads_are_current::<Leased>());
         Ok(scenario)
     }
 }
@@ -203,7 +199,7 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     let administrators = administrators.collect::<Result<Vec<_>, _>>()?;
     let changes = !administrators.is_empty() || spare > 0;
     // Elections need no clients.
-    let (LabClients { workloads, invariants, monitors }, goal) = if options.clients == Some(0) {
+    let (LabClients { workloads, invariants: of_clients, monitors }, goal) = if options.clients == Some(0) {
         let none = LabClients { workloads: Vec::new(), invariants: Vec::new(), monitors: Vec::new() };
         (none, if administrators.is_empty() { some_leader::<D::Server>() } else { clients_done() })
     } else {
@@ -228,29 +224,26 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
         Ok::<(), String>(())
     };
     build(&mut system)?;
+
+    let scope = Scope {
+        features: asked,
+        has_leases: has_leases(options)?,
+        is_administered: changes,
+        // Only `--steps true` relies on this list, which a running cluster need not respect.
+        commands: commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?,
+        is_thorough: options.own("steps")?,
+        is_durable: options.own("durable")?,
+        is_command: true,
+        part: None,
+    };
     let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));
-    let mut invariants = [group.invariants(), invariants].concat();
-    if changes {
-        invariants.extend(group.membership_invariants());
-    }
-    let mut step_invariants = Vec::new();
-    if options.own::<bool>("steps")? {
-        // One of them assumes that `--admin` lists all commands, which a running cluster need not respect.
-        let commands = commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?;
-        let of_states;
-        (of_states, step_invariants) =
-            thorough_properties::<D>(&group, &asked, changes.then_some(commands), has_leases(options)?);
-        invariants.extend(of_states);
-    }
-    match (options.own::<bool>("durable")?, asked.pipelining) {
-        (true, false) => {
-            invariants.push(durable_state_is_current(&group));
-            invariants.extend(asked.snapshot_every.map(|_| snapshot_is_persisted(&group)));
-        }
-        // A leader saves entries late. What a crash may not take is the same.
-        (true, true) if step_invariants.is_empty() => step_invariants.push(durable_state_survives(&group)),
-        _ => {}
-    }
+    let invariants = [
+        scope.invariants::<D>(&group, &[Topic::Election, Topic::Log]),
+        of_clients,
+        scope.invariants::<D>(&group, &[Topic::Membership, Topic::Thorough, Topic::Persistence]),
+    ]
+    .concat();
+    let step_invariants = scope.step_invariants::<D>(&group);
     Ok(Scenario { system, invariants, step_invariants, monitors, goals: vec![goal] })
 }
 

@@ -4,10 +4,8 @@ use clientserver::store_linearizable;
 use framework::CommandParser;
 use framework::testing::{Draw, Guidance, LabOptions};
 use raft::drawn::{Family, Plan};
-use raft::predicates::{
-    logs_are_compacted, reads_make_no_entries, snapshot_is_persisted, thorough_properties,
-};
-use raft::{AdminCommand, AdminParser, Design, Reconfigurable};
+use raft::predicates::{Scope, Topic};
+use raft::{AdminParser, Design, Reconfigurable};
 use search::State;
 use storekit::{described, workloads};
 use testkit::{Drawn, Failed, Reached, SearchTest};
@@ -37,14 +35,7 @@ pub fn elections<D: Design + Default>(search: &mut SearchTest) -> Result<Reached
 pub fn replication<D: Design + Default, const PART: u8>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.covering(plans(Family::Part(PART)), |search, plan| {
         let setup = Setup::<D>::with_options(plan.members, &plan.features, workloads(&plan.clients))?;
-        check_everything(search, plan, &setup, plan.crashes > 0 || PART == 5)?;
-        // Later parts can be solved without these two.
-        let own = match PART {
-            5 => plan.features.snapshot_every.map(logs_are_compacted::<D::Server>),
-            6 => Some(reads_make_no_entries::<D::Server>()),
-            _ => None,
-        };
-        own.into_iter().fold(&mut *search, SearchTest::invariant);
+        check_part(search, plan, &setup, plan.crashes > 0 || PART == 5, Some(PART))?;
         Ok(drawn(plan, setup.start_open(search)?, setup.group.guidance()))
     })
 }
@@ -115,21 +106,38 @@ pub fn check_everything<D: Design + Default>(
     setup: &Setup<D>,
     is_durable: bool,
 ) -> Result<(), Failed> {
-    setup.states(search);
-    if is_durable {
-        setup.durable(search);
-        search.invariant(snapshot_is_persisted(&setup.group));
+    check_part(search, plan, setup, is_durable, None)
+}
+
+/// As [`check_everything`], with the properties that only the test of `part` demands.
+#[doc(hidden)]
+pub fn check_part<D: Design + Default>(
+    search: &mut SearchTest,
+    plan: &Plan,
+    setup: &Setup<D>,
+    is_durable: bool,
+    part: Option<u8>,
+) -> Result<(), Failed> {
+    let commands = plan.admins.iter().flatten().map(|text| AdminParser.command(text));
+    let commands: Vec<_> = commands.collect::<Result<_, _>>().map_err(Failed::because)?;
+    let scope = Scope {
+        features: plan.features.clone(),
+        has_leases: plan.lease,
+        is_administered: !commands.is_empty(),
+        commands,
+        is_durable,
+        is_thorough: true,
+        is_command: false,
+        part,
+    };
+
+    let topics = [Topic::Election, Topic::Log, Topic::Persistence, Topic::Membership, Topic::Thorough];
+    for invariant in scope.invariants::<D>(&setup.group, &topics) {
+        search.invariant(invariant);
     }
-    let commands =
-        plan.admins.iter().flatten().map(|text| AdminParser.command(text).map_err(Failed::because));
-    let commands: Vec<AdminCommand> = commands.collect::<Result<_, _>>()?;
-    if commands.iter().any(|command| !matches!(command, AdminCommand::TransferLeadership(_))) {
-        setup.group.membership_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
+    for invariant in scope.step_invariants::<D>(&setup.group) {
+        search.step_invariant(invariant);
     }
-    let commands = Some(commands).filter(|commands| !commands.is_empty());
-    let (states, steps) = thorough_properties::<D>(&setup.group, &plan.features, commands, plan.lease);
-    states.into_iter().fold(&mut *search, SearchTest::invariant);
-    steps.into_iter().fold(&mut *search, SearchTest::step_invariant);
     if !plan.clients.is_empty() {
         search.monitor(store_linearizable());
     }

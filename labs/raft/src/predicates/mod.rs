@@ -22,14 +22,14 @@ mod situations;
 mod snapshot;
 mod steps;
 mod store;
-mod thorough;
+mod table;
 mod transfer;
 
 use std::ops::Deref;
 use std::sync::Arc;
 
 use framework::testing::predicate::with_first_options;
-use framework::testing::{Predicate, StepPredicate, System, View};
+use framework::testing::{System, View};
 use framework::{Address, Context, Durable, Node};
 
 use crate::configuration::Configuration;
@@ -64,7 +64,9 @@ pub use steps::{
     one_vote_a_term, only_own_term_is_counted, pre_votes_keep_the_term, terms_never_decrease,
 };
 pub use store::{store_matches_log, stores_agree};
-pub use thorough::thorough_properties;
+pub use table::thorough_properties;
+#[doc(hidden)]
+pub use table::{Scope, Topic};
 pub use transfer::handover_stops_commands;
 
 /// The servers of a system as they were created: their addresses, those that form the group at first, and, for a server
@@ -155,63 +157,6 @@ impl<N: Node + Inspect> Group<N> {
             }
         }
         all
-    }
-
-    /// Returns all properties of states; those that show a mistake earliest come first.
-    pub fn invariants(&self) -> Vec<Predicate> {
-        let mut invariants = self.election_invariants();
-        invariants.extend([
-            indexes_in_order::<N>(),
-            snapshot_in_order::<N>(),
-            terms_grow_along_a_log::<N>(),
-            log_matching::<N>(),
-            state_machine_safety::<N>(),
-            snapshots_agree::<N>(),
-            leader_completeness::<N>(),
-            committed_on_majority(self),
-            store_matches_log::<N>(),
-            stores_agree::<N>(),
-            results_are_committed(self),
-        ]);
-        invariants
-    }
-
-    /// Returns the further properties of states in which members change. (Part 8)
-    pub fn membership_invariants(&self) -> Vec<Predicate> {
-        vec![
-            newest_configuration_is_used::<N>(),
-            configurations_are_well_formed(self),
-            earlier_configurations_are_committed(self),
-            only_voters_campaign(self),
-            one_active_leader(self),
-            finished_changes_are_committed(self),
-        ]
-    }
-
-    /// Returns the properties of states that are about elections alone, for part 2.
-    pub fn election_invariants(&self) -> Vec<Predicate> {
-        vec![election_safety::<N>(), leader_has_majority(self)]
-    }
-
-    /// Returns all properties of steps. A search that checks them is slower: it has to take every step.
-    pub fn step_invariants(&self) -> Vec<StepPredicate> {
-        let mut invariants = self.election_step_invariants();
-        invariants.extend([
-            commit_index_never_decreases::<N>(),
-            committed_entries_never_change::<N>(),
-            leader_append_only::<N>(),
-            only_own_term_is_counted::<N>(),
-            entries_are_made_by_leaders::<N>(),
-            last_applied_never_decreases::<N>(),
-            snapshots_never_get_older::<N>(),
-            durable_state_survives(self),
-        ]);
-        invariants
-    }
-
-    /// Returns the properties of steps that are about elections alone, for part 2.
-    pub fn election_step_invariants(&self) -> Vec<StepPredicate> {
-        vec![terms_never_decrease::<N>(), one_vote_a_term::<N>(), leaders_were_candidates(self)]
     }
 }
 

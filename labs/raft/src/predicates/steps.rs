@@ -243,16 +243,8 @@ pub fn pre_votes_keep_the_term<N: Node + Inspect>() -> StepPredicate {
 }
 
 impl<N: Node + Inspect> Group<N> {
-    /// Returns the properties about why a vote, a term or a role may change. A message cannot have a later term than its sender has
-    /// now, so they need no knowledge of messages. With an `administrator`, a command that any server forwards may depose a leader.
-    pub fn cause_invariants(&self, administrator: bool) -> Vec<StepPredicate> {
-        let mut invariants = vec![votes_follow_requests::<N>(), self.terms_have_a_source()];
-        invariants.extend((!administrator).then(stale_servers_change_nothing::<N>));
-        invariants
-    }
-
     /// A server's term rises by an election of its own, or to a term that another server has reached. (Figure 2, All Servers)
-    fn terms_have_a_source(&self) -> StepPredicate {
+    pub(super) fn terms_have_a_source(&self) -> StepPredicate {
         let group = self.clone();
         StepPredicate::new("a new term is one's own election or another server's term", move |step| {
             let Some((server, before, after)) = changed::<N>(step) else { return Outcome::holds() };
@@ -274,7 +266,7 @@ impl<N: Node + Inspect> Group<N> {
 }
 
 /// A vote goes to a server that has reached its term. (Figure 2, RequestVote, receiver 1)
-fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
+pub(super) fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::new("a vote goes to a server that has reached its term", |step| {
         let behind = || {
             let (server, before, after) = changed::<N>(step)?;
@@ -293,7 +285,7 @@ fn votes_follow_requests<N: Node + Inspect>() -> StepPredicate {
 }
 
 /// A message from a server in an earlier term changes neither term nor role. Only pre-votes count across terms. (Section 5.1)
-fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate {
+pub(super) fn stale_servers_change_nothing<N: Node + Inspect>() -> StepPredicate {
     StepPredicate::new("a message of an earlier term changes no term and no role", |step| {
         let disturbed = || {
             let Event::Deliver(envelope) = step.event else { return None };
