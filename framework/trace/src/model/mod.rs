@@ -35,6 +35,7 @@ pub mod line;
 pub mod pending;
 pub mod picture;
 pub mod predicates;
+pub(crate) mod sentence;
 pub mod spacetime;
 pub mod tree;
 mod whole;

@@ -1,11 +1,12 @@
 //! The sentences below the picture of an explanation. Each states a fact of the trace.
 
 use super::explanation::MESSAGE_MAX;
-use super::{change_text, crashes, one_line, sent, verdict};
+use super::{change_text, one_line, sent, verdict};
 use crate::file::{Happening, WrongStep};
 use crate::model::crash::Loss;
 use crate::model::culprit::Stall;
 use crate::model::diff::Part;
+use crate::model::sentence::interruption;
 use crate::model::{Model, label};
 
 /// The largest number of fields that are named for one crash, and the width of each of their values.
@@ -82,7 +83,7 @@ pub(super) fn crashed(model: &Model, loss: &Loss) -> Option<String> {
     let (node, number) = (model.file().node_of(&step.event), model.number(loss.crash));
     let early = match &step.event {
         Happening::Crash { during: Some(interrupted), .. } => {
-            sent(model.file(), step).map(|sends| sends + &crashes(interrupted.persist as usize))
+            sent(model.file(), step).map(|sends| sends + &interruption(interrupted.persist as usize))
         }
         _ => None,
     };
