@@ -1,4 +1,6 @@
 //! Unified diffs: read, and applied to files in memory. A hunk must fit exactly, though it may have moved.
+//!
+//! The crate `diffy` does not fit: it refuses or drops parts of patches that were edited by hand, and guesses where a hunk fits twice.
 
 use anyhow::{Context, Result, bail};
 
@@ -171,6 +173,16 @@ mod tests {
     fn hunks_are_applied_where_they_fit() {
         assert_eq!(applied("a\nb\nc\nd\ne\nf\n").unwrap(), "a\nb\nC\nCC\nd\ne\nF\n");
         assert_eq!(applied("0\n1\na\nb\nc\nd\ne\nf\n").unwrap(), "0\n1\na\nb\nC\nCC\nd\ne\nF\n");
+    }
+
+    #[test]
+    fn hand_edits_are_accepted() {
+        // Hunks out of order, a blank line between them, CRLF, and no final newline.
+        let diff = "--- a/x\r\n+++ b/x\r\n@@ -3 +3 @@\r\n-c\r\n+C\r\n\r\n@@ -1 +1 @@\r\n-a\r\n+A";
+        let mut tree = Tree::default();
+        tree.add_text("x", "a\nb\nc\n");
+        Patch::parse(diff, 1).unwrap().apply(&mut tree).unwrap();
+        assert_eq!(tree.text("x").unwrap(), "A\nb\nC\n");
     }
 
     #[test]
