@@ -40,6 +40,7 @@ mod markers;
 mod mutants;
 mod new_lab;
 mod pages;
+mod parallel;
 mod place;
 mod plan;
 mod reference;

@@ -22,6 +22,7 @@ pub mod junit;
 mod markup;
 mod results;
 mod submission;
+mod technique;
 mod update;
 mod vendor;
 
@@ -32,6 +33,8 @@ pub use hash::{hash, hash_files};
 pub use markup::escaped;
 pub use results::{Header, Judgement, Kind, Line, Results, StageRecord, TestRecord, VERSION};
 pub use submission::{LastRun, SubmissionInfo};
+#[doc(hidden)]
+pub use technique::Technique;
 pub use update::{CHANGES, Update, UpdateError, sections};
 pub use vendor::{VENDORED, is_vendored, vendor_serves, without_vendored};
 

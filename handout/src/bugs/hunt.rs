@@ -7,11 +7,12 @@ use std::sync::{Mutex, PoisonError};
 
 use anyhow::{Context, Result, anyhow};
 use clap::ValueEnum;
-use format::{Judgement, Selection, hash};
+use format::{Judgement, Selection, Technique, hash};
 
 use crate::bugs::Bug;
-use crate::bugs::runs::{Work, in_jobs, work};
+use crate::bugs::runs::{Work, work};
 use crate::console::say;
+use crate::parallel::in_jobs;
 use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::results::Record;
@@ -62,7 +63,7 @@ enum Half {
 impl Half {
     /// Bugs that only a guided test kills are never held out: the search was built to find them.
     fn of(bug: &Bug) -> Self {
-        let is_required = bug.kills.iter().all(|kill| kill.test.contains("_guided"));
+        let is_required = bug.kills.iter().all(|kill| Technique::of(&kill.test) == Technique::Guided);
         if hash(bug.name.as_bytes()).as_str() >= "8" && !is_required { Self::HeldOut } else { Self::Tuning }
     }
 }
@@ -135,10 +136,13 @@ pub(super) fn run(root: &Path, bugs: &[Bug], effort: &Effort, jobs: usize) -> Re
 fn measure(place: &Place, work: &Work<'_>, effort: &Effort) -> Result<Option<Row>> {
     work.tree.sync(&place.work, &is_built)?;
     let program = suite::build(place, work.suite)?.map_err(|why| anyhow!("it does not compile:\n{why}"))?;
-    let listed =
-        Command::new(&program).args(["--list", "_guided"]).output().context("cannot list the tests")?;
+    let listed = Command::new(&program)
+        .args(["--list", Technique::GUIDED_FILTER])
+        .output()
+        .context("cannot list the tests")?;
     let listed = String::from_utf8_lossy(&listed.stdout);
-    let tests: Vec<&str> = listed.split([' ', ':', '\n']).filter(|word| word.contains("_guided")).collect();
+    let tests: Vec<&str> =
+        listed.split([' ', ':', '\n']).filter(|word| Technique::of(word) == Technique::Guided).collect();
     if tests.is_empty() {
         return Ok(None);
     }

@@ -21,7 +21,7 @@ use crate::tree::Tree;
 pub(crate) use hunt::Effort;
 use matrix::{Matrix, Origin};
 pub(crate) use patch::Patch;
-pub(crate) use runs::{How, fit, in_jobs, run_all, sample};
+pub(crate) use runs::{How, fit, run_all, sample};
 
 /// One seeded bug.
 #[derive(Clone, Debug)]

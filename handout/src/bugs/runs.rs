@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use anyhow::{Context, Result, bail};
@@ -15,6 +14,7 @@ use crate::bugs::{Bug, Kill};
 use crate::console::note;
 use crate::generate;
 use crate::manifest::{self, Suite};
+use crate::parallel::in_jobs;
 use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::results::Record;
@@ -81,33 +81,6 @@ pub(crate) fn run_all(root: &Path, bugs: &[Bug], how: How) -> Result<Vec<Kill>> 
         }
         Ok(kill)
     })
-}
-
-/// Maps items on `jobs` threads, keeping their order. `run` gets the number of its job, which selects a workspace.
-pub(crate) fn in_jobs<T: Sync, R: Send>(
-    items: &[T],
-    jobs: usize,
-    run: impl Fn(usize, &T) -> Result<R> + Sync,
-) -> Result<Vec<R>> {
-    let next = AtomicUsize::new(0);
-    let done = Mutex::new(BTreeMap::new());
-    let job = |job: usize| -> Result<()> {
-        loop {
-            let at = next.fetch_add(1, Ordering::Relaxed);
-            let Some(item) = items.get(at) else { return Ok(()) };
-            let result = run(job, item)?;
-            done.lock().unwrap_or_else(PoisonError::into_inner).insert(at, result);
-        }
-    };
-    std::thread::scope(|scope| {
-        let workers = jobs.clamp(1, items.len().max(1));
-        let threads: Vec<_> = (0..workers).map(|number| scope.spawn(move || job(number))).collect();
-        threads.into_iter().try_for_each(|thread| match thread.join() {
-            Ok(result) => result,
-            Err(_) => bail!("a job panicked; this is a bug in this program"),
-        })
-    })?;
-    Ok(done.into_inner().unwrap_or_else(PoisonError::into_inner).into_values().collect())
 }
 
 /// Looks whether all bugs can be put into the reference.

@@ -11,7 +11,8 @@ use crate::grade::intake::{self, Course, Intake, Submission};
 use crate::grade::marks::{self, Marks};
 use crate::grade::options::Options;
 use crate::grade::roster::Roster;
-use crate::grade::{late, log, parallel, students};
+use crate::grade::{late, log, students};
+use crate::parallel;
 
 /// See the module.
 #[derive(Debug)]
@@ -93,7 +94,7 @@ impl<'a> Facts<'a> {
             }
             parallel::with_progress("choosing commits", work, |(submission, own)| {
                 submission.rewind(own.map(|own| own.timestamp()), course);
-            });
+            })?;
         }
         Ok(here.into_iter().map(|(_, submission)| submission).collect())
     }

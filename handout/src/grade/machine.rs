@@ -1,5 +1,7 @@
 //! Recognizes the failures that the grader's machine can cause. All others follow from the submission and the seed.
 
+use format::Technique;
+
 use crate::console::listed;
 use crate::results::Record;
 
@@ -44,7 +46,7 @@ pub(crate) fn is_suspect(record: &Record, cause: &str) -> bool {
         "nondeterministic" => record.trace.is_none(),
         "goal-not-found" => record.stages.last().is_some_and(|stage| stage.ended == "budget-memory"),
         "handler-died" | "predicate-died" if says("ran out of memory") => true,
-        "time-up" => record.test.ends_with("real_time"),
+        "time-up" => Technique::of(&record.test) == Technique::RealTime,
         _ => CAUSES.contains(&cause) || BUSY.into_iter().any(says),
     }
 }

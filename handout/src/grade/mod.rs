@@ -24,7 +24,6 @@ mod names;
 mod one;
 mod options;
 mod origin;
-mod parallel;
 mod paste;
 mod pending;
 mod prepare;
@@ -50,12 +49,12 @@ mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Mutex;
 use std::time::Instant;
 
 use anyhow::Result;
 
 use crate::console::{count, listed, note, say};
+use crate::parallel;
 use crate::sandbox::Backend;
 use crate::sandbox::jail;
 
@@ -68,7 +67,6 @@ use grades::{Conditions, Grading};
 use intake::{Course, Submission};
 use marks::Marks;
 use one::Grader;
-use parallel::locked;
 use pending::Pending;
 use prepare::{Prepared, prepare};
 use publish::publish;
@@ -125,7 +123,7 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
         note(format!("shard {shard} of {}", count(class.len(), "submission")));
     }
     note(format!("isolation: {}", backend.describe()));
-    warn_of_other_handouts(&submissions, &course);
+    warn_of_other_handouts(&submissions, &course)?;
 
     let _alone = prepare::lock(&options.out)?;
     let Prepared { slots, tests, lab, reader } = prepare(options, &exam, only, &backend, jobs)?;
@@ -149,16 +147,13 @@ pub(crate) fn run(options: &Options) -> Result<bool> {
 }
 
 /// Warns, before anything is compiled, if the students seem to have had another handout.
-fn warn_of_other_handouts(submissions: &[Submission], course: &Course) {
+fn warn_of_other_handouts(submissions: &[Submission], course: &Course) -> Result<()> {
     let mut others: BTreeMap<String, usize> = BTreeMap::new();
     let mut unseen: BTreeSet<&str> = course.graded.iter().map(String::as_str).collect();
-    let read = Mutex::new(Vec::new());
-    parallel::with_progress("reading submissions", Vec::from_iter(submissions), |submission| {
-        if let Ok(content) = submission.read(course) {
-            locked(&read).push((content.tree.labs, content.other_handout));
-        }
-    });
-    for (labs, other_handout) in locked(&read).drain(..) {
+    let read = parallel::with_progress("reading submissions", Vec::from_iter(submissions), |submission| {
+        submission.read(course).ok().map(|content| (content.tree.labs, content.other_handout))
+    })?;
+    for (labs, other_handout) in read.into_iter().flatten() {
         unseen.retain(|lab| !labs.contains(*lab));
         if let Some(edition) = other_handout {
             *others.entry(edition.name()).or_default() += 1;
@@ -178,6 +173,7 @@ fn warn_of_other_handouts(submissions: &[Submission], course: &Course) {
             listed(unseen)
         ));
     }
+    Ok(())
 }
 
 /// Applies the marks in a folder of results, and writes the results again; returns true if all marks could be applied. Without a

@@ -15,9 +15,9 @@ use crate::grade::grades::{Graded, Grading, LACKING, total};
 use crate::grade::intake::{Content, Course, Intake, Submission};
 use crate::grade::log::Log;
 use crate::grade::one::Task;
-use crate::grade::parallel::{self, locked};
 use crate::grade::ties::Ties;
 use crate::grade::{marks, publish, report, shard, students, versions};
+use crate::parallel::{in_jobs, locked};
 
 /// A run of `grade` with its open log.
 pub(super) struct Pending<'a> {
@@ -84,7 +84,7 @@ impl<'a> Pending<'a> {
         let failures = Mutex::new(BTreeMap::new());
         let mut round = Vec::from_iter(submissions.iter().map(|one| (one, None)));
         while !round.is_empty() {
-            parallel::each(round.into_iter(), jobs, |job, (submission, version)| {
+            in_jobs(round, jobs, |job, (submission, version)| {
                 let result = match version {
                     None => self.latest(submission, &|task| run(job, task)),
                     Some(at) => self.version(submission, at, &|task| run(job, task)),
@@ -93,7 +93,8 @@ impl<'a> Pending<'a> {
                     note(format!("{}: not graded: {error:#}", submission.name));
                     locked(&failures).insert(submission.name.clone(), format!("{error:#}"));
                 }
-            });
+                Ok(())
+            })?;
             let Facts { options, marks, roster, .. } = self.facts;
             let mut class = Class::read(&options.out)?;
             let wanted = students::decide(&mut class, marks, roster.as_ref(), &mut Ties::default(), true)?

@@ -14,11 +14,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::{Context, Result, bail, ensure};
 use format::{Selection, hash};
 
-use crate::bugs::in_jobs;
 use crate::console::{count, listed, note, say};
 use crate::generate;
 use crate::manifest;
 use crate::markers::{self, Applied};
+use crate::parallel::in_jobs;
 use crate::place::{Place, is_built};
 use crate::reference::solved;
 use crate::tree::Tree;

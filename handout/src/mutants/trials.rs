@@ -10,11 +10,11 @@ use std::{env, fs};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 
-use crate::bugs::in_jobs;
 use crate::grade::is_suspect;
 use crate::manifest::Suite;
 use crate::mutants::journal::{Baseline, Failure, Journal, Test};
 use crate::mutants::rewrite::Mutant;
+use crate::parallel::in_jobs;
 use crate::place::Place;
 use crate::results::Record;
 use crate::suite;

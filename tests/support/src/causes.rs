@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use format::TestRecord;
+use format::{Technique, TestRecord};
 use trace::model::line::{Line, Role};
 use trace::numbers::counted;
 use trace::text::wrapped;
@@ -85,7 +85,8 @@ pub(crate) fn clarity(record: &TestRecord) -> Clarity {
         Some("goal-not-found") => 1,
         _ => 0,
     };
-    (says_little, record.test.contains("_guided"), record.steps.unwrap_or(usize::MAX), record.number)
+    let is_guided = Technique::of(&record.test) == Technique::Guided;
+    (says_little, is_guided, record.steps.unwrap_or(usize::MAX), record.number)
 }
 
 fn lost(records: &[&TestRecord]) -> u32 {
