@@ -39,6 +39,7 @@ use std::env;
 use std::mem::discriminant;
 use std::process::{Command, ExitCode};
 
+use format::Technique;
 use libtest_mimic::{Arguments, Failed, Trial};
 use testkit::{Part, TestRecord};
 
@@ -181,9 +182,9 @@ impl Case {
                     .try_for_each(|seed| judge::passes(&suite.run_correct(words, Some(seed))?))
             }
             Expected::Situations => (1..=3).try_for_each(|seed| {
-                let ran = suite.run_correct(&["_guided"], Some(seed))?;
+                let ran = suite.run_correct(&[Technique::GUIDED_FILTER], Some(seed))?;
                 judge::passes(&ran).and_then(|()| {
-                    situations::are_met(self.name.trim_start_matches("situations::"), seed, &ran)
+                    situations::are_met(self.name.trim_start_matches("situations::"), seed, &ran.situations)
                 })
             }),
             Expected::Points(points) => judge::earns(&suite.run(None)?, points),

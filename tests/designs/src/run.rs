@@ -6,6 +6,8 @@ use std::{env, fs};
 use libtest_mimic::Failed;
 use testkit::TestRecord;
 
+use crate::situations::{self, Met};
+
 /// The variable with the number of the case that a process runs.
 pub(crate) const CASE: &str = "DESIGNS_CASE";
 
@@ -17,6 +19,7 @@ pub struct Ran {
     pub records: Vec<TestRecord>,
     /// Its standard output, for a terminal of 100 columns.
     pub printed: String,
+    pub(crate) situations: Met,
 }
 
 /// The suite of one case.
@@ -51,12 +54,14 @@ impl Suite {
         let results = fs::read_to_string(out.join("results.jsonl")).map_err(|error| {
             format!("the suite left no results ({error}): {}", String::from_utf8_lossy(&output.stderr))
         })?;
-        fs::remove_dir_all(&out)?;
         let records: Vec<TestRecord> =
             results.lines().skip(1).map(serde_json::from_str).collect::<Result<_, _>>()?;
+        let situations = situations::read(&out, &records)?;
+        fs::remove_dir_all(&out)?;
+
         if records.is_empty() {
             return Err("no test of the suite ran".into());
         }
-        Ok(Ran { records, printed: String::from_utf8(output.stdout)? })
+        Ok(Ran { records, printed: String::from_utf8(output.stdout)?, situations })
     }
 }

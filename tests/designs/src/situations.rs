@@ -1,25 +1,33 @@
 //! Compares the situations that guided tests have met with those that `handout/requirements/situations.md` demands.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 
 use libtest_mimic::Failed;
-
-use crate::Ran;
+use testkit::TestRecord;
 
 /// The list, from the folder of a lab.
 const LIST: &str = "../../handout/requirements/situations.md";
 
-/// Fails unless the notes of a run have every situation of a suite.
-pub(crate) fn are_met(suite: &str, seed: u64, ran: &Ran) -> Result<(), Failed> {
+/// The occurrences that were met in each circumstance, each with its count in one test.
+pub(crate) type Met = BTreeMap<String, BTreeMap<String, u64>>;
+
+/// Reads the situations of some tests from their folder of results.
+pub(crate) fn read(folder: &Path, records: &[TestRecord]) -> Result<Met, Failed> {
+    let mut all = Met::new();
+    let files = records.iter().map(|record| folder.join(format!("{}.situations.json", record.test)));
+    for file in files.filter(|file| file.exists()) {
+        for (circumstance, occurrences) in serde_json::from_slice::<Met>(&fs::read(file)?)? {
+            all.entry(circumstance).or_default().extend(occurrences);
+        }
+    }
+    Ok(all)
+}
+
+/// Fails unless a run has met every situation of a suite.
+pub(crate) fn are_met(suite: &str, seed: u64, met: &Met) -> Result<(), Failed> {
     let list = fs::read_to_string(LIST).map_err(|error| format!("cannot read `{LIST}`: {error}"))?;
-    let notes =
-        ran.records.iter().flat_map(|record| &record.block).filter_map(|line| line.trim().split_once(": "));
-    let met: BTreeSet<(&str, &str)> = notes
-        .flat_map(|(circumstance, counts)| {
-            counts.split(", ").filter_map(move |count| Some((circumstance, count.rsplit_once(" (")?.0)))
-        })
-        .collect();
     let section = list.split("\n## ").find_map(|section| section.strip_prefix(suite)?.strip_prefix('\n'));
     let rows =
         Vec::from_iter(section.unwrap_or_default().lines().filter(|line| line.starts_with("| ")).skip(1));
@@ -33,8 +41,8 @@ pub(crate) fn are_met(suite: &str, seed: u64, ran: &Ran) -> Result<(), Failed> {
             return Err(format!("this row does not have three cells: {row}").into());
         };
         for circumstance in circumstances.split("; ") {
-            let unmet =
-                occurrences.split("; ").filter(|occurrence| !met.contains(&(circumstance, occurrence)));
+            let is_met = |occurrence| met.get(circumstance).is_some_and(|met| met.contains_key(occurrence));
+            let unmet = occurrences.split("; ").filter(|occurrence| !is_met(*occurrence));
             missed.extend(unmet.map(|occurrence| format!("{circumstance}: {occurrence} ({rule})")));
         }
     }

@@ -108,15 +108,16 @@ impl Context {
         locked(&self.reporter.left_out).add(report, settings);
     }
 
-    /// Lists the situations that the searches of a guided test have met, if notes are wanted.
+    /// Counts the situations that the searches of a guided test have met, if notes are wanted.
     pub(crate) fn note_situations(&self, report: &Report) {
         let situations =
             report.details.reach.iter().filter(|_| self.notes).flat_map(|reach| &reach.situations);
+        let mut answer = locked(&self.reporter.answer);
         for (circumstance, occurrences) in situations {
-            let counts = occurrences.iter().map(|(occurrence, count)| format!("{occurrence} ({count})"));
-            locked(&self.reporter.answer)
-                .notes
-                .push(format!("{circumstance}: {}", Vec::from_iter(counts).join(", ")));
+            let counts = answer.situations.entry((*circumstance).to_owned()).or_default();
+            for (occurrence, count) in occurrences {
+                *counts.entry(occurrence.clone()).or_default() += count;
+            }
         }
     }
 

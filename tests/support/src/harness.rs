@@ -301,7 +301,7 @@ impl Session {
         progress: Option<&ProgressLine>,
     ) -> (TestRecord, Option<Diagnosis>) {
         let supervise::ProcessResult {
-            answer: Answer { failure, stages, stage, left_out, notes },
+            answer: Answer { failure, stages, stage, left_out, situations },
             output,
             elapsed,
         } = outcome;
@@ -324,6 +324,7 @@ impl Session {
         let Some(mut failure) = failure else {
             let lines =
                 left_out.iter().flat_map(|line| text::wrapped(&text::one_line(line), WIDTH.min(self.width)));
+            let notes = self.note_situations(test, &situations);
             record.block = lines.chain(notes).map(|line| format!("  {line}")).collect();
             return (record, None);
         };
@@ -355,6 +356,29 @@ impl Session {
         }
         record.block = diagnosis.block(record.trace.is_some());
         (record, Some(diagnosis))
+    }
+
+    /// Saves the situations that a test has met beside the results, and returns them as lines.
+    fn note_situations(
+        &self,
+        test: &Test,
+        situations: &BTreeMap<String, BTreeMap<String, u64>>,
+    ) -> Vec<String> {
+        let mut lines = Vec::new();
+        if situations.is_empty() {
+            return lines;
+        }
+
+        for (circumstance, occurrences) in situations {
+            let counts = occurrences.iter().map(|(occurrence, count)| format!("{occurrence} ({count})"));
+            lines.push(format!("{circumstance}: {}", Vec::from_iter(counts).join(", ")));
+        }
+
+        let file = self.places.grades.join(format!("{}.situations.json", test.name));
+        if let Err(error) = std::fs::write(&file, serde_json::json!(situations).to_string()) {
+            lines.push(format!("cannot write `{}`: {error}", self.places.shown(&file)));
+        }
+        lines
     }
 }
 

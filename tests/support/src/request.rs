@@ -1,6 +1,6 @@
 //! The request of the harness to the process of a test, and the answer.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use format::StageRecord;
@@ -50,8 +50,8 @@ pub(crate) struct Answer {
     pub(crate) stage: Option<String>,
     /// The omissions of the stages.
     pub(crate) left_out: Option<String>,
-    /// The notes of a pass for the author of the test.
-    pub(crate) notes: Vec<String>,
+    /// How often guided searches met each occurrence in each circumstance; empty unless notes are wanted.
+    pub(crate) situations: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
 /// The stage that a search is in, for the terminal.
