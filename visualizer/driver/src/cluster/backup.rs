@@ -21,13 +21,13 @@ pub(super) fn run(
     args: &[OsString],
     console: &mut Console<'_>,
 ) -> Result<ExitCode, Problem> {
-    let options::BackUp { folder, out, allows_damage } = options::backup(lab, args)?;
+    let options::BackUp { dir, out, allow_damage } = options::backup(lab, args)?;
     let unwritable = |why: &str| Problem::BadFile(format!("cannot write `{}`: {why}", out.display()));
     if out.symlink_metadata().is_ok() {
         return Err(unwritable("it exists already"));
     }
-    let backup = of_folder(lab, gateway, &folder.path, allows_damage)
-        .map_err(|why| Problem::BadFile(format!("cannot back up `{}`: {why}", folder.path.display())))?;
+    let backup = of_folder(lab, gateway, &dir, allow_damage)
+        .map_err(|why| Problem::BadFile(format!("cannot back up `{}`: {why}", dir.display())))?;
     backup.save(&out).map_err(|error| unwritable(&error.to_string()))?;
     let (up, file) = (shell::command("up", lab.name()), shell::quoted(&out.display().to_string()));
     let next = format!("restore: {up} --dir NEW --restore {file}");

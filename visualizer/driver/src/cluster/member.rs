@@ -1,5 +1,6 @@
 //! `cargo lab member`: an administrator that changes the voters or learners of a running group, and lists its members.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use deploy::Cluster;
@@ -7,14 +8,20 @@ use framework::Address;
 use framework::testing::Lab;
 use shell::{Console, ExitCode};
 
-use super::options::{self, Member};
+use super::options::{self, Folder, Member, MemberVerb};
 use super::{Problem, ask, cluster, table};
 
 /// The option of labs with an administrator: its commands.
 pub(super) const ADMINISTRATOR: &str = "admin";
 
 pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<ExitCode, Problem> {
-    let Member { folder, commands, voters, timeout } = options::member(lab, args)?;
+    let Member { dir, timeout, verb } = options::member(lab, args)?;
+    let folder = Folder { path: dir.unwrap_or_default() };
+    let voters = match &verb {
+        MemberVerb::Change { servers, .. } => servers.iter().copied().map(Address::server).collect(),
+        _ => BTreeSet::new(),
+    };
+
     if !lab.options().iter().any(|option| option.name == ADMINISTRATOR) {
         return Err(cluster(format!("the groups of the lab `{}` have no administrator", lab.name())));
     }
@@ -30,7 +37,8 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
             silent.join("; ")
         )));
     }
-    let workers = ask::workers(lab, cluster_of_folder.plan(), None, &[(ADMINISTRATOR.to_owned(), commands)])?;
+    let workers =
+        ask::workers(lab, cluster_of_folder.plan(), None, &[(ADMINISTRATOR.to_owned(), commands(&verb))])?;
     let mut responses = Vec::new();
     ask::send(&cluster_of_folder, workers, &folder, timeout, |response| {
         responses.push(response);
@@ -44,6 +52,24 @@ pub(super) fn run(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -
         return Err(cluster("the leader refused the change; note that only `member change` removes a voter"));
     }
     Ok(console.written(written, ExitCode::Success))
+}
+
+/// Returns the commands of the administrator. The last one asks for the configuration.
+fn commands(verb: &MemberVerb) -> String {
+    let each = |name: &str, servers: &[u16]| {
+        String::from_iter(servers.iter().map(|server| format!("{name}:{server};")))
+    };
+    let changes = match verb {
+        MemberVerb::Change { servers, retain } => {
+            let name = if *retain { "RETAIN" } else { "CHANGE" };
+            let voters = Vec::from_iter(servers.iter().map(u16::to_string)).join(",");
+            format!("{}{name}:{voters};", each("LEARN", servers))
+        }
+        MemberVerb::AddLearner(learners) => each("LEARN", &learners.servers),
+        MemberVerb::RemoveLearner(learners) => each("FORGET", &learners.servers),
+        MemberVerb::List => String::new(),
+    };
+    changes + "CONFIG"
 }
 
 /// Reads the members with their roles from the text of a configuration: this crate knows no lab's types.

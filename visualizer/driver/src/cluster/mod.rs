@@ -77,7 +77,7 @@ fn cluster(error: impl fmt::Display) -> Problem {
 }
 
 fn status(lab: &dyn Lab, args: &[OsString], console: &mut Console<'_>) -> Result<ExitCode, Problem> {
-    let (folder, json) = options::status(lab, args)?;
+    let options::Status { folder, json } = options::status(lab, args)?;
     let mut cluster_of_folder = Cluster::open(&folder.path).map_err(cluster)?;
     let states = table::states(&mut cluster_of_folder);
     let is_running = states.iter().all(|(_, state)| state.is_ok());

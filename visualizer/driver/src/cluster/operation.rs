@@ -25,6 +25,7 @@ const CERTIFICATES: [(&str, &str); 3] = [
 const NO_CERTIFICATES: &str = "no-peer-tls";
 
 /// The options that were given.
+#[derive(Default)]
 pub(super) struct Operation {
     record_limit: Option<Option<u64>>,
     certificates: Option<Option<PeerCertificates>>,

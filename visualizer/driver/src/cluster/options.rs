@@ -1,23 +1,26 @@
 //! The options of the commands for clusters.
 
-use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use clap::ArgAction::Set;
 use clap::parser::ValueSource;
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::{ArgMatches, Args, Command, FromArgMatches, Subcommand, value_parser};
 use deploy::Gateway;
 use framework::Address;
 use framework::testing::{Lab, LabOption, LabOptions};
 
 use super::operation::Operation;
 use crate::amount;
-use crate::options::{flag, own_options, valued, with_own_options};
+use crate::options::{own_options, valued, with_own_options};
+
+const DIR: &str = "The folder of the cluster: its configuration, and each node's disk and output";
 
 /// The folder of a cluster.
-#[derive(Clone, Debug)]
+#[derive(Args, Clone, Debug)]
 pub(super) struct Folder {
+    #[arg(id = "dir", long, value_name = "DIR", help = DIR)]
     pub(super) path: PathBuf,
 }
 
@@ -28,71 +31,151 @@ impl Folder {
     }
 }
 
-/// The request of `up`.
+/// The request of `up`. The skipped fields of a request depend on the lab or its gateway.
+#[derive(Args)]
 pub(super) struct Up {
+    #[command(flatten)]
     pub(super) folder: Folder,
-    /// The options of the system, and the names of the lab's own that the user gave.
-    pub(super) lab: LabOptions,
-    pub(super) given: Vec<&'static str>,
-    pub(super) operation: Operation,
+    /// No longer start these nodes: they have lost their disks, or left the group
+    #[arg(long, value_name = "NODE,…", value_delimiter = ',', action = Set)]
     pub(super) retire: Vec<Address>,
+    /// Undo `--retire` for these nodes
+    #[arg(long, value_name = "NODE,…", value_delimiter = ',', action = Set)]
     pub(super) reinstate: Vec<Address>,
+    /// Create the cluster from a backup file, or from the folder of one stopped server
+    #[arg(long, value_name = "PATH")]
     pub(super) restore: Option<PathBuf>,
+    /// The port of the first node, followed by those of the others; free ones unless given
+    #[arg(long, value_name = "N", value_parser = value_parser!(u16).range(1..))]
     pub(super) port: Option<u16>,
+    #[arg(long, help = format!("Return as soon as the cluster is ready; it runs until `{} down`", shell::program()))]
     pub(super) detach: bool,
+    /// The options of the system, and the names of the lab's own that the user gave.
+    #[arg(skip)]
+    pub(super) lab: LabOptions,
+    #[arg(skip)]
+    pub(super) given: Vec<&'static str>,
+    #[arg(skip)]
+    pub(super) operation: Operation,
 }
 
 /// The request of `serve`.
+#[derive(Args)]
 pub(super) struct Serve {
+    #[command(flatten)]
     pub(super) folder: Folder,
+    /// The node that runs here, such as `server1`
+    #[arg(long)]
+    pub(super) node: Address,
+    /// The hosts of all nodes, the same on every machine
+    #[arg(long, required = true, value_name = "NODE=HOST:PORT,…", value_delimiter = ',', value_parser = host, action = Set)]
+    pub(super) hosts: Vec<(Address, String)>,
+    #[arg(skip)]
     pub(super) lab: LabOptions,
     /// The names of the lab's own options that the user gave.
+    #[arg(skip)]
     pub(super) given: Vec<&'static str>,
-    pub(super) node: Address,
+    #[arg(skip)]
     pub(super) operation: Operation,
-    pub(super) hosts: Vec<(Address, String)>,
 }
 
 /// The request of `backup`.
+#[derive(Args)]
 pub(super) struct BackUp {
-    /// The folder of one node.
-    pub(super) folder: Folder,
+    /// The folder of the server, such as `target/etcd/server1`; it is only read
+    #[arg(long)]
+    pub(super) dir: PathBuf,
+    /// The backup file to create, for `up --restore`
+    #[arg(long, value_name = "FILE")]
     pub(super) out: PathBuf,
-    pub(super) allows_damage: bool,
+    /// Accept a damaged log, and lose the writes after the damage
+    #[arg(long)]
+    pub(super) allow_damage: bool,
 }
 
 /// The request of `ask`.
+#[derive(Args)]
 pub(super) struct Ask {
+    #[command(flatten)]
     pub(super) folder: Folder,
+    #[arg(value_name = "COMMAND", num_args = 0..)]
     pub(super) commands: Vec<String>,
-    /// The lab's own options that the user gave.
-    pub(super) own: Vec<(String, String)>,
+    /// The time to wait for each response
+    #[arg(long, value_name = "TIME", value_parser = amount::duration, default_value = "10s")]
     pub(super) timeout: Duration,
+    /// The lab's own options that the user gave.
+    #[arg(skip)]
+    pub(super) own: Vec<(String, String)>,
+}
+
+/// The request of `status`.
+#[derive(Args)]
+pub(super) struct Status {
+    #[command(flatten)]
+    pub(super) folder: Folder,
+    /// Print a JSON list and nothing else
+    #[arg(long)]
+    pub(super) json: bool,
 }
 
 /// The request of `member`.
+#[derive(Args)]
 pub(super) struct Member {
-    pub(super) folder: Folder,
-    /// The commands of the administrator.
-    pub(super) commands: String,
-    /// The new voters, if they change.
-    pub(super) voters: BTreeSet<Address>,
+    #[arg(long, global = true, help = DIR)]
+    pub(super) dir: Option<PathBuf>,
+    /// The time to wait for each step of the change to commit
+    #[arg(long, global = true, value_name = "TIME", value_parser = amount::duration, default_value = "30s")]
     pub(super) timeout: Duration,
+    #[command(subcommand)]
+    pub(super) verb: MemberVerb,
 }
 
-fn command(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
-    let dir = valued("dir", "DIR").required(true).value_parser(value_parser!(PathBuf));
+#[derive(Subcommand)]
+pub(super) enum MemberVerb {
+    /// Make these servers the voters by joint consensus, once they have caught up
+    Change {
+        /// The numbers of all new voters, such as `4,5,6`
+        #[arg(required = true, num_args = 1, value_delimiter = ',', value_parser = value_parser!(u16).range(1..), action = Set)]
+        servers: Vec<u16>,
+        /// Keep the old voters as learners, instead of removing them
+        #[arg(long)]
+        retain: bool,
+    },
+    /// Add spares as learners: they get the log, and do not vote
+    AddLearner(Learners),
+    /// Remove learners
+    RemoveLearner(Learners),
+    /// List the members
+    List,
+}
+
+#[derive(Args)]
+pub(super) struct Learners {
+    /// The numbers of the servers, such as `4,5`
+    #[arg(required = true, num_args = 1, value_delimiter = ',', value_parser = value_parser!(u16).range(1..), action = Set)]
+    pub(super) servers: Vec<u16>,
+}
+
+fn command<Request: Args>(lab: &dyn Lab, verb: &'static str, about: &'static str) -> Command {
     let name = if matches!(verb, "up" | "serve" | "backup") {
         shell::command(verb, lab.name())
     } else {
         format!("{} {verb}", shell::program())
     };
-    Command::new(verb)
+    Request::augment_args(Command::new(verb))
         .bin_name(name)
         .no_binary_name(true)
         .about(about)
         .max_term_width(100)
-        .arg(dir.help("The folder of the cluster: its configuration, and each node's disk and output"))
+        // A negative value is then an invalid value, not an unknown option.
+        .mut_args(|arg| {
+            let is_valued = !arg.is_positional() && arg.get_action().takes_values();
+            arg.allow_negative_numbers(is_valued)
+        })
+}
+
+fn parse<Request: FromArgMatches>(command: Command, args: &[OsString]) -> Result<Request, clap::Error> {
+    Request::from_arg_matches(&command.try_get_matches_from(args)?)
 }
 
 /// A command of the lab.
@@ -113,10 +196,6 @@ fn deployed_options(lab: &dyn Lab) -> Vec<LabOption> {
         own.iter_mut().filter(|option| option.name == *name).for_each(|option| option.default = default);
     }
     own
-}
-
-fn folder(matches: &ArgMatches) -> Folder {
-    Folder { path: matches.get_one::<PathBuf>("dir").cloned().unwrap_or_default() }
 }
 
 fn system(lab: &dyn Lab, matches: &ArgMatches) -> LabOptions {
@@ -142,55 +221,28 @@ pub(crate) fn definitions(lab: &dyn Lab) -> [Command; 5] {
 }
 
 fn up_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
-    let own = deployed_options(lab);
     let about = "Run the nodes of the lab on this machine, each as a process with its own disk";
-    let command = with_own_options(with_servers(command(lab, "up", about)), &own);
-    let port = valued("port", "N").value_parser(value_parser!(u16).range(1..));
-    let nodes = |name| valued(name, "NODE,…").value_delimiter(',').value_parser(value_parser!(Address));
-    let restore = valued("restore", "PATH").value_parser(value_parser!(PathBuf)).hide(gateway.is_none());
-    Operation::define(command, gateway)
-        .arg(
-            nodes("retire")
-                .help("No longer start these nodes: they have lost their disks, or left the group"),
-        )
-        .arg(nodes("reinstate").help("Undo `--retire` for these nodes"))
-        .arg(restore.help("Create the cluster from a backup file, or from the folder of one stopped server"))
-        .arg(port.help("The port of the first node, followed by those of the others; free ones unless given"))
-        .arg(flag("detach").help(format!(
-            "Return as soon as the cluster is ready; it runs until `{} down`",
-            shell::program()
-        )))
+    let command = command::<Up>(lab, "up", about).mut_arg("restore", |arg| arg.hide(gateway.is_none()));
+    Operation::define(with_own_options(with_servers(command), &deployed_options(lab)), gateway)
 }
 
 pub(super) fn up(lab: &dyn Lab, gateway: Option<&dyn Gateway>, args: &[OsString]) -> Result<Up, clap::Error> {
     let matches = up_command(lab, gateway).try_get_matches_from(args)?;
     Ok(Up {
-        folder: folder(&matches),
         lab: system(lab, &matches),
         given: given(lab, &matches),
         operation: Operation::of(&matches, gateway)?,
-        retire: matches.get_many("retire").unwrap_or_default().copied().collect(),
-        reinstate: matches.get_many("reinstate").unwrap_or_default().copied().collect(),
-        restore: matches.get_one("restore").cloned(),
-        port: matches.get_one("port").copied(),
-        detach: matches.get_flag("detach"),
+        ..Up::from_arg_matches(&matches)?
     })
 }
 
 fn serve_command(lab: &dyn Lab, gateway: Option<&dyn Gateway>) -> Command {
-    let own = deployed_options(lab);
-    let about = "Run one node of a cluster of several machines";
-    let command = with_own_options(with_servers(command(lab, "serve", about)), &own);
-    let node = valued("node", "NODE").required(true).value_parser(value_parser!(Address));
-    let hosts = valued("hosts", "NODE=HOST:PORT,…").value_delimiter(',').value_parser(host);
     let program = shell::program();
-    Operation::define(command, gateway)
-        .after_help(format!(
-            "`{program} ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
-             the DIR of one machine, and give it to `{program} replay --run`.",
-        ))
-        .arg(node.help("The node that runs here, such as `server1`"))
-        .arg(hosts.required(true).help("The hosts of all nodes, the same on every machine"))
+    let command = command::<Serve>(lab, "serve", "Run one node of a cluster of several machines").after_help(format!(
+        "`{program} ask` and `status` work on each of the machines. To check the run afterwards, copy the folders of all nodes into \
+         the DIR of one machine, and give it to `{program} replay --run`.",
+    ));
+    Operation::define(with_own_options(with_servers(command), &deployed_options(lab)), gateway)
 }
 
 pub(super) fn serve(
@@ -200,12 +252,10 @@ pub(super) fn serve(
 ) -> Result<Serve, clap::Error> {
     let matches = serve_command(lab, gateway).try_get_matches_from(args)?;
     Ok(Serve {
-        operation: Operation::of(&matches, gateway)?,
-        folder: folder(&matches),
         lab: system(lab, &matches),
         given: given(lab, &matches),
-        node: *matches.get_one("node").expect("it is required"),
-        hosts: matches.get_many("hosts").unwrap_or_default().cloned().collect(),
+        operation: Operation::of(&matches, gateway)?,
+        ..Serve::from_arg_matches(&matches)?
     })
 }
 
@@ -218,114 +268,47 @@ fn host(text: &str) -> Result<(Address, String), String> {
 }
 
 pub(super) fn member(lab: &dyn Lab, args: &[OsString]) -> Result<Member, clap::Error> {
-    let timeout = valued("timeout", "TIME").value_parser(amount::duration).default_value("30s").global(true);
-    let with_servers = |name: &'static str, about: &'static str, help: &'static str| {
-        let servers = Arg::new("servers").value_name("SERVERS").required(true).value_delimiter(',');
-        Command::new(name).about(about).arg(servers.value_parser(value_parser!(u16).range(1..)).help(help))
-    };
-    let change = with_servers(
-        "change",
-        "Make these servers the voters by joint consensus, once they have caught up",
-        "The numbers of all new voters, such as `4,5,6`",
-    );
-    let learners = "The numbers of the servers, such as `4,5`";
-    let matches = command(lab, "member", "List or change the members of a group")
-        .mut_arg("dir", |dir| dir.required(false).global(true))
-        .arg(timeout.help("The time to wait for each step of the change to commit"))
-        .subcommand_required(true)
-        .subcommand(
-            change.arg(flag("retain").help("Keep the old voters as learners, instead of removing them")),
-        )
-        .subcommand(with_servers(
-            "add-learner",
-            "Add spares as learners: they get the log, and do not vote",
-            learners,
-        ))
-        .subcommand(with_servers("remove-learner", "Remove learners", learners))
-        .subcommand(Command::new("list").about("List the members"))
-        .try_get_matches_from(args)?;
-    let (verb, given) = matches.subcommand().expect("it is required");
-    let servers: Vec<u16> =
-        given.try_get_many("servers").ok().flatten().unwrap_or_default().copied().collect();
-    let each = if verb == "remove-learner" { "FORGET" } else { "LEARN" };
-    let mut commands: Vec<String> = servers.iter().map(|server| format!("{each}:{server}")).collect();
-    let mut voters = BTreeSet::new();
-    if verb == "change" {
-        let change = if given.get_flag("retain") { "RETAIN" } else { "CHANGE" };
-        commands
-            .push(format!("{change}:{}", servers.iter().map(u16::to_string).collect::<Vec<_>>().join(",")));
-        voters.extend(servers.into_iter().map(Address::server));
-    }
-    commands.push("CONFIG".to_owned());
-    let timeout = *matches.get_one("timeout").expect("it has a default");
-    Ok(Member { folder: folder(&matches), commands: commands.join(";"), voters, timeout })
+    let command = command::<Member>(lab, "member", "List or change the members of a group");
+    parse(command.arg_required_else_help(false), args)
 }
 
 fn ask_command(lab: &dyn Lab) -> Command {
-    let own = lab.options();
-    let about = "Send commands to a cluster, in order, and print the responses";
-    let timeout = valued("timeout", "TIME").value_parser(amount::duration).default_value("10s");
-    let example = example(lab);
-    with_own_options(command(lab, "ask", about), &own)
-        .arg(
-            Arg::new("commands")
-                .value_name("COMMAND")
-                .num_args(0..)
-                .help(format!("Commands, such as `{example}`")),
-        )
-        .arg(timeout.help("The time to wait for each response"))
+    let command = command::<Ask>(lab, "ask", "Send commands to a cluster, in order, and print the responses")
+        .mut_arg("commands", |arg| arg.help(format!("Commands, such as `{}`", example(lab))));
+    with_own_options(command, &lab.options())
 }
 
 pub(super) fn ask(lab: &dyn Lab, args: &[OsString]) -> Result<Ask, clap::Error> {
-    let (own, example, mut command) = (lab.options(), example(lab), ask_command(lab));
-    let matches = command.clone().try_get_matches_from(args)?;
-    let is_given = |name: &str| matches.value_source(name) == Some(ValueSource::CommandLine);
-    let given = own.iter().filter(|option| is_given(option.name));
-    let own = given
-        .filter_map(|option| Some((option.name.to_owned(), matches.get_one::<String>(option.name)?.clone())));
-    let ask = Ask {
-        folder: folder(&matches),
-        commands: matches.get_many("commands").unwrap_or_default().cloned().collect(),
-        own: own.collect(),
-        timeout: *matches.get_one("timeout").expect("it has a default"),
-    };
+    let matches = ask_command(lab).try_get_matches_from(args)?;
+    let mut ask = Ask::from_arg_matches(&matches)?;
+    let own = own_options(&matches, &lab.options());
+    ask.own = given(lab, &matches).into_iter().map(|name| (name.to_owned(), own[name].clone())).collect();
+
     if ask.commands.is_empty() && ask.own.is_empty() {
-        let problem = format!("nothing to ask; give a command, such as `{example}`");
-        return Err(command.error(clap::error::ErrorKind::MissingRequiredArgument, problem));
+        let problem = format!("nothing to ask; give a command, such as `{}`", example(lab));
+        return Err(ask_command(lab).error(clap::error::ErrorKind::MissingRequiredArgument, problem));
     }
     Ok(ask)
 }
 
 fn status_command(lab: &dyn Lab) -> Command {
-    let command = command(lab, "status", "Show the state of each node of a cluster");
-    command.arg(flag("json").help("Print a JSON list and nothing else"))
+    command::<Status>(lab, "status", "Show the state of each node of a cluster")
 }
 
-pub(super) fn status(lab: &dyn Lab, args: &[OsString]) -> Result<(Folder, bool), clap::Error> {
-    let matches = status_command(lab).try_get_matches_from(args)?;
-    Ok((folder(&matches), matches.get_flag("json")))
+pub(super) fn status(lab: &dyn Lab, args: &[OsString]) -> Result<Status, clap::Error> {
+    parse(status_command(lab), args)
 }
 
 pub(super) fn backup(lab: &dyn Lab, args: &[OsString]) -> Result<BackUp, clap::Error> {
-    let out = valued("out", "FILE").required(true).value_parser(value_parser!(PathBuf));
-    let matches = command(lab, "backup", "Make a backup from the folder of one stopped server")
-        .mut_arg("dir", |dir| {
-            dir.help("The folder of the server, such as `target/etcd/server1`; it is only read")
-        })
-        .arg(out.help("The backup file to create, for `up --restore`"))
-        .arg(flag("allow-damage").help("Accept a damaged log, and lose the writes after the damage"))
-        .try_get_matches_from(args)?;
-    let out = matches.get_one("out").cloned().expect("it is required");
-    Ok(BackUp { folder: folder(&matches), out, allows_damage: matches.get_flag("allow-damage") })
+    parse(command::<BackUp>(lab, "backup", "Make a backup from the folder of one stopped server"), args)
 }
 
 fn down_command(lab: &dyn Lab) -> Command {
-    command(lab, "down", "Stop the nodes of a cluster")
+    command::<Folder>(lab, "down", "Stop the nodes of a cluster")
 }
 
 pub(super) fn down(lab: &dyn Lab, args: &[OsString]) -> Result<Folder, clap::Error> {
-    let matches = down_command(lab).try_get_matches_from(args)?;
-    Ok(folder(&matches))
+    parse(down_command(lab), args)
 }
 
 #[cfg(test)]
