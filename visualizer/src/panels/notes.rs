@@ -13,14 +13,12 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     for (i, watch) in session.notebook.watches.iter().enumerate() {
         let since = watch.since(model, step);
-        let when = if since == 0 {
-            format!("  {}", model.since(0))
-        } else {
-            format!("  since {}", model.number(since))
-        };
+        let when =
+            if since == 0 { model.since(0) } else { format!("since {}", style.step(model.number(since))) };
         let mut line = Line::of(Role::Dim, format!(" {} ", i + 1)).with(Role::Label, watch.text());
-        line.push(Role::Plain, format!("  {}", watch.at(model, step)));
-        rows.extend(style.rows_to(&line.with(Role::Cause, when), 5, Some(Target::Step(since))));
+        line.push(Role::Plain, format!("{}{}", style.sign("  ", " = "), watch.at(model, step)));
+        line.push(Role::Cause, format!("{}{when}", style.sign("  ", ", ")));
+        rows.extend(style.rows_to(&line, 5, Some(Target::Step(since))));
     }
     let file = model.file();
     if !file.notes.is_empty() {
@@ -28,8 +26,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     for note in &file.notes {
         let by = if note.by.is_empty() { String::new() } else { format!("{}: ", note.by) };
-        let line = Line::of(Role::Cause, format!(" {:>3} ", model.number(note.step)));
-        let line = line.with(Role::Plain, format!("{by}{}", note.text));
+        let line = at(model.number(note.step), style).with(Role::Plain, format!("{by}{}", note.text));
         rows.extend(style.rows_to(&line, 5, Some(Target::Step(note.step))));
     }
     if !file.marks.is_empty() {
@@ -37,16 +34,22 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     }
     for mark in &file.marks {
         let name = if mark.name.is_empty() { model.headline(mark.step, 200) } else { mark.name.clone() };
-        let line = Line::of(Role::Cause, format!(" {:>3} ", model.number(mark.step))).with(Role::Plain, name);
+        let line = at(model.number(mark.step), style).with(Role::Plain, name);
         rows.extend(style.rows_to(&line, 5, Some(Target::Step(mark.step))));
     }
     if rows.is_empty() {
         let text = "Nothing here yet. `+` watches an expression such as max(server*.current_term) over all steps, `a` writes a \
                     note on this step, `M` marks it.";
+        let text = style.sign(text, "no watches, notes or bookmarks");
         rows.extend(style.wrapped(&Line::of(Role::Dim, text), 0).into_iter().map(Row::text));
     }
-    if session.notebook.unsaved().is_some() {
+    if session.notebook.unsaved().is_some() && !style.is_words() {
         rows.push(Row::text(Line::of(Role::Changed, "not saved yet: Ctrl-s")));
     }
     rows
+}
+
+/// The beginning of a row about the step with this number.
+fn at(number: usize, style: RowStyle) -> Line {
+    Line::of(Role::Cause, format!(" {:>3}{}", style.step(number), style.sign(" ", ": ")))
 }

@@ -122,7 +122,7 @@ pub(crate) fn effects(model: &Model, step: usize, live: bool, style: RowStyle) -
     let changed = changed.into_iter().map(|change| {
         let name =
             if words { model.field_name(&change.field) } else { field::shown(&change.field.path).to_owned() };
-        (style.change(1, &name, &change), Some(Target::Field(change.field)))
+        (style.change(usize::from(!words), &name, &change), Some(Target::Field(change.field)))
     });
     section("changed", capped(changed.collect()));
     let sent = model.copies_sent(step).iter().take(ITEMS_MAX + 1).map(|flight| {

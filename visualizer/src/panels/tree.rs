@@ -19,6 +19,11 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
         let line = line(session, &branches, branch, (name_width, longest), style);
         rows.extend(style.rows_to(&line, 4, Some(Target::Branch(i))));
     }
+    // Plain mode has commands of its own for the rest.
+    if style.is_words() {
+        return rows;
+    }
+
     let (model, step) = (session.model(), session.step());
     for mark in &model.file().marks {
         let role = if mark.step == step { Role::Strong } else { Role::Cause };
@@ -61,30 +66,39 @@ fn line(
     (name_width, longest): (usize, usize),
     style: RowStyle,
 ) -> Line {
-    let here = if branch.current { "*" } else { " " };
-    let mut line = Line::of(Role::Strong, format!("{here} "));
+    let here = if branch.current { "* " } else { "  " };
+    let mut line = Line::of(Role::Strong, style.sign(here, "branch "));
     let name = Line::of(if branch.current { Role::Strong } else { Role::Plain }, &branch.name);
-    let name = name.fit(name_width, style.more());
-    line.append(name);
-    line.pad_to(name_width + 4);
-    let mut right = Line::new();
-    if !branch.shows.is_empty() {
-        let role = if branch.is_failure { Role::Bad } else { Role::Good };
-        right.push(role, format!("  {}", branch.shows));
+    if style.is_words() {
+        line.append(name.with(Role::Plain, ": "));
+    } else {
+        line.append(name.fit(name_width, style.more()));
+        line.pad_to(name_width + 4);
     }
+
     let shared = branch.from.map_or(0, |(_, shared)| shared);
-    if 2 * longest + 1 + line.width() + 8 <= style.width {
+    if !style.is_words() && 2 * longest + 1 + line.width() + 8 <= style.width {
         line.append(drawing(session, branch, shared, style));
         line.pad_to(name_width + 4 + 2 * longest + 2);
         line.push(Role::Dim, format!(" {}", branch.len));
     } else {
         line.push(Role::Plain, label::count(branch.len, "step"));
         if let Some((other, shared)) = branch.from {
-            let at = session.model().number(shared);
-            line.push(Role::Dim, format!(", parts from {} at {at}", branches[other].name));
+            let last = style.step(session.model().number(shared));
+            line.push(Role::Dim, format!(", parts from {} after {last}", branches[other].name));
         }
     }
-    line.append(right);
+
+    if !branch.shows.is_empty() {
+        let role = if branch.is_failure { Role::Bad } else { Role::Good };
+        line.push(role, format!("{}{}", style.sign("  ", ", "), branch.shows));
+    }
+    if branch.current && style.is_words() {
+        line.push(
+            Role::Plain,
+            format!(" (you are here, at step {})", session.model().number(session.step())),
+        );
+    }
     line
 }
 

@@ -20,6 +20,8 @@ const CHAIN_MAX: usize = 6;
 const MEETINGS_MAX: usize = 4;
 /// The most changes of each.
 const MEETING_CHANGES_MAX: usize = 3;
+/// The longest label of a step in words.
+const LABEL_MAX: usize = 60;
 /// The most races.
 const RACES_MAX: usize = 6;
 
@@ -30,7 +32,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     let mut rows = Vec::new();
     rows.extend(style.wrapped(&verdict(model, row, &why, style), 2).into_iter().map(Row::text));
     if !why.reason.is_empty() {
-        let reason = Line::of(Role::Strong, &why.reason);
+        let reason = Line::of(Role::Strong, format!("{}{}", style.sign("", "reason: "), why.reason));
         rows.extend(style.wrapped(&reason, 2).into_iter().map(Row::text));
     }
     rows.extend(flip_line(model, &why, style).map(Row::text));
@@ -40,10 +42,10 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     rows.extend(blamed_rows(model, &why, style));
     if !why.races.is_empty() {
         rows.push(heading("order that may matter"));
-        for race in why.races.iter().take(RACES_MAX) {
-            rows.extend(style.rows_to(&race_line(model, race), 5, Some(Target::Step(race.second))));
+        for race in why.races.iter().take(style.limit(RACES_MAX)) {
+            rows.extend(style.rows_to(&race_line(model, race, style), 5, Some(Target::Step(race.second))));
         }
-        if why.races.len() > RACES_MAX {
+        if why.races.len() > style.limit(RACES_MAX) {
             let more = format!("   and {} more pairs", why.races.len() - RACES_MAX);
             rows.push(Row::text(Line::of(Role::Dim, more)));
         }
@@ -51,7 +53,7 @@ pub(super) fn rows(session: &mut Session, style: RowStyle) -> Vec<Row> {
     if !why.changes.is_empty() {
         let since = why.since.unwrap_or_default();
         rows.push(heading(format!("what step {} changed", model.number(since))));
-        for change in why.changes.iter().take(CHANGES_MAX) {
+        for change in why.changes.iter().take(style.limit(CHANGES_MAX)) {
             let line = style.change(1, &model.field_name(&change.field), change);
             let target = Target::Written(change.field.clone(), since);
             rows.extend(style.rows_to(&line, 5, Some(target)));
@@ -73,13 +75,27 @@ fn flip_line(model: &Model, why: &Why, style: RowStyle) -> Option<Line> {
 
 /// `18 AcceptAck 2 ← 17 ← 14`: a step and its causes.
 fn chain_line(model: &Model, step: usize, style: RowStyle) -> Line {
+    let mut line = Line::plain(format!("{} ", style.step(model.number(step))));
+    line.push(Role::Label, step_label(model, step, 24, style));
+
     let arrow = if style.is_ascii() { "<" } else { "←" };
-    let mut line = Line::plain(format!("{} ", model.number(step)));
-    line.push(Role::Label, model.label(step, 24));
-    for link in model.chain(step).iter().skip(1).take(CHAIN_MAX) {
-        line.push(Role::Cause, format!(" {arrow} {}", model.number(link.step)));
+    for link in model.chain(step).iter().skip(1).take(style.limit(CHAIN_MAX)) {
+        let number = model.number(link.step);
+        if style.is_words() {
+            line.push(
+                Role::Cause,
+                format!(", because of step {number} {}", step_label(model, link.step, 24, style)),
+            );
+        } else {
+            line.push(Role::Cause, format!(" {arrow} {number}"));
+        }
     }
     line
+}
+
+/// The label of a step in at most `max` characters, or at more length in words.
+fn step_label(model: &Model, step: usize, max: usize, style: RowStyle) -> String {
+    style.spelled(&model.label(step, if style.is_words() { LABEL_MAX } else { max }))
 }
 
 /// The blamed fields, each with the step that set it and the causes of that step.
@@ -89,11 +105,11 @@ fn blamed_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
         rows.push(heading("blamed fields"));
     }
     for blamed in &why.blamed {
-        let line = Line::of(Role::Bad, " ! ").with(Role::Label, &blamed.name);
-        let line = line.with(Role::Plain, &blamed.text()[blamed.name.len()..]);
+        let line = Line::of(Role::Bad, style.sign(" ! ", " ")).with(Role::Label, &blamed.name);
+        let line = line.with(Role::Plain, style.spelled(&blamed.text()[blamed.name.len()..]));
         let since = match blamed.since {
-            0 => format!("  {}", model.since(0)),
-            step => format!("  set at {}", model.number(step)),
+            0 => format!("{}{}", style.sign("  ", ", unchanged "), model.since(0)),
+            step => format!("{}set at {}", style.sign("  ", ", "), style.step(model.number(step))),
         };
         let target = match &blamed.field {
             Some(field) => Target::Written(field.clone(), blamed.since),
@@ -116,13 +132,15 @@ fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
     if !why.meetings.is_empty() {
         rows.push(heading("nodes in both causal chains"));
     }
-    for meeting in why.meetings.iter().take(MEETINGS_MAX) {
+    for meeting in why.meetings.iter().take(style.limit(MEETINGS_MAX)) {
         let of = |step: usize, place: usize| {
             let field = why.blamed[place].field.as_ref();
             let owner = field.map_or("", |field| model.address(field.node));
-            (format!("{} {}", model.number(step), model.label(step, 30)), format!(" (affects {owner})"))
+            let label = format!("{} {}", style.step(model.number(step)), step_label(model, step, 30, style));
+            (label, format!(" (affects {owner})"))
         };
-        let mut line = Line::of(Role::Cause, " = ").with(Role::Node, model.address(meeting.node));
+        let mut line =
+            Line::of(Role::Cause, style.sign(" = ", " ")).with(Role::Node, model.address(meeting.node));
         for (word, (label, owner)) in [
             (": ", of(meeting.first, meeting.first_for)),
             (", then ", of(meeting.second, meeting.second_for)),
@@ -132,7 +150,7 @@ fn meeting_rows(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
             line.push(Role::Plain, owner);
         }
         rows.extend(style.rows_to(&line, 5, Some(Target::Step(meeting.second))));
-        for change in meeting.changes.iter().take(MEETING_CHANGES_MAX) {
+        for change in meeting.changes.iter().take(style.limit(MEETING_CHANGES_MAX)) {
             let line = style.change(3, field::shown(&change.field.path), change);
             let target = Target::Written(change.field.clone(), meeting.second);
             rows.extend(style.rows_to(&line, 7, Some(target)));
@@ -154,7 +172,8 @@ fn tried(session: &Session, style: RowStyle) -> Vec<Row> {
             Some(false) => (style.no(), Role::Bad),
             None => ("?", Role::Dim),
         };
-        let mut line = Line::of(Role::Strong, format!(" {} ", i + 1)).with(role, format!("{sign} "));
+        let mut line =
+            Line::of(Role::Strong, format!(" {} ", i + 1)).with(role, style.sign(&format!("{sign} "), ""));
         line.push(Role::Plain, order_text(model, order));
         rows.extend(style.wrapped(&line, 5).into_iter().map(Row::text));
     }
@@ -198,36 +217,43 @@ fn verdict(model: &Model, row: &PredicateRow, why: &Why, style: RowStyle) -> Lin
         Some(false) => (style.no(), Role::Bad),
         None => ("?", Role::Dim),
     };
-    let mut line = Line::of(role, format!("{sign} ")).with(Role::Strong, format!("{kind}{}", row.name));
-    let word = match why.holds {
-        Some(true) => "true",
-        Some(false) => "false",
-        None => "not known",
+    let mut line = Line::of(role, style.sign(&format!("{sign} "), ""));
+    line.push(Role::Strong, format!("{}{}", style.sign(kind, ""), row.name));
+
+    let truth = truth_text(why.holds);
+    let now = style.step(model.number(why.step));
+    let text = match why.since.filter(|since| *since == 0 || why.holds.is_some()) {
+        None => format!("{}{truth} at {now}", style.sign("  ", " is ")),
+        Some(since) if style.is_words() => format!(" is {truth} {}", model.since(since)),
+        Some(0) => format!("  {truth} at {now}, {}", model.since(0)),
+        Some(since) => format!("  {truth} at {now}, since {}", model.number(since)),
     };
-    line.push(Role::Plain, format!("  {word} at {}", model.number(why.step)));
-    match (why.since, why.last_otherwise()) {
-        (Some(0), _) => line.push(Role::Plain, format!(", {}", model.since(0))),
-        (Some(since), Some(last)) if why.holds.is_some() => {
-            let other = if why.holds == Some(true) { "false" } else { "true" };
-            let other = if row.holds(last).is_some() { other } else { "not known" };
-            let text = format!(", since {}; last {other} at {}", model.number(since), model.number(last));
-            line.push(Role::Plain, text);
-        }
-        _ => {}
+    line.push(Role::Plain, text);
+
+    if let (Some(holds), Some(last)) = (why.holds, why.last_otherwise()) {
+        let other = truth_text(row.holds(last).map(|_| !holds));
+        line.push(Role::Plain, format!("; last {other} at {}", style.step(model.number(last))));
     }
     line
 }
 
+fn truth_text(holds: Option<bool>) -> &'static str {
+    match holds {
+        Some(true) => "true",
+        Some(false) => "false",
+        None => "not known",
+    }
+}
+
 /// `acceptor2: Prepare 2 at 8, then Accept 1 A at 9, sent at 5`
-fn race_line(model: &Model, race: &Race) -> Line {
-    let mut line = Line::of(Role::Cause, " ? ").with(Role::Node, model.address(race.node));
-    line.push(Role::Plain, ": ");
-    line.push(Role::Label, model.label(race.first, 30));
-    line.push(Role::Plain, format!(" at {}, then ", model.number(race.first)));
-    line.push(Role::Label, model.label(race.second, 30));
-    line.push(Role::Plain, format!(" at {}, ", model.number(race.second)));
-    line.push(Role::Cause, format!("sent at {}", model.origin(race.sent)));
-    line
+fn race_line(model: &Model, race: &Race, style: RowStyle) -> Line {
+    let mut line = Line::of(Role::Cause, style.sign(" ? ", " ")).with(Role::Node, model.address(race.node));
+    for (lead, step) in [(": ", race.first), ("then ", race.second)] {
+        line.push(Role::Plain, lead);
+        line.push(Role::Label, step_label(model, step, 30, style));
+        line.push(Role::Plain, format!(" at {}, ", style.step(model.number(step))));
+    }
+    line.with(Role::Cause, format!("sent at {}", style.step(model.origin(race.sent))))
 }
 
 /// The substitutes for fields that a node lacks, and the steps on which the predicate depends.
@@ -238,7 +264,7 @@ fn dependence(model: &Model, why: &Why, style: RowStyle) -> Vec<Row> {
         texts.push(format!("this depends on all {}", label::count(count, "step")));
     } else if count > 0 {
         let numbers: Vec<String> =
-            why.outside.iter().take(30).map(|s| model.number(*s).to_string()).collect();
+            why.outside.iter().take(style.limit(30)).map(|s| model.number(*s).to_string()).collect();
         let (past, numbers) = (why.past.len(), numbers.join(", "));
         texts.push(format!(
             "that step and the blamed fields depend on {past} of {count} steps, not on {numbers}"

@@ -1,18 +1,19 @@
-//! The facts that plain mode prints, in words.
+//! The facts that plain mode prints, in words. Where a panel has them, they are its rows.
 
 use trace::file::PredicateKind;
 use trace::file::{EXPLORED, Span};
 use trace::model::cause::Cause;
-use trace::model::diff::{FieldChange, Sign};
+use trace::model::diff::Sign;
 use trace::model::line::Line;
 use trace::model::predicates::PredicateRow;
 use trace::model::tree::{self, Fold};
-use trace::model::{Model, label, pending, spacetime};
+use trace::model::{Model, label, spacetime};
 use trace::text;
 
 use crate::live::doubt::doubt;
-use crate::panels::{self, RowStyle, order_text};
-use crate::session::{Choice, Highlight, Session};
+use crate::panels::{self, Row, RowStyle, order_text};
+use crate::session::action::Panel;
+use crate::session::{Highlight, Session};
 
 /// The longest text of a value, in characters.
 const TEXT_MAX: usize = 400;
@@ -50,7 +51,7 @@ pub(super) fn summary(session: &Session) -> Vec<String> {
         model.lanes().iter().map(|node| format!("{} ({})", model.address(*node), model.type_name(*node)));
     lines.push(format!("nodes: {}", nodes.collect::<Vec<_>>().join(", ")));
     let explanation = session.explanation().map(|explanation| explanation.lines(Some(model), text::UNCUT));
-    let in_ascii = |line: &Line| in_words(&line.text()).replace('✓', "v").replace('→', " to ");
+    let in_ascii = |line: &Line| RowStyle::WORDS.spelled(&line.text()).replace('✓', "v").replace('→', " to ");
     lines.extend(explanation.iter().flatten().map(in_ascii));
     lines
 }
@@ -108,16 +109,16 @@ pub(super) fn step(session: &Session, step: usize) -> Vec<String> {
 /// The effects of a step, as the step panel has them.
 fn effects(model: &Model, step: usize, live: bool) -> Vec<String> {
     let rows = panels::effects(model, step, live, RowStyle::WORDS);
-    rows.iter().map(|row| format!("  {}", in_words(&row.line.text()))).collect()
+    rows.iter().map(|row| format!("  {}", RowStyle::WORDS.spelled(&row.line.text()))).collect()
 }
 
-fn change_text(model: &Model, change: &FieldChange) -> String {
-    in_words(&RowStyle::WORDS.change(0, &model.field_name(&change.field), change).text())
+/// The rows of a panel.
+pub(super) fn panel(session: &mut Session, panel: Panel) -> Vec<String> {
+    texts(&panels::rows(session, panel, RowStyle::WORDS))
 }
 
-/// Replaces signs by words.
-fn in_words(text: &str) -> String {
-    text.replace('–', " to ").replace('…', "...")
+fn texts(rows: &[Row]) -> Vec<String> {
+    rows.iter().map(|row| row.line.text()).filter(|text| !text.is_empty()).collect()
 }
 
 fn invariants(model: &Model, step: usize) -> Vec<String> {
@@ -169,75 +170,15 @@ pub(super) fn state(session: &Session, one: bool) -> Vec<String> {
 
 /// The messages and timers of one node or of all.
 pub(super) fn pending(session: &Session, one: bool) -> Vec<String> {
-    let (model, step) = (session.model(), session.step());
+    let model = session.model();
     let nodes = if one { vec![session.node()] } else { model.lanes().to_vec() };
-    let mut lines = vec![format!("pending after step {}:", model.number(step))];
-    let (choices, lost) = (session.choices(), session.lost());
-    let named = |found: Option<&Choice>| match found {
-        Some(choice) if session.has_labels() => format!("{} ", choice.label),
-        _ => String::new(),
-    };
-    let verb = |found: Option<&Choice>, verb| {
-        if found.is_some_and(|it| session.would_cross(it)) { "only by your choice" } else { verb }
-    };
-    let numbers =
-        |steps: &[usize]| steps.iter().map(|s| model.number(*s).to_string()).collect::<Vec<_>>().join(", ");
-    for node in nodes {
-        let address = model.address(node);
-        for message in pending::messages(model, node, step) {
-            if !message.arrived.is_empty() && !session.display.delivered && !one {
-                continue;
-            }
-            let content = model.message(message.id);
-            let label =
-                choices.iter().find(|it| it.message() == Some(message.id) && it.since == message.sent);
-            let (label, verb) = (named(label), verb(label, "cannot arrive"));
-            let mut line = format!("  {label}message to {address}: {}", model.full(content.value, TEXT_MAX));
-            line.push_str(&format!(" from {}, sent at step {}", content.from, model.origin(message.sent)));
-            if message.arrived == [0] {
-                line.push_str(", arrived earlier");
-            } else if !message.arrived.is_empty() {
-                line.push_str(&format!(", arrived at step {}", numbers(&message.arrived)));
-            }
-            if let Some(next) = message.arrives {
-                line.push_str(&format!(", arrives at step {}", model.number(next)));
-            }
-            if let Some(blocked) = &message.blocked {
-                line.push_str(&format!("; {verb}: {}", blocked.replace('–', " to ")));
-            }
-            lines.push(line);
-        }
-        for (place, pending) in pending::timers(model, node, step).into_iter().enumerate() {
-            let label = choices.iter().find(|choice| choice.is_timer(node, place));
-            let (label, verb) = (named(label), verb(label, "cannot fire"));
-            let length = label::timer_length(pending.timer).replace('–', " to ");
-            let value = model.full(pending.timer.value, TEXT_MAX);
-            let mut line = match pending.timer {
-                timer if timer.is_action() => format!("  {label}action of {address}: {value}"),
-                timer if timer.is_choice() => format!("  {label}option of {address}: {value}"),
-                _ => format!(
-                    "  {label}timer of {address}: {value}, {length}, set at step {}",
-                    model.origin(pending.set)
-                ),
-            };
-            if let Some(blocked) = pending.blocked {
-                line.push_str(&format!("; {verb}: {}", blocked.replace('–', " to ")));
-            }
-            lines.push(line);
-        }
-    }
-    if lines.len() == 1 {
-        lines.push("  nothing".to_owned());
-    }
-    lines.extend(pending::caveat(model).map(|warning| format!("  {warning}")));
-    for (i, id) in lost.iter().enumerate() {
-        if one && model.ends(*id).1 != Some(session.node()) {
-            continue;
-        }
-        let message = model.message(*id);
-        let text = model.full(message.value, TEXT_MAX);
-        lines.push(format!("  x{} lost: {text} from {} to {}", i + 1, message.from, message.to));
-    }
+    let mut lines = vec![format!("pending after step {}:", model.number(session.step()))];
+    lines.extend(texts(&panels::pending_of(
+        session,
+        &nodes,
+        one || session.display.delivered,
+        RowStyle::WORDS,
+    )));
     lines
 }
 
@@ -257,29 +198,6 @@ pub(super) fn preview(session: &Session) -> Vec<String> {
     lines
 }
 
-/// The branches.
-pub(super) fn tree(session: &Session) -> Vec<String> {
-    let (model, branches) = (session.model(), session.branches());
-    let lines = branches.iter().map(|branch| {
-        let mut line = format!("branch {}: {}", branch.name, label::count(branch.len, "step"));
-        if let Some((other, shared)) = branch.from {
-            line.push_str(&format!(
-                ", parts from {} after step {}",
-                branches[other].name,
-                model.number(shared)
-            ));
-        }
-        if !branch.shows.is_empty() {
-            line.push_str(&format!(", {}", branch.shows));
-        }
-        if branch.current {
-            line.push_str(&format!(" (you are here, at step {})", model.number(session.step())));
-        }
-        line
-    });
-    lines.collect()
-}
-
 /// The results of other orders.
 pub(super) fn orders(session: &Session) -> Vec<String> {
     let lines = session.orders().iter().enumerate();
@@ -288,111 +206,11 @@ pub(super) fn orders(session: &Session) -> Vec<String> {
 
 /// The explanation of the predicate.
 pub(super) fn why(session: &mut Session) -> Vec<String> {
-    let why = session.why().clone();
-    let model = session.model();
-    let row = &model.predicates()[why.predicate];
-    let text = |holds: bool| if holds { "true" } else { "false" };
-    let mut lines = Vec::new();
-    match (why.holds, why.since) {
-        (Some(holds), Some(since)) => {
-            let before = why.last_otherwise().map(|last| (model.number(last), row.holds(last)));
-            let unknown = if matches!(before, Some((_, None))) { "; it is not known before" } else { "" };
-            lines.push(format!("{} is {} {}{unknown}", row.name, text(holds), model.since(since)));
-            if let Some((last, Some(holds))) = before {
-                lines.push(format!("it was last {} at step {last}", text(holds)));
-            }
-        }
-        (Some(holds), None) => {
-            lines.push(format!("{} is {} at step {}", row.name, text(holds), model.number(why.step)));
-        }
-        (None, _) => lines.push(format!("the truth of `{}` is not recorded", row.name)),
-    }
-    if !why.reason.is_empty() {
-        lines.push(format!("reason: {}", why.reason));
-    }
-    lines.extend(doubt(model.file()).filter(|_| why.holds == Some(false)).map(str::to_owned));
-    for blamed in &why.blamed {
-        let since = match blamed.since {
-            0 => format!("unchanged {}", model.since(0)),
-            step => format!("set at step {}: {}", model.number(step), model.headline(step, TEXT_MAX)),
-        };
-        lines.push(format!("to blame: {}, {since}", in_words(&blamed.text())));
-        if let Some(chain) = causes(model, blamed.since) {
-            lines.push(format!("  because of {chain}"));
-        }
-    }
-    lines.extend(why.substitutes(model));
-    for meeting in &why.meetings {
-        lines.push(format!(
-            "{} is in both causal chains: step {} ({}) for {}, then step {} ({}) for {}",
-            model.address(meeting.node),
-            model.number(meeting.first),
-            plain(&model.label(meeting.first, 60)),
-            why.blamed[meeting.first_for].name,
-            model.number(meeting.second),
-            plain(&model.label(meeting.second, 60)),
-            why.blamed[meeting.second_for].name,
-        ));
-        lines.extend(
-            meeting.changes.iter().map(|change| format!("  in between it {}", change_text(model, change))),
-        );
-    }
-    if let Some(since) = why.since.filter(|since| *since > 0) {
-        for change in &why.changes {
-            lines.push(format!("step {} {}", model.number(since), change_text(model, change)));
-        }
-    }
-    for race in &why.races {
-        lines.push(format!(
-            "order that may matter: at {}, step {} ({}) came before step {} ({}), which was first sent at step {}",
-            model.address(race.node),
-            model.number(race.first),
-            plain(&model.label(race.first, 60)),
-            model.number(race.second),
-            plain(&model.label(race.second, 60)),
-            model.origin(race.sent),
-        ));
-    }
-    let numbers: Vec<String> = why.outside.iter().map(|step| model.number(*step).to_string()).collect();
-    if !numbers.is_empty() {
-        lines.push(format!("that step and the blamed fields do not depend on steps {}", numbers.join(", ")));
+    let mut lines = panel(session, Panel::Why);
+    if session.why().holds == Some(false) {
+        lines.extend(doubt(session.model().file()).map(str::to_owned));
     }
     lines
-}
-
-/// The causes of a step, the nearest first.
-fn causes(model: &Model, step: usize) -> Option<String> {
-    let chain = model.chain(step);
-    let texts: Vec<String> = chain
-        .iter()
-        .skip(1)
-        .map(|link| format!("step {} ({})", model.number(link.step), plain(&model.label(link.step, 60))))
-        .collect();
-    (!texts.is_empty()).then(|| texts.join(", "))
-}
-
-/// A label in ASCII, even where it was cut.
-fn plain(text: &str) -> String {
-    text.replace('…', "...")
-}
-
-/// The watched expressions, the notes and the bookmarks.
-pub(super) fn notes(session: &Session) -> Vec<String> {
-    let (model, step) = (session.model(), session.step());
-    let watches = session.notebook.watches.iter().enumerate().map(|(i, watch)| {
-        let since = model.origin(watch.since(model, step));
-        format!("watch {}: {} = {}, since step {since}", i + 1, watch.text(), watch.at(model, step))
-    });
-    let notes = model.file().notes.iter().map(|note| {
-        let by = if note.by.is_empty() { String::new() } else { format!(" by {}", note.by) };
-        format!("note at step {}{by}: {}", model.number(note.step), note.text)
-    });
-    let marks = model.file().marks.iter().map(|mark| {
-        let name = if mark.name.is_empty() { String::new() } else { format!(": {}", mark.name) };
-        format!("bookmark at step {}{name}", model.number(mark.step))
-    });
-    let lines: Vec<String> = watches.chain(notes).chain(marks).collect();
-    if lines.is_empty() { vec!["no watches, notes or bookmarks".to_owned()] } else { lines }
 }
 
 /// The steps that are lit up.

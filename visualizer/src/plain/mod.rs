@@ -158,8 +158,8 @@ fn answer(session: &mut Session, command: &str) -> Result<(Vec<String>, bool), S
             session.source.shown = false;
         }
         Action::Show(Panel::Step) => lines.extend(facts::step(session, session.step())),
-        Action::Show(Panel::Notes) | Action::Watch => lines.extend(facts::notes(session)),
-        Action::Show(Panel::Tree) => lines.extend(facts::tree(session)),
+        Action::Show(Panel::Notes) | Action::Watch => lines.extend(facts::panel(session, Panel::Notes)),
+        Action::Show(Panel::Tree) => lines.extend(facts::panel(session, Panel::Tree)),
         Action::Past | Action::Future => lines.extend(facts::lit(session)),
         Action::Preview => lines.extend(facts::preview(session)),
         Action::Difference => lines.extend(session.difference()),
