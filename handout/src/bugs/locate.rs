@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, anyhow};
 use format::{Judgement, Kind};
+use serde::Deserialize;
 use syn::visit::Visit;
 
 use crate::bugs::Bug;
@@ -25,6 +26,24 @@ use crate::{generate, suite};
 const TARGET: usize = 85;
 /// The greatest distance of a ranked line from the patch.
 const NEAR: usize = 2;
+
+/// The output of `lab locate --json`.
+#[derive(Default, Deserialize)]
+struct Answer {
+    /// The event that the failure names.
+    event: Option<usize>,
+    first_difference: Option<usize>,
+    /// The first line that each function ran in the named event.
+    functions: Vec<Site>,
+    /// The lines that the explanation lists.
+    places: Vec<Site>,
+}
+
+#[derive(Deserialize)]
+struct Site {
+    file: String,
+    line: usize,
+}
 
 /// The measurement of one bug.
 struct Located {
@@ -60,7 +79,7 @@ pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
             locate
                 .arg("locate")
                 .arg(trace)
-                .arg("--against")
+                .args(["--json", "--against"])
                 .arg(&references[&bug.part])
                 .current_dir(&place.work);
             let output = locate
@@ -78,25 +97,28 @@ pub(super) fn run(root: &Path, bugs: &[Bug], named: bool) -> Result<bool> {
             say(format!("{}: no search or run fails with a trace", bug.name));
             continue;
         };
-        let said = String::from_utf8_lossy(&output.stdout);
-        fs::write(out.join("located.txt"), said.as_bytes())?;
-        let events =
-            |start: &str| said.lines().find_map(|line| line.strip_prefix(start)?.parse::<usize>().ok());
-        let (named, wrong) = (events("named event: "), events("first difference: "));
+
+        let mut answer = Answer::default();
+        if output.status.success() {
+            fs::write(out.join("located.json"), &output.stdout)?;
+            answer =
+                serde_json::from_slice(&output.stdout).context("cannot read the answer of `lab locate`")?;
+        }
         let located = Located {
             is_safety: record.cause.as_deref() == Some("violated"),
-            event: wrong.map(|wrong| named == Some(wrong)),
-            function: ran_patch(&said, bug, &reference, &tree)?,
-            line: is_near(&said, bug, &reference, &tree)?,
+            event: answer.first_difference.map(|wrong| answer.event == Some(wrong)),
+            function: ran_patch(&answer.functions, bug, &reference, &tree)?,
+            line: is_near(&answer.places, bug, &reference, &tree)?,
         };
+
         let number = |event: Option<usize>| event.map_or("none".to_owned(), |event| event.to_string());
         say(format!(
             "{}: {}, {}: named event {}, first wrong event {}; function {}; line {}{}",
             bug.name,
             record.test,
             record.cause.as_deref().unwrap_or_default(),
-            number(named),
-            number(wrong),
+            number(answer.event),
+            number(answer.first_difference),
             if located.function { "ran" } else { "DID NOT RUN" },
             if located.line { "found" } else { "NOT FOUND" },
             String::from_utf8_lossy(&output.stderr)
@@ -146,19 +168,10 @@ fn in_reading_order(
 }
 
 /// Whether one of the ranked lines is near the patch.
-fn is_near(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
-    let location = |line: &str| {
-        let (path, line) = ["--> ", "or ", "at "]
-            .iter()
-            .find_map(|arrow| line.trim().strip_prefix(arrow))?
-            .split(", in ")
-            .next()?
-            .rsplit_once(':')?;
-        Some((path.to_owned(), line.parse::<usize>().ok()?))
-    };
-    for (path, line) in said.lines().filter_map(location) {
-        if bug.patch.paths().any(|patched| patched == path)
-            && near_changes(reference.text(&path)?, tree.text(&path)?, NEAR).contains(&line)
+fn is_near(places: &[Site], bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
+    for Site { file, line } in places {
+        if bug.patch.paths().any(|patched| patched == file)
+            && near_changes(reference.text(file)?, tree.text(file)?, NEAR).contains(line)
         {
             return Ok(true);
         }
@@ -166,16 +179,12 @@ fn is_near(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool>
     Ok(false)
 }
 
-/// Whether one of the functions that `lab locate` lists for the named event has a line of the patch.
-fn ran_patch(said: &str, bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
-    let function = |line| {
-        let (path, line) = str::split_once(line, ", in ")?.0.rsplit_once(':')?;
-        Some((path, line.parse::<usize>().ok()?))
-    };
-    for (path, ran) in
-        said.lines().filter_map(function).filter(|(path, _)| bug.patch.paths().any(|it| it == *path))
-    {
-        if is_patched(reference.text(path)?, tree.text(path)?, ran)? {
+/// Whether one of the functions that ran in the named event has a line of the patch.
+fn ran_patch(functions: &[Site], bug: &Bug, reference: &Tree, tree: &Tree) -> Result<bool> {
+    for Site { file, line } in functions {
+        if bug.patch.paths().any(|patched| patched == file)
+            && is_patched(reference.text(file)?, tree.text(file)?, *line)?
+        {
             return Ok(true);
         }
     }

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use clap::{Arg, ArgMatches, Command, value_parser};
+use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use explainer::{Build, Tools};
+use serde_json::json;
 use shell::{Console, ExitCode, Problem, Workspace};
 use trace::file::{Site, SiteKind};
 use trace::{Model, TraceFile, code, text};
@@ -24,6 +25,8 @@ pub(crate) fn definition() -> Command {
         ))
         // The grader compiles in one sandbox and replays in another, where only the trace's folder is writable.
         .arg(Arg::new("built").long("built").num_args(2).value_parser(value_parser!(PathBuf)).hide(true))
+        // For `cargo handout bugs --locate`.
+        .arg(Arg::new("json").long("json").action(ArgAction::SetTrue).hide(true))
 }
 
 pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, Problem> {
@@ -44,28 +47,52 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> Result<Exi
     };
     let mut explained = explainer::explain(trace, Some(&path), &root, &build);
     explained.problem.take().map_or(Ok(()), Err)?;
+
     let model = explained.model.staged();
-    // The grader puts the output into a block of its feedback.
-    let mut lines =
-        if matches!(build, Build::Local) { executed(model, &root, console.width) } else { Vec::new() };
-    lines.extend(explained.explanation.iter().flat_map(|it| it.source(BLOCK_WIDTH)).map(|line| line.text()));
-    if let Some(other) = matches.get_one::<PathBuf>("against") {
-        let first = explained.first_difference(&console.here.join(other), &root)?;
-        lines.extend([
-            format!("named event: {}", model.suspect_events()[0]),
-            format!("first difference: {}", first.map_or("none".to_owned(), |event| event.to_string())),
-        ]);
+    let event = model.suspect_events()[0];
+    let ran = functions(model, event, &root);
+    let against = matches.get_one::<PathBuf>("against");
+    let first = match against {
+        Some(other) => explained.first_difference(&console.here.join(other), &root)?,
+        None => None,
+    };
+
+    let mut lines = Vec::new();
+    if matches.get_flag("json") {
+        let places = explained.explanation.iter().flat_map(|it| &it.places);
+        let places: Vec<&Site> = places.map(|place| &place.site).collect();
+        let answer = json!({"event": event, "first_difference": first, "functions": ran, "places": places});
+        lines.push(answer.to_string());
+    } else {
+        // The grader puts the output into a block of its feedback.
+        if matches!(build, Build::Local) {
+            lines = executed(event, &ran, &root, console.width);
+        }
+        lines.extend(
+            explained.explanation.iter().flat_map(|it| it.source(BLOCK_WIDTH)).map(|line| line.text()),
+        );
+        if against.is_some() {
+            lines.push(format!("named event: {event}"));
+            lines.push(format!(
+                "first difference: {}",
+                first.map_or("none".to_owned(), |event| event.to_string())
+            ));
+        }
     }
     let written = console.print(&lines);
     Ok(console.written(written, ExitCode::Success))
 }
 
-/// The student's lines that ran in the most suspect event, by function. Where no file is marked as the student's, all lines.
-fn executed(model: &Model, root: &Path, width: usize) -> Vec<String> {
-    let event = model.suspect_events()[0];
+/// The student's functions that ran in an event. Where no file is marked as the student's, all functions.
+fn functions<'m>(model: &'m Model, event: usize, root: &Path) -> Vec<&'m Site> {
     let mut ran: Vec<&Site> = model.sites(event).iter().filter(|site| site.kind == SiteKind::Ran).collect();
     let own: BTreeSet<String> = code::students_files(root, ran.iter().map(|site| site.file.clone()));
     ran.retain(|site| own.is_empty() || own.contains(&site.file));
+    ran
+}
+
+/// The lines that some functions ran in an event.
+fn executed(event: usize, ran: &[&Site], root: &Path, width: usize) -> Vec<String> {
     let known = if ran.is_empty() { " are not known." } else { ":" };
     let mut lines = vec![format!("The lines that ran in event {event}{known}")];
     for site in ran {

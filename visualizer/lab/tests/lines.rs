@@ -49,4 +49,13 @@ fn counters_show_the_lines_that_ran_and_those_that_did_not() {
     );
     let sites = TraceFile::load(&trace).unwrap().sites();
     assert!(sites.iter().all(|sites| sites.iter().any(|site| site.executed().count() > 0)), "{sites:?}");
+
+    let json = lab(&["locate", trace.to_str().unwrap(), "--json"]);
+    let answer: serde_json::Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(answer["event"], 1);
+    for list in ["functions", "places"] {
+        let first = &answer[list][0];
+        let location = format!("{}:{}, in", first["file"].as_str().unwrap(), first["line"]);
+        assert!(places.contains(&location), "{json}");
+    }
 }
