@@ -10,6 +10,7 @@ use search::record::{new_messages, system_of};
 use search::{Delivery, Query, Report, Settings, State, Trace};
 use supervisor::{Activity, Supervision};
 use trace::TraceFile;
+use trace::about::About;
 use trace::file::{Origin, WrongStep};
 
 /// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
@@ -211,14 +212,14 @@ impl Path {
             });
             if let Some((rule, breach)) = breaches.into_iter().min_by_key(|(_, breach)| breach.event) {
                 let mut wrong = WrongStep::new(breach.event, rule.name(), &breach.reason);
+                wrong.sender = breach.sender;
+                rule.keywords().clone_into(&mut wrong.keywords);
+
                 // A rule that blames the sender of the judged event's message has found that message to be wrong.
                 let blames_sender = path.received(number).is_some_and(|(_, sent)| sent == breach.event);
-                let effects = rule.keywords().split_once(':').map(|(effects, _)| effects);
-                let has_message =
-                    |effects: &str| effects.contains("send") || effects.contains(char::is_uppercase);
-                let effect =
-                    if blames_sender && effects.is_some_and(|it| !has_message(it)) { "send " } else { "" };
-                (wrong.sender, wrong.keywords) = (breach.sender, format!("{effect}{}", rule.keywords()));
+                if blames_sender && About::parse(rule.keywords()).omits_sends() {
+                    wrong.keywords.insert_str(0, "send ");
+                }
                 return Some(wrong);
             }
         }

@@ -7,6 +7,7 @@ use super::program::Program;
 use super::rank::{Evidence, Line};
 use super::scan::{self, Function};
 use super::{digest, is_of_lab, locate, students_files};
+use crate::about::{About, Effect};
 use crate::file::{Site, SiteKind, Sites, TraceFile};
 use crate::model::Model;
 use crate::model::culprit::Culprit;
@@ -34,6 +35,7 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
     let program = Program::new(&functions);
     let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     let (suspects, mut all) = (model.suspect_events(), trace.sites());
+    let culprit = model.culprit();
     let restart = executed.get(&Counting::RESTART);
     let of_suspects = suspects.iter().filter_map(|number| executed.get(number)).flat_map(Executed::keys);
     // Otherwise the design is not in the student's files, or is not marked as a solution.
@@ -88,8 +90,8 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             };
             kept = old.iter().filter(is_true).cloned().collect();
         }
-        let about = about(&model, *number);
-        let evidence = Evidence { program: &program, lines, about: &about, priority: &priority };
+        let about = about(&model, culprit.as_ref(), *number);
+        let evidence = Evidence { program: &program, lines, about, priority: &priority };
         let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
             let deed = if has_run(line.function.file, line.number) {
@@ -132,20 +134,24 @@ fn ranges(lines: &[usize]) -> String {
     runs.collect::<Vec<_>>().join(",")
 }
 
-/// The [effects and state](Evidence::about) of an event: those of the broken rule, or else the fields that the verdict blames.
-fn about(model: &Model, number: usize) -> String {
-    let verdict = &model.file().verdict;
-    let fields = verdict.blame.iter().filter_map(|blame| blame.field.split(['.', '[']).next());
-    let fields = fields.collect::<Vec<_>>().join(" ");
-    match model.culprit() {
-        _ if model.is_restart(number) && model.suspect_events()[0] != number => "recover:".to_owned(),
-        Some(Culprit::Rule(wrong)) if wrong.event != number => {
-            format!("send: {}", wrong.keywords.replace(':', " "))
+/// The effects and state of an event: those of the broken rule, or else the fields that the verdict blames.
+fn about<'a>(model: &'a Model, culprit: Option<&'a Culprit>, number: usize) -> About<'a> {
+    let blame = model.file().verdict.blame.iter();
+    let fields: Vec<&str> =
+        blame.filter_map(|it| it.field.split(['.', '[']).next()).flat_map(str::split_whitespace).collect();
+    match culprit {
+        _ if model.is_restart(number) && model.suspect_events()[0] != number => {
+            About { effects: vec![Effect::Recover], state: Vec::new() }
         }
-        Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => wrong.keywords,
-        Some(Culprit::Stalled(_)) => "send set_timer:".to_owned(),
-        Some(Culprit::Reply(_)) => format!("Reply send: {fields}"),
-        _ => format!("{fields}: {fields}"),
+        Some(Culprit::Rule(wrong)) if wrong.event != number => About::parse(&wrong.keywords).of_sender(),
+        Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => About::parse(&wrong.keywords),
+        Some(Culprit::Stalled(_)) => {
+            About { effects: vec![Effect::Send, Effect::SetTimer], state: Vec::new() }
+        }
+        Some(Culprit::Reply(_)) => {
+            About { effects: vec![Effect::Message("Reply"), Effect::Send], state: fields }
+        }
+        _ => About { effects: fields.iter().copied().map(Effect::Write).collect(), state: fields },
     }
 }
 

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use super::flow::{self, SKIPPED};
 use super::program::{CALLS_MAX, Fields, Id, Node, Program};
 use super::scan::{self, Function, Token};
+use crate::about::{About, Effect};
 
 /// The number of ranked lines of one event.
 const RANKED_MAX: usize = 5;
@@ -23,15 +24,9 @@ const ARITHMETIC: [&str; 6] = [" + ", " - ", " * ", " / ", ".min(", ".max("];
 const NEXT_EFFECT: f64 = 0.6;
 const UNRELATED: f64 = 0.15;
 const LEAST: f64 = 0.1;
-/// The methods of a context that have each effect other than a write.
-const CALLS: [(&str, &[&str]); 3] = [
-    ("send", &["send", "broadcast"]),
-    ("persist", &["persist"]),
-    (
-        "set_timer",
-        &["set_timer", "reset_timer", "set_lease", "reset_lease", "set_wait", "reset_wait", "cancel_timer"],
-    ),
-];
+/// The methods of a context that change a timer.
+const TIMER_CALLS: [&str; 7] =
+    ["set_timer", "reset_timer", "set_lease", "reset_lease", "set_wait", "reset_wait", "cancel_timer"];
 
 /// An executed line.
 pub(super) struct Line<'a> {
@@ -63,8 +58,7 @@ impl Line<'_> {
 pub(super) struct Evidence<'a> {
     pub(super) program: &'a Program<'a>,
     pub(super) lines: Vec<Line<'a>>,
-    /// The wrong effects, the likeliest first, then a colon, then the state that should have decided them.
-    pub(super) about: &'a str,
+    pub(super) about: About<'a>,
     /// `None` for a file that is not listed, and `true` for one that comes before all others.
     pub(super) priority: &'a dyn Fn(&str) -> Option<bool>,
 }
@@ -74,39 +68,41 @@ impl<'a> Evidence<'a> {
         self.program.fields_of(word, &|file| (self.priority)(file) == Some(true))
     }
 
-    /// For each statement, whether it has an effect: a call of the context, the send of a message of some kind, or a write.
-    fn having(&self, effect: &str) -> Vec<bool> {
-        let (nodes, fields) = (&self.program.nodes, self.fields_of(effect));
-        let has = |id: Id| {
-            let (file, tokens) = (nodes[id].function.file, &nodes[id].statement.tokens);
-            match CALLS.iter().find(|(name, _)| *name == effect) {
-                Some((_, methods)) => scan::calls(tokens).iter().any(|(_, name)| methods.contains(name)),
-                None if effect == "recover" => {
+    /// For each statement, whether it has an effect.
+    fn having(&self, effect: Effect<'_>) -> Vec<bool> {
+        let fields = if let Effect::Write(word) = effect { self.fields_of(word) } else { Fields::new() };
+        let has = |(id, Node { function, statement, .. }): (Id, &Node<'a>)| {
+            let tokens = &statement.tokens;
+            let calls = |methods: &[&str]| scan::calls(tokens).iter().any(|(_, name)| methods.contains(name));
+            match effect {
+                Effect::Send => calls(&["send", "broadcast"]),
+                Effect::Persist => calls(&["persist"]),
+                Effect::SetTimer => calls(&TIMER_CALLS),
+                Effect::Recover => {
                     let is_restored = |line: &Line<'_>| {
                         line.is_of_restart
-                            && line.function.file == file
+                            && line.function.file == function.file
                             && tokens.iter().any(|token| token.line == line.number)
                     };
                     self.lines.iter().any(is_restored) && !self.program.writes(id).is_empty()
                 }
-                None if effect.starts_with(char::is_uppercase) => {
-                    let is_pattern =
-                        !nodes[id].statement.binds.is_empty() && !nodes[id].statement.parts.is_empty();
-                    !is_pattern && tokens.iter().any(|token| token.text == effect)
+                Effect::Message(variant) => {
+                    let is_pattern = !statement.binds.is_empty() && !statement.parts.is_empty();
+                    !is_pattern && tokens.iter().any(|token| token.text == variant)
                 }
-                None => !self.program.writes(id).is_disjoint(&fields),
+                Effect::Write(_) => !self.program.writes(id).is_disjoint(&fields),
             }
         };
-        (0..nodes.len()).map(has).collect()
+        self.program.nodes.iter().enumerate().map(has).collect()
     }
 
     /// The statements at which the slice begins, with their relevance.
-    fn anchors(&self, effects: &str, ran: &[bool]) -> Vec<(Id, f64)> {
+    fn anchors(&self, ran: &[bool]) -> Vec<(Id, f64)> {
         let nodes = &self.program.nodes;
         let entered = self.program.in_function_with(ran);
         let (mut anchors, mut weight) = (Vec::new(), 1.0);
-        for effect in effects.split_whitespace() {
-            let has = self.having(effect);
+        for effect in &self.about.effects {
+            let has = self.having(*effect);
             // An effect may also be missing: these would have led to it.
             let leads = self.program.leads_to(|id| has[id]);
             let found =
@@ -134,8 +130,7 @@ impl<'a> Evidence<'a> {
         // A statement without tokens only holds the values of its blocks.
         let ran: Vec<bool> =
             (0..nodes.len()).map(|id| counted[id] || entered[id] && first(id).is_none()).collect();
-        let (effects, state) = self.about.split_once(':').unwrap_or(("", self.about));
-        let anchors = self.anchors(effects, &ran);
+        let anchors = self.anchors(&ran);
         let anchored_above = |least: f64| {
             let mut is = vec![false; nodes.len()];
             anchors.iter().filter(|(_, weight)| *weight > least).for_each(|(id, _)| is[*id] = true);
@@ -144,7 +139,7 @@ impl<'a> Evidence<'a> {
         let (anchored, beside_anchor) =
             (anchored_above(SKIPPED), self.program.in_function_with(&anchored_above(UNRELATED)));
         let relevance = flow::slice(self.program, &ran, &anchors);
-        let state: Fields<'a> = state.split_whitespace().flat_map(|word| self.fields_of(word)).collect();
+        let state: Fields<'a> = self.about.state.iter().flat_map(|word| self.fields_of(word)).collect();
         let (influenced, of_getters) =
             (flow::influenced(self.program, &ran, &state), self.program.of_getters());
         let mut scores = vec![0.0; self.lines.len()];

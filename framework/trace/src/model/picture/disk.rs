@@ -1,5 +1,6 @@
 //! The durable state of a node, for the picture of a trace about crashes.
 
+use crate::about::{About, Effect};
 use crate::file::Happening;
 use crate::model::{Model, label};
 use crate::values::{Entry, ValueId, Values};
@@ -20,7 +21,7 @@ impl Model {
             let persists = states.any(|state| state.durable.is_some());
             let wrong = file
                 .wrong_step()
-                .filter(|wrong| wrong.keywords.split([' ', ':']).any(|word| word == "persist"));
+                .filter(|wrong| About::parse(&wrong.keywords).effects.contains(&Effect::Persist));
             let wrong = wrong.map(|wrong| self.step_called(wrong.event));
             let crashes = |step: usize| matches!(file.steps[step - 1].event, Happening::Crash { .. });
             (1..=self.len()).filter(|step| wrong == Some(*step) || persists && crashes(*step)).collect()
