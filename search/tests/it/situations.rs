@@ -59,6 +59,12 @@ fn an_occurrence_is_paired_with_the_circumstances_before_it() {
 }
 
 #[test]
+fn situations_do_not_change_the_walks() {
+    let walks = |report: Report| (report.results.stats.probes, report.results.stats.generated);
+    assert_eq!(walks(search(parity)), walks(search(|_, _| {})));
+}
+
+#[test]
 fn a_panic_of_the_observer_is_reported_and_changes_no_verdict() {
     let report = search(|count, observation| {
         assert_ne!(count, 3);
