@@ -90,11 +90,7 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         let lingers = property.stability().is_some() && cursor.walker.random.percent(TUNING.linger);
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
-            let random = &mut cursor.walker.random;
-            // A server that is cut off right after a rare step is the likeliest to misbehave.
-            let level =
-                if lingers { Level::Step } else { random.pick(&[Level::Step, Level::Pair, Level::Whole]) };
-            let Some(saved) = cursor.archive.draw(level, random) else { break };
+            let Some(saved) = cursor.archive.draw(Level::Whole, &mut cursor.walker.random) else { break };
             cursor.restore(&saved);
         }
         let healed = healing::check(cursor, property, lingers);
@@ -120,44 +116,26 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         cursor.enter()?;
         return if cursor.wander(TUNING.stagnant_length, false)? { Ok(()) } else { Err(Stop::Walk) };
     }
+
     let random = &mut cursor.walker.random;
-    let (is_large, is_after_loss) =
-        (cursor.servers.len() >= TUNING.large_group, random.percent(TUNING.loss_walk));
-    // Some systems get nowhere in the small scope, such as one that adds two servers to three.
-    let confined = is_large && is_after_loss
-        || random.percent(if is_large { TUNING.large_confined_walk } else { TUNING.confined_walk });
-    let level = if is_after_loss {
-        Level::Loss
-    } else if confined {
-        Level::Small
-    } else {
-        random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
-    };
-    let saved = if random.percent(TUNING.fresh_walk) {
-        None
-    } else {
-        cursor.archive.draw(level, random).or_else(|| cursor.archive.draw(Level::Small, random))
-    };
-    let phases_max = match saved {
-        None => TUNING.fresh_phases,
-        Some(_) if confined => TUNING.confined_phases,
-        Some(_) => TUNING.phases,
-    };
-    let (short, long) = if cursor.is_replayed { TUNING.replayed_length } else { (1, 1) };
-    let phases = 1 + random.below(phases_max * if confined { short } else { long });
+    let saved =
+        if random.percent(TUNING.fresh_walk) { None } else { cursor.archive.draw(Level::Whole, random) };
+    let phases_max = if saved.is_some() { TUNING.phases } else { TUNING.fresh_phases };
+    let phases = 1 + random.below(phases_max * if cursor.is_replayed { TUNING.replayed_length } else { 1 });
     let is_shallow = cursor.is_replayed && !random.percent(TUNING.deep_walk);
     let length = if is_shallow { REPLAYED_EVENTS_MAX as usize } else { usize::MAX };
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,
     }
+
     let end = length.saturating_add(cursor.walker.world.path.len());
     for _ in 0..phases {
         if cursor.walker.world.path.len() >= end {
             break;
         }
         choose_care(cursor.walker);
-        if !phase::run(cursor, confined)? && needs_push(cursor) && !cursor.wander(TUNING.push_length, true)? {
+        if !phase::run(cursor)? && needs_push(cursor) && !cursor.wander(TUNING.push_length, true)? {
             break;
         }
     }

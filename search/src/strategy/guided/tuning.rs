@@ -23,18 +23,8 @@ pub(super) struct Tuning {
     pub(super) mean_walk: u64,
     /// The uniform steps that then follow a phase which has stalled.
     pub(super) push_length: usize,
-    /// The share of walks that begin where a node has lost something.
-    pub(super) loss_walk: usize,
-    /// The least number of servers for which the small scope leaves out little.
-    pub(super) large_group: usize,
-    /// The share of walks that stay in the small scope.
-    pub(super) confined_walk: usize,
-    /// The same in a large group.
-    pub(super) large_confined_walk: usize,
     /// The most phases of a walk from the start.
     pub(super) fresh_phases: usize,
-    /// The most phases of a confined walk from the archive.
-    pub(super) confined_phases: usize,
     /// The most phases of any other walk.
     pub(super) phases: usize,
 
@@ -49,19 +39,13 @@ pub(super) struct Tuning {
     pub(super) replace: usize,
     /// The chance that a draw passes over a size of states, to the next larger one.
     pub(super) larger: usize,
-    /// The same in the small scope.
-    pub(super) larger_small: usize,
-    /// The same for losses and dangerous states.
-    pub(super) larger_rare: usize,
+    /// The same for dangerous states.
+    pub(super) larger_danger: usize,
     /// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once, and a wrong one,
     /// such as an election without a quorum, may lead to a known shape.
     pub(super) reshape_weight: usize,
 
     // Phases
-    /// The share of phases that a server of the last step drives.
-    pub(super) recent_focus: usize,
-    /// The share of the other phases that are driven by the server which has been idle longest.
-    pub(super) stale_focus: usize,
     /// The chance that a client is connected.
     pub(super) connected_client: usize,
     /// The share of phases in which the timers of all connected nodes fire.
@@ -72,10 +56,6 @@ pub(super) struct Tuning {
     pub(super) old_message: [usize; 4],
     /// The same for a crash and a restart right after a reply.
     pub(super) bounce: [usize; 4],
-    /// The share of phases in which responses reach their clients at once.
-    pub(super) responsive: usize,
-    /// The share of phases that deliver the oldest message first.
-    pub(super) in_order: usize,
     /// The share of phases in which handlers may be interrupted by a crash.
     pub(super) crashing: usize,
     /// The share of those that begin with a crash.
@@ -84,22 +64,14 @@ pub(super) struct Tuning {
     pub(super) opening_loss: usize,
     /// A phase ends after 2ⁿ changes of shape, with n drawn below this.
     pub(super) changes_log: usize,
-    /// The same in a confined walk.
-    pub(super) confined_changes_log: usize,
     /// The timeouts for each ticking node after which a phase is fruitless.
     pub(super) fruitless_timeouts: usize,
     /// The steps for each node after which it is fruitless, too.
     pub(super) fruitless_steps: usize,
 
     // Sweeps
-    /// The share of phases that begin with a sweep.
-    pub(super) opening_sweep: usize,
     /// The chance of a sweep of the node that a change of shape, or its absence, makes suspect.
     pub(super) suspect_sweep: usize,
-    /// The share of changes of shape after which the stale messages of all servers are tried.
-    pub(super) stale_sweep: usize,
-    /// The chance that a sweep also tries, and undoes, a message that changes a shape.
-    pub(super) sweep_aside: usize,
     /// The chance of a sweep of a server that is asked for a second opinion.
     pub(super) opinion_sweep: usize,
     /// The share of sweeps that are undone, since a sweep ignores the partition of its phase.
@@ -142,8 +114,6 @@ pub(super) struct Tuning {
     pub(super) linger: usize,
     /// The number of tries to draw enough connected nodes.
     pub(super) healing_draws: usize,
-    /// The chance that the latest messages of a disconnected node arrive before a run.
-    pub(super) last_words: usize,
     /// The number of events for which a sampled run is not judged again unless a shape changes.
     pub(super) judging_period: usize,
 
@@ -158,8 +128,8 @@ pub(super) struct Tuning {
     pub(super) outlasting_wait: [usize; 2],
 
     // Replayed nodes
-    /// The factors by which confined and other walks are longer if nodes are replayed, to make up for the replay with which each begins.
-    pub(super) replayed_length: (usize, usize),
+    /// The factor by which walks are longer if nodes are replayed, to make up for the replay with which each begins.
+    pub(super) replayed_length: usize,
     /// The share of walks of replayed nodes that go beyond their default depth, if the search allows that.
     pub(super) deep_walk: usize,
     /// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
@@ -183,12 +153,7 @@ pub(super) const TUNING: Tuning = Tuning {
     stagnant_length: 20,
     mean_walk: 10,
     push_length: 10,
-    loss_walk: 15,
-    large_group: 5,
-    confined_walk: 25,
-    large_confined_walk: 50,
     fresh_phases: 10,
-    confined_phases: 3,
     phases: 4,
 
     // The archive
@@ -197,33 +162,24 @@ pub(super) const TUNING: Tuning = Tuning {
     tournament: 10,
     replace: 40,
     larger: 80,
-    larger_small: 30,
-    larger_rare: 50,
+    larger_danger: 50,
     reshape_weight: 28,
 
     // Phases
-    recent_focus: 30,
-    stale_focus: 25,
     connected_client: 60,
     all_tick: 30,
     early_timer: [0, 2, 15],
     old_message: [0, 0, 5, 40],
     bounce: [0, 0, 0, 60],
-    responsive: 70,
-    in_order: 30,
     crashing: 45,
     opening_crash: 50,
     opening_loss: 35,
     changes_log: 6,
-    confined_changes_log: 3,
     fruitless_timeouts: 4,
     fruitless_steps: 16,
 
     // Sweeps
-    opening_sweep: 10,
     suspect_sweep: 50,
-    stale_sweep: 20,
-    sweep_aside: 50,
     opinion_sweep: 50,
     undo_sweep: 70,
     sweep_messages: 40,
@@ -246,7 +202,6 @@ pub(super) const TUNING: Tuning = Tuning {
     healings: 4,
     linger: 30,
     healing_draws: 8,
-    last_words: 50,
     judging_period: 16,
 
     // Leases and waits
@@ -256,7 +211,7 @@ pub(super) const TUNING: Tuning = Tuning {
     outlasting_wait: [2, 35],
 
     // Replayed nodes
-    replayed_length: (4, 16),
+    replayed_length: 16,
     deep_walk: 3,
     replayed_depth: 30,
     deepening_steps: 300,
