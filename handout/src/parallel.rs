@@ -45,12 +45,12 @@ pub(crate) fn with_progress<T: Send, R: Send>(
 ) -> Result<Vec<R>> {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let all = items.len();
-    let done = Mutex::new(0);
+    let done = Mutex::new(0_usize);
     in_jobs(items, cores, |_, item| {
         let result = work(item);
         let mut done = locked(&done);
         *done += 1;
-        if *done % 10 == 0 || *done == all {
+        if done.is_multiple_of(10) || *done == all {
             note(format!("{what}: {done} of {all}"));
         }
         Ok(result)
