@@ -9,7 +9,15 @@ use crate::query::{Query, Strategy};
 pub(super) struct Generated {
     pub(super) allocation: Allocation,
     /// Whether its breadth-first searches are reduced.
-    pub(super) reduces: bool,
+    reduces: bool,
+    /// Whether it has stopped coming first, and so has begun to share its time.
+    has_yielded: bool,
+}
+
+impl Generated {
+    pub(super) fn new(reduces: bool) -> Self {
+        Self { allocation: Allocation::new(u64::MAX), reduces, has_yielded: false }
+    }
 }
 
 impl Attempt for Generated {
@@ -25,6 +33,8 @@ impl Attempt for Generated {
     }
 
     fn next_turn(&mut self, progress: &Progress, left: u64) -> Option<Turn> {
+        self.has_yielded |= !self.allocation.has_shares();
+
         let turn = self.allocation.next_within(left)?;
         let is_needed = match turn.strategy {
             Strategy::Bfs => !progress.totals.is_complete(turn.system),
@@ -37,8 +47,10 @@ impl Attempt for Generated {
         query.reduce |= self.reduces && turn.strategy == Strategy::Bfs;
     }
 
+    /// Work counts once it shares its time. Otherwise the own system could spend the rest of the budget on catching up.
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
-        Cost { states: allocation::charge(report.results.stats.states), ..Cost::of(turn, report) }
+        let Cost { states, work } = Cost::of(turn, report);
+        Cost { states: allocation::charge(states), work: if self.has_yielded { work } else { 0 } }
     }
 
     fn record(&mut self, turn: Turn, report: Option<&Report>) {

@@ -20,7 +20,7 @@ use self::progress::Progress;
 use self::scheduler::{Account, End, Scheduler};
 use self::shallow::Shallow;
 use self::walks::Walks;
-use super::allocation::{Allocation, Turn};
+use super::allocation::Turn;
 use super::ledger::{Key, OWN};
 use super::obligation::{ObligationKind as Kind, Status};
 use super::refusal::QueryError;
@@ -107,7 +107,7 @@ impl Query {
         // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.
         let mut walks = Walks::default();
         let mut shallow = Shallow::default();
-        let mut generated = Generated { allocation: Allocation::new(u64::MAX), reduces: own.is_some() };
+        let mut generated = Generated::new(own.is_some());
         let mut exhaustive = Exhaustive::new(fallback.is_none());
         let attempts: Vec<&mut dyn Attempt> = match (own, fallback) {
             (None, _) => vec![&mut generated],
@@ -121,7 +121,7 @@ impl Query {
             query: &query,
             own,
             search_generated: search,
-            accounts: attempts.into_iter().map(|attempt| Account::of(attempt)).collect(),
+            accounts: attempts.into_iter().map(Account::of).collect(),
             progress: &mut progress,
             budget: query.budget(),
             max_work: fallback.map_or(Work::MAX, |fallback| fallback.work),
