@@ -3,7 +3,7 @@
 use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Envelope, Event, Lab, LabOptions, Payload, Predicate, View};
-use search::{Budget, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
+use search::{Budget, Follower, PathCursor, Settings, State, Stats, StepOutcome, Trace, Verdict};
 use trace::text::fit;
 
 use crate::context::{Context, StageContext};
@@ -49,11 +49,16 @@ impl SearchTest {
     /// Begins a script at a state.
     pub fn script(&mut self, start: &State) -> Script {
         self.context.begin_stage(STAGE, None);
+
+        // A test may script clients of other types than its lab's monitor knows. A search of them would fail, and say why.
+        let mut checked = self.common.clone();
+        checked.monitors.retain(|monitor| Follower::at(monitor, start).is_ok());
+
         let script = Script {
             context: self.context.clone(),
             settings: self.common.clone(),
             start: start.clone(),
-            cursor: PathCursor::new(self.common.clone(), start),
+            cursor: PathCursor::new(checked, start),
             events: Vec::new(),
             sent: start.network(),
         };
