@@ -81,7 +81,9 @@ impl Job {
         }
 
         for option in &variation.of_search {
-            match parse(option) {
+            // As on the command line, an option gives way to a bound of the lab with the same name.
+            let is_bound = bounds.iter().any(|bound| bound.name == option.name);
+            match parse(option).filter(|_| !is_bound) {
                 Some(parsed) => job.set(parsed.map_err(invalid)?),
                 None => {
                     let (bound, max) = option.bound(&bounds).map_err(invalid)?;
