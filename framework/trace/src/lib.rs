@@ -23,8 +23,6 @@
 //! - [`code`]: the source locations of events.
 //! - [`question`]: the questions of a viewer to a process that has the lab's code.
 
-#[doc(hidden)]
-pub mod about;
 pub mod code;
 pub mod model;
 pub mod question;

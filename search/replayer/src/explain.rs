@@ -10,7 +10,6 @@ use search::record::{new_messages, system_of};
 use search::{Delivery, Query, Report, Settings, State, Trace};
 use supervisor::{Activity, Supervision};
 use trace::TraceFile;
-use trace::about::About;
 use trace::file::{Origin, WrongStep};
 
 /// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
@@ -214,12 +213,6 @@ impl Path {
                 let mut wrong = WrongStep::new(breach.event, rule.name(), &breach.reason);
                 wrong.sender = breach.sender;
                 rule.keywords().clone_into(&mut wrong.keywords);
-
-                // A rule that blames the sender of the judged event's message has found that message to be wrong.
-                let blames_sender = path.received(number).is_some_and(|(_, sent)| sent == breach.event);
-                if blames_sender && About::parse(rule.keywords()).omits_sends() {
-                    wrong.keywords.insert_str(0, "send ");
-                }
                 return Some(wrong);
             }
         }

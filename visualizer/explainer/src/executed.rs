@@ -8,7 +8,6 @@ use std::{fs, process, thread};
 
 use tools::{ExitCode, Problem};
 use trace::TraceFile;
-use trace::about::{About, Effect};
 use trace::code::Executed;
 use trace::file::{Happening, SiteKind, Sites};
 use trace::question::{Counting, DEBUG, Job};
@@ -73,8 +72,7 @@ pub(crate) fn executed(
         (1..=returned(trace)).rev().take(LAST_EVENTS).chain(suspects.iter().copied()).collect();
     let mut counting = Counting::new(scratch.0.clone(), events.into_iter().collect());
     // A rule about durability runs `recover` itself, so no event shows that code.
-    let keywords = trace.wrong_step().map(|wrong| wrong.keywords).unwrap_or_default();
-    let is_of_durability = About::parse(&keywords).effects.contains(&Effect::Recover);
+    let is_of_durability = trace.wrong_step().is_some_and(|wrong| wrong.durability().recover);
     let is_restart = matches!(trace.events().nth(suspects[0] - 1), Some(Happening::Restart { .. }));
     // If the event persisted nothing, that is the bug, and `recover` is not.
     let persists = |sites: &Sites| sites.iter().any(|site| site.kind == SiteKind::Persist);

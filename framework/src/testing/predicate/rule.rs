@@ -142,14 +142,8 @@ impl Rule {
         Self { is_of_verdict: true, ..Self::new(invariant, |_, _| None) }
     }
 
-    /// Says where the search for the faulty line begins: the wrong or missing effects, the likeliest first, then a colon, then the state
-    /// that should have decided them, as in `"commit_index: current_term"`. Executed lines through which that state flows into such an
-    /// effect are listed first.
-    ///
-    /// A word is a method of a trait through which tests inspect nodes, and stands for the fields that a design reads in it; any other
-    /// word stands for the fields that have it in their names. Further effects are `send`, `persist`, `set_timer`, the writes in
-    /// `recover`, and a message's variant, such as `Reply`. The state `len` is the size of any collection. With `recover`, the lines
-    /// that a restart after the wrong step would run are ranked too.
+    /// Says what the rule is about, in words that spaces or colons separate. With `persist`, the picture of a wrong step shows its node's
+    /// disk. With `recover`, the lines that a restart after that step would run are ranked too. Other words are only stored in the trace.
     #[must_use]
     pub fn about(self, keywords: &'static str) -> Self {
         Self { keywords, ..self }

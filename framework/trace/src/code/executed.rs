@@ -3,14 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use super::program::Program;
-use super::rank::{Evidence, Line};
+use super::rank::{Line, rank};
 use super::scan::{self, Function};
 use super::{digest, is_of_lab, locate, students_files};
-use crate::about::{About, Effect};
 use crate::file::{Site, SiteKind, Sites, TraceFile};
 use crate::model::Model;
-use crate::model::culprit::Culprit;
 use crate::question::Counting;
 
 /// The executed lines of each file, whose path is relative to the workspace.
@@ -26,21 +23,17 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
     let paths: BTreeSet<String> = executed.values().flat_map(Executed::keys).cloned().collect();
     let mut texts = locate::read(root, lab, &paths);
     let students = students_files(root, texts.keys().cloned());
-    // The design's other files may have its accessors, or an effect that was skipped.
-    texts.retain(|path, _| paths.contains(path) || students.contains(path) && is_of_lab(path, lab));
+    texts.retain(|path, _| paths.contains(path));
     let functions: Vec<Function<'_>> =
         texts.iter().flat_map(|(path, text)| scan::functions(path, text)).collect();
     let sources: BTreeMap<&str, Vec<&str>> =
         texts.iter().map(|(path, text)| (path.as_str(), text.lines().collect())).collect();
-    let program = Program::new(&functions);
     let count = |count: usize| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
     let (suspects, mut all) = (model.suspect_events(), trace.sites());
-    let culprit = model.culprit();
     let restart = executed.get(&Counting::RESTART);
     let of_suspects = suspects.iter().filter_map(|number| executed.get(number)).flat_map(Executed::keys);
     // Otherwise the design is not in the student's files, or is not marked as a solution.
     let is_students = of_suspects.into_iter().any(|file| students.contains(file) && is_of_lab(file, lab));
-    let priority = |file: &str| (!is_students || students.contains(file)).then(|| is_of_lab(file, lab));
     // Counters assume that every branch is left at its end, so they are wrong after a choice has stopped a handler. That may also have
     // happened in a client's next command, if the worker tried it and rolled it back.
     let whole = Model::whole(trace.clone());
@@ -56,7 +49,6 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
         let has_run = |file: &str, line: usize| has(ran, file, line);
         let restart = restart.filter(|_| suspects.first() == Some(number));
         let would_run = |file: &str, line: usize| restart.is_some_and(|lines| has(lines, file, line));
-        let is_restart = model.is_restart(*number);
         let mut sites: Vec<Site> = Vec::new();
         let mut lines = Vec::new();
         for function in &functions {
@@ -74,7 +66,6 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
                     number: line,
                     text: sources[function.file].get(line - 1).unwrap_or(&""),
                     share,
-                    is_of_restart: is_restart || !own.contains(&line),
                 }
             }));
         }
@@ -90,9 +81,10 @@ pub fn add_executed(trace: &mut TraceFile, executed: &BTreeMap<usize, Executed>,
             };
             kept = old.iter().filter(is_true).cloned().collect();
         }
-        let about = about(&model, culprit.as_ref(), *number);
-        let evidence = Evidence { program: &program, lines, about, priority: &priority };
-        let ranked = if suspects.contains(number) { evidence.rank() } else { Vec::new() };
+
+        lines.retain(|line| !is_students || students.contains(line.function.file));
+        let ranked =
+            if suspects.contains(number) { rank(&lines, |file| is_of_lab(file, lab)) } else { Vec::new() };
         let suspect = |line: &Line<'_>| {
             let deed = if has_run(line.function.file, line.number) {
                 let mut effects = kept.iter().filter(|site| site.kind != SiteKind::Handler);
@@ -134,27 +126,6 @@ fn ranges(lines: &[usize]) -> String {
     runs.collect::<Vec<_>>().join(",")
 }
 
-/// The effects and state of an event: those of the broken rule, or else the fields that the verdict blames.
-fn about<'a>(model: &'a Model, culprit: Option<&'a Culprit>, number: usize) -> About<'a> {
-    let blame = model.file().verdict.blame.iter();
-    let fields: Vec<&str> =
-        blame.filter_map(|it| it.field.split(['.', '[']).next()).flat_map(str::split_whitespace).collect();
-    match culprit {
-        _ if model.is_restart(number) && model.suspect_events()[0] != number => {
-            About { effects: vec![Effect::Recover], state: Vec::new() }
-        }
-        Some(Culprit::Rule(wrong)) if wrong.event != number => About::parse(&wrong.keywords).of_sender(),
-        Some(Culprit::Rule(wrong)) if !wrong.keywords.is_empty() => About::parse(&wrong.keywords),
-        Some(Culprit::Stalled(_)) => {
-            About { effects: vec![Effect::Send, Effect::SetTimer], state: Vec::new() }
-        }
-        Some(Culprit::Reply(_)) => {
-            About { effects: vec![Effect::Message("Reply"), Effect::Send], state: fields }
-        }
-        _ => About { effects: fields.iter().copied().map(Effect::Write).collect(), state: fields },
-    }
-}
-
 /// The deed of a line, in the words of `Where`.
 fn describe(line: &Line<'_>, effect: Option<&Site>, has_run: &dyn Fn(&str, usize) -> bool) -> String {
     let mut branches = scan::branches(&line.function.body).into_iter();
@@ -172,56 +143,37 @@ mod tests {
     use crate::code::suspects;
     use crate::file::WrongStep;
 
-    /// A design whose names share nothing with those of the rule, but for its two accessors.
-    const SOURCE: &str = "impl Inspect for Node {
-    fn voted_for(&self) -> u64 { self.pick }
-    fn last_index(&self) -> u64 { self.tail }
-}
-impl Node {
-    fn on_ask(&mut self, theirs: u64) {
-        if self.load > self.limit {
-            self.shed();
-        }
-        let fine = self.weigh(theirs);
-        self.calls += 1;
-        self.tidy();
-        self.rest();
-        if fine {
-            self.pick = 1;
-        }
-    }
-    fn weigh(&self, theirs: u64) -> bool {
-        theirs >= self.tail
+    const SOURCE: &str = "fn on_ask(&mut self, theirs: u64) {
+    self.calls += 1;
+    self.tidy();
+    self.rest();
+    if theirs >= self.tail {
+        self.pick = 1;
     }
 }
 ";
 
-    fn wrong(about: &str) -> WrongStep {
-        let mut wrong = WrongStep::new(2, "rule", "reason");
-        about.clone_into(&mut wrong.keywords);
-        wrong
-    }
-
-    /// The locations of a wrong event 2, which ran these lines of [`SOURCE`].
-    fn ranked(about: &str, lines: &[usize]) -> (Vec<(usize, String)>, Model) {
+    /// The locations of a wrong event 2, given the lines of [`SOURCE`] that events 1 and 2 ran.
+    fn ranked(first: &[usize], second: &[usize]) -> (Vec<(usize, String)>, Model) {
         let dir = tempfile::tempdir().unwrap();
-        std::fs::create_dir_all(dir.path().join("labs/store")).unwrap();
-        std::fs::write(dir.path().join("labs/store/a.rs"), SOURCE).unwrap();
+        std::fs::write(dir.path().join("a.rs"), SOURCE).unwrap();
         let mut trace = crate::sample::violated();
-        trace.origin.lab = "store".to_owned();
-        trace.set_wrong_step(Some(&wrong(about)));
-        let ran = Executed::from([("labs/store/a.rs".to_owned(), lines.iter().copied().collect())]);
-        add_executed(&mut trace, &BTreeMap::from([(2, ran)]), dir.path());
+        trace.set_wrong_step(Some(&WrongStep::new(2, "rule", "reason")));
+
+        let ran = |lines: &[usize]| Executed::from([("a.rs".to_owned(), lines.iter().copied().collect())]);
+        add_executed(&mut trace, &BTreeMap::from([(1, ran(first)), (2, ran(second))]), dir.path());
         let model = Model::new(trace);
         (suspects(&model).iter().map(|(_, site)| (site.line, site.action())).collect(), model)
     }
 
     #[test]
-    fn the_comparison_through_which_the_state_flows_into_the_effect_comes_first() {
-        let (listed, model) = ranked("voted_for: last_index", &[7, 10, 11, 12, 13, 14, 15, 19]);
-        assert_eq!(listed[0], (19, "weigh runs this line".to_owned()));
+    fn a_line_that_no_other_event_ran_comes_first() {
+        let (listed, model) = ranked(&[2, 5], &[2, 5, 6]);
+        assert_eq!(listed, [6, 2].map(|line| (line, "on_ask runs this line".to_owned())));
         let ran: Vec<_> = model.sites(2).iter().flat_map(Site::executed).collect();
-        assert_eq!(ran, [7..=7, 10..=15, 19..=19]);
+        assert_eq!(ran, [2..=2, 5..=6]);
+
+        assert_eq!(ranked(&[5, 6], &[2, 5, 6]).0[0].0, 2);
     }
 
     #[test]
@@ -241,15 +193,9 @@ impl Node {
     }
 
     #[test]
-    fn a_missing_effect_leads_to_what_skipped_it() {
-        let listed = ranked("voted_for: last_index", &[7, 10, 11, 12, 13, 14, 19]).0;
-        assert_eq!(listed[0].0, 19);
-        assert!(listed.contains(&(14, "on_ask skips this branch".to_owned())), "{listed:?}");
-    }
-
-    #[test]
-    fn another_rule_ranks_the_same_lines_in_another_order() {
-        assert_eq!(ranked("calls: load", &[7, 10, 11, 12, 13, 14, 15, 19]).0[0].0, 7);
+    fn a_condition_says_whether_its_branch_ran() {
+        assert_eq!(ranked(&[2], &[2, 5]).0[0], (5, "on_ask skips this branch".to_owned()));
+        assert_eq!(ranked(&[2, 6], &[2, 5, 6]).0[0], (5, "on_ask takes this branch".to_owned()));
     }
 
     /// The lines that are listed if event 2 is wrong. A file has its text, and the event under which all its lines ran.
@@ -262,7 +208,7 @@ impl Node {
         }
         let mut trace = crate::sample::violated();
         trace.origin.lab = "store".to_owned();
-        trace.set_wrong_step(Some(&wrong("recover log:")));
+        trace.set_wrong_step(Some(&WrongStep::new(2, "rule", "reason")));
         add_executed(&mut trace, &executed, dir.path());
         let model = Model::new(trace);
         (suspects(&model).iter().map(|(_, site)| format!("{site}: {}", site.action())).collect(), model)

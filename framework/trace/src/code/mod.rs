@@ -4,13 +4,10 @@
 //! counters adds the lines that [ran](add_executed). All of those are facts. The ranking of the lines that ran is a guess.
 
 mod executed;
-mod flow;
 mod hazards;
 mod locate;
-mod program;
 mod rank;
 mod scan;
-mod statements;
 mod suspects;
 
 use std::collections::BTreeSet;

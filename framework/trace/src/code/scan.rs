@@ -1,31 +1,10 @@
-//! Finds functions, calls and branches in Rust source by its tokens. A full parser would lengthen every
+//! Finds functions and branches in Rust source by its tokens. A full parser would lengthen every
 //! student's first build, and a wrong guess only costs a hint.
 
 use std::ops::{Range, RangeInclusive};
 
 /// The tokens of more than one character that matter here.
 const OPERATORS: [&str; 10] = ["::", "=>", "->", "==", "!=", "<=", ">=", "+=", "-=", "|="];
-/// The operators that assign.
-pub(super) const ASSIGNMENTS: [&str; 4] = ["=", "+=", "-=", "|="];
-/// Prefixes of the methods with which standard collections change.
-const MUTATORS: [&str; 16] = [
-    "append",
-    "clear",
-    "drain",
-    "entry",
-    "extend",
-    "get_mut",
-    "get_or_insert",
-    "insert",
-    "pop",
-    "push",
-    "remove",
-    "replace",
-    "retain",
-    "split_off",
-    "take",
-    "truncate",
-];
 
 /// A word or an operator. Comments are dropped, and a literal is one token.
 #[derive(Clone, Copy, Debug)]
@@ -44,10 +23,6 @@ pub(super) struct Function<'a> {
     pub(super) lines: Range<usize>,
     /// Whether that block implements a trait.
     pub(super) is_of_trait: bool,
-    /// The names of its parameters, without `self`.
-    pub(super) parameters: Vec<&'a str>,
-    /// Whether a parameter is mutable, so that it can have effects.
-    pub(super) mutates: bool,
     pub(super) body: Vec<Token<'a>>,
 }
 
@@ -92,7 +67,7 @@ fn length(text: &str) -> usize {
 }
 
 /// The index of the first of some tokens outside brackets, or of the bracket that closes the enclosing group.
-pub(super) fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
+fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
     let mut depth = 0_usize;
     for (at, token) in tokens.iter().enumerate().skip(from) {
         match token.text.as_bytes() {
@@ -106,7 +81,7 @@ pub(super) fn next(tokens: &[Token<'_>], from: usize, ends: &[&str]) -> usize {
     tokens.len()
 }
 
-pub(super) fn word<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
+fn word<'a>(tokens: &[Token<'a>], at: usize) -> &'a str {
     tokens.get(at).map_or("", |token| token.text)
 }
 
@@ -128,13 +103,7 @@ pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
                         name: word(head, 1),
                         owner: if at < owner.1 { owner.0 } else { "" },
                         is_of_trait: at < owner.1 && owner.2,
-                        parameters: head
-                            .windows(2)
-                            .filter(|pair| pair[1].text == ":")
-                            .map(|pair| pair[0].text)
-                            .collect(),
                         lines: tokens[at].line..tokens.get(close).map_or(usize::MAX, |end| end.line + 1),
-                        mutates: head.iter().any(|token| token.text == "mut"),
                         body: tokens[open + 1..close].to_vec(),
                     });
                     at = close;
@@ -147,7 +116,7 @@ pub(super) fn functions<'a>(file: &'a str, text: &'a str) -> Vec<Function<'a>> {
 }
 
 /// The index of the brace that opens the block of the keyword at an index. The `if` of a guard has none.
-pub(super) fn block_of(tokens: &[Token<'_>], keyword: usize) -> Option<usize> {
+fn block_of(tokens: &[Token<'_>], keyword: usize) -> Option<usize> {
     let mut open = next(tokens, keyword + 1, &["{", "=>"]);
     // The braces of a pattern, as in `if let Reply { term } = message {`, and those of an operand.
     while word(tokens, open) == "{" {
@@ -184,21 +153,6 @@ fn implemented<'a>(head: &[Token<'a>]) -> &'a str {
     name
 }
 
-/// Returns the names that are called, each with its receiver or qualifier: `("log", "append")`.
-pub(super) fn calls<'a>(body: &[Token<'a>]) -> Vec<(&'a str, &'a str)> {
-    let opening = (1..body.len()).filter(|at| body[*at].text == "(");
-    let call = |at: usize| match word(body, at.wrapping_sub(2)) {
-        "." | "::" => (word(body, at.wrapping_sub(3)), body[at - 1].text),
-        _ => ("", body[at - 1].text),
-    };
-    opening.map(call).collect()
-}
-
-/// Whether a method of this name changes a standard collection.
-pub(super) fn is_mutator(method: &str) -> bool {
-    MUTATORS.iter().any(|prefix| method.starts_with(prefix))
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -222,11 +176,10 @@ mod tests {
 fn free() {}"#;
 
     #[test]
-    fn functions_and_calls_are_found() {
+    fn functions_are_found() {
         let all = functions("a.rs", TEXT);
-        let found: Vec<_> = all.iter().map(|f| (f.owner, f.name, f.lines.clone(), f.mutates)).collect();
-        assert_eq!(found, [("Server", "on_message", 3..14, true), ("", "free", 15..16, false)]);
-        assert!(calls(&all[0].body).contains(&("self", "vote")));
+        let found: Vec<_> = all.iter().map(|f| (f.owner, f.name, f.lines.clone())).collect();
+        assert_eq!(found, [("Server", "on_message", 3..14), ("", "free", 15..16)]);
     }
 
     proptest! {

@@ -73,6 +73,23 @@ impl WrongStep {
             keywords: String::new(),
         }
     }
+
+    /// Parses the keywords.
+    #[doc(hidden)]
+    pub fn durability(&self) -> Durability {
+        let has = |keyword: &str| self.keywords.split([' ', ':']).any(|word| word == keyword);
+        Durability { persist: has("persist"), recover: has("recover") }
+    }
+}
+
+/// The parts of durability that a broken rule is about.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Durability {
+    /// What a node saves.
+    pub persist: bool,
+    /// What it restores in a restart.
+    pub recover: bool,
 }
 
 /// The relation of a source line to an event.
@@ -274,5 +291,19 @@ impl TraceFile {
             Some(json) => self.unknown.insert(name.to_owned(), json),
             None => self.unknown.remove(name),
         };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_whole_keywords_are_about_durability() {
+        let of = |keywords: &str| {
+            WrongStep { keywords: keywords.to_owned(), ..WrongStep::new(1, "", "") }.durability()
+        };
+        assert_eq!(of("store persist: recovered"), Durability { persist: true, recover: false });
+        assert_eq!(of("recover persisted"), Durability { persist: false, recover: true });
     }
 }

@@ -33,6 +33,8 @@ use crate::values::{ValueId, Values};
 pub use clocks::{Clocks, Span};
 pub use disabled::Disabled;
 pub use earlier::Earlier;
+#[doc(hidden)]
+pub use extensions::Durability;
 pub use extensions::{Site, SiteKind, Sites, TestOrigin, WrongStep, relative_path};
 pub use load::TraceFileError;
 pub use load::embedded;

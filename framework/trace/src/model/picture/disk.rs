@@ -1,6 +1,5 @@
 //! The durable state of a node, for the picture of a trace about crashes.
 
-use crate::about::{About, Effect};
 use crate::file::Happening;
 use crate::model::{Model, label};
 use crate::values::{Entry, ValueId, Values};
@@ -19,9 +18,7 @@ impl Model {
             let mut states =
                 file.start.nodes.iter().chain(file.steps.iter().filter_map(|step| step.after.as_ref()));
             let persists = states.any(|state| state.durable.is_some());
-            let wrong = file
-                .wrong_step()
-                .filter(|wrong| About::parse(&wrong.keywords).effects.contains(&Effect::Persist));
+            let wrong = file.wrong_step().filter(|wrong| wrong.durability().persist);
             let wrong = wrong.map(|wrong| self.step_called(wrong.event));
             let crashes = |step: usize| matches!(file.steps[step - 1].event, Happening::Crash { .. });
             (1..=self.len()).filter(|step| wrong == Some(*step) || persists && crashes(*step)).collect()
