@@ -42,7 +42,7 @@ impl Start for System {
 }
 
 impl From<StepError> for Verdict {
-    /// Returns the verdict on nodes that could not be started.
+    /// Returns the verdict on a handler that is at fault, or on nodes that could not be started.
     fn from(error: StepError) -> Self {
         match error {
             StepError::Panicked(fault) => FaultKind::Panicked.verdict(fault),
