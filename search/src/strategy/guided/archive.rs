@@ -12,13 +12,25 @@ use crate::strategy::walk::random::{Random, mix};
 /// The estimated bytes of an archive and its states at which it evicts half of them. It is fixed, because results depend on it.
 pub(super) const BYTES_MAX: usize = 56 << 20;
 
-/// The use of an archived state.
+/// The resolution of a feature. Whole states soon become too many to revisit, while the coarser features single out the
+/// few in which something unusual happened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Level {
-    /// A start of walks and healing runs.
+    /// The change of one node, with the kind of its cause.
+    Step,
+    /// The shapes of two nodes.
+    Pair,
+    /// The shapes of all nodes.
     Whole,
-    /// A state from which the guidance wants to look ahead.
+    /// The same, for states in which a minority of the servers still has its initial shape. Most bugs show in such a small
+    /// scope, and it has few enough states to cover.
+    Small,
+    /// The shapes of all nodes, and what some of them have [lost](losses).
+    Loss,
+    /// The shapes of all nodes, in a state from which the guidance wants to look ahead.
     Danger,
+    /// The [circumstances](super::situations) that a node has just entered, with what has brought it there.
+    Situation,
 }
 
 /// The measures by which simple states are preferred.
@@ -53,7 +65,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 2],
+    shelves: [BTreeMap<usize, Shelf<T>>; 7],
     cells: usize,
 }
 
@@ -67,7 +79,8 @@ impl<T> Archive<T> {
         self.cells * 3 * size_of::<Cell<T>>()
     }
 
-    /// Counts a visit, and keeps the state that `save` returns if it is the shallowest, or nearly so and `replaces`.
+    /// Counts a visit, and keeps the state that `save` returns if it is the shallowest, or nearly so and `replaces`. Returns whether
+    /// the feature is new.
     pub(super) fn visit(
         &mut self,
         level: Level,
@@ -75,8 +88,9 @@ impl<T> Archive<T> {
         extent: Extent,
         replaces: bool,
         save: impl FnOnce() -> Rc<T>,
-    ) {
+    ) -> bool {
         let Extent { depth, size } = extent;
+        let size = if matches!(level, Level::Step | Level::Pair) { 0 } else { size };
         let shelf = self.shelves[level as usize].entry(size);
         let Shelf { cells, places } =
             shelf.or_insert_with(|| Shelf { cells: Vec::new(), places: AHashMap::new() });
@@ -84,7 +98,7 @@ impl<T> Archive<T> {
         let Some(cell) = cells.get_mut(place) else {
             self.cells += 1;
             cells.push(Cell { feature, state: save(), depth, uses: 1 });
-            return;
+            return true;
         };
         cell.uses += 1;
         // Shapes hide the messages of the past, so a slightly deeper state may lead somewhere else.
@@ -92,6 +106,7 @@ impl<T> Archive<T> {
             cell.state = save();
             cell.depth = cell.depth.min(depth);
         }
+        false
     }
 
     pub(super) fn has(&self, level: Level) -> bool {
@@ -112,8 +127,9 @@ impl<T> Archive<T> {
         // Each size is a fixed factor less likely than the one before; the least has little but the start.
         let shelves = &mut self.shelves[level as usize];
         let larger = match level {
-            Level::Whole => TUNING.larger,
-            Level::Danger => TUNING.larger_danger,
+            Level::Small => TUNING.larger_small,
+            Level::Loss | Level::Danger => TUNING.larger_rare,
+            _ => TUNING.larger,
         };
         let rank = (1..)
             .find(|_| !random.percent(larger))
@@ -141,6 +157,19 @@ pub(super) fn feature<'s>(shapes: impl Iterator<Item = &'s Shape> + Clone, ranks
     shapes.map(hash).fold(0, u64::wrapping_add)
 }
 
+/// Hashes the nodes that have lost a counter since their `peaks`, if there are any.
+///
+/// An old message does harm when it speaks of something that its node no longer has, such as entries that were overwritten. Shapes
+/// alone would let a shallower state without that past displace such a state.
+pub(super) fn losses(shapes: &[Rc<Shape>], peaks: &[Rc<Shape>], ranks: &mut Vec<u64>) -> Option<u64> {
+    let has_lost = |(now, peak): &(&Rc<Shape>, &Rc<Shape>)| {
+        !now.counters().is_empty() && peak.counters().iter().any(|counter| !now.counters().contains(counter))
+    };
+    let hash =
+        |(now, peak): (&Rc<Shape>, &Rc<Shape>)| mix(now.facts(), feature([&**now, peak].into_iter(), ranks));
+    shapes.iter().zip(peaks).filter(has_lost).map(hash).reduce(u64::wrapping_add)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -158,10 +187,23 @@ mod tests {
     }
 
     #[test]
+    fn only_a_counter_that_is_gone_is_a_loss() {
+        let shape = |counters: &[u64]| {
+            [Rc::new(counters.iter().copied().fold(&mut Shape::default(), Shape::counter).clone())]
+        };
+        let lost = |peak: &[u64], now: &[u64]| losses(&shape(now), &shape(peak), &mut Vec::new());
+        assert_eq!(lost(&[1, 1, 1], &[1, 1]), None);
+        assert_eq!(lost(&[1, 1], &[2]), lost(&[4, 4], &[9]));
+        assert_ne!(lost(&[1, 1], &[2]), lost(&[1, 1, 1], &[2]));
+    }
+
+    #[test]
     fn a_full_archive_keeps_its_shallow_states() {
         let mut archive = Archive::new();
         for depth in (0..100).rev() {
-            archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, true, || Rc::new(depth));
+            assert!(
+                archive.visit(Level::Whole, depth as u64, Extent { depth, size: 0 }, true, || Rc::new(depth))
+            );
         }
         archive.evict();
         let kept = &archive.shelves[Level::Whole as usize][&0].cells;

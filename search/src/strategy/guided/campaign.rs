@@ -10,6 +10,7 @@ use super::tuning::TUNING;
 use super::{healing, lookahead, phase};
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::sampler::Care;
+use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walked::{End, Walked};
 use crate::strategy::walk::walker::{Stop, Walker};
 
@@ -60,6 +61,11 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
     Ok(())
 }
 
+/// Draws whether to begin in an archived situation, if there is one.
+fn prefers_situation(cursor: &mut Cursor<'_, '_>, share: usize) -> bool {
+    cursor.archive.has(Level::Situation) && cursor.walker.random.percent(share)
+}
+
 /// Looks ahead from archived dangerous states, while lookaheads are within their share of the calls.
 fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &mut u64) -> Result<(), End> {
     for _ in 0..TUNING.lookaheads {
@@ -67,9 +73,12 @@ fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &m
         if 100 * *spent > TUNING.lookahead_calls * calls || !cursor.archive.has(Level::Danger) {
             break;
         }
-        let Some(saved) = cursor.archive.draw(Level::Danger, &mut cursor.walker.random) else { break };
+        let is_situation = prefers_situation(cursor, TUNING.situation_lookahead);
+        let level = if is_situation { Level::Situation } else { Level::Danger };
+        let Some(saved) = cursor.archive.draw(level, &mut cursor.walker.random) else { break };
         cursor.restore(&saved);
-        let Some(suspect) = cursor.suspect() else { continue };
+        let suspect = cursor.suspect().filter(|node| !is_situation || cursor.is_dangerous(*node));
+        let Some(suspect) = suspect.or(cursor.last().map(Move::node)) else { continue };
         if let Err(Stop::Search(end)) = lookahead::run(cursor, suspect, property) {
             return Err(end);
         }
@@ -90,7 +99,13 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         let lingers = property.stability().is_some() && cursor.walker.random.percent(TUNING.linger);
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
-            let Some(saved) = cursor.archive.draw(Level::Whole, &mut cursor.walker.random) else { break };
+            let is_situation = prefers_situation(cursor, TUNING.situation_healing);
+            let random = &mut cursor.walker.random;
+            // A server that is cut off right after a rare step is the likeliest to misbehave.
+            let level =
+                if lingers { Level::Step } else { random.pick(&[Level::Step, Level::Pair, Level::Whole]) };
+            let level = if is_situation { Level::Situation } else { level };
+            let Some(saved) = cursor.archive.draw(level, random) else { break };
             cursor.restore(&saved);
         }
         let healed = healing::check(cursor, property, lingers);
@@ -116,26 +131,47 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         cursor.enter()?;
         return if cursor.wander(TUNING.stagnant_length, false)? { Ok(()) } else { Err(Stop::Walk) };
     }
-
+    let is_situation = prefers_situation(cursor, TUNING.situation_walk);
     let random = &mut cursor.walker.random;
-    let saved =
-        if random.percent(TUNING.fresh_walk) { None } else { cursor.archive.draw(Level::Whole, random) };
-    let phases_max = if saved.is_some() { TUNING.phases } else { TUNING.fresh_phases };
-    let phases = 1 + random.below(phases_max * if cursor.is_replayed { TUNING.replayed_length } else { 1 });
+    let (is_large, is_after_loss) =
+        (cursor.servers.len() >= TUNING.large_group, random.percent(TUNING.loss_walk));
+    // Some systems get nowhere in the small scope, such as one that adds two servers to three.
+    let confined = is_large && is_after_loss
+        || random.percent(if is_large { TUNING.large_confined_walk } else { TUNING.confined_walk });
+    let level = if is_after_loss {
+        Level::Loss
+    } else if confined {
+        Level::Small
+    } else if is_situation {
+        Level::Situation
+    } else {
+        random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
+    };
+    let saved = if random.percent(TUNING.fresh_walk) {
+        None
+    } else {
+        cursor.archive.draw(level, random).or_else(|| cursor.archive.draw(Level::Small, random))
+    };
+    let phases_max = match saved {
+        None => TUNING.fresh_phases,
+        Some(_) if confined => TUNING.confined_phases,
+        Some(_) => TUNING.phases,
+    };
+    let (short, long) = if cursor.is_replayed { TUNING.replayed_length } else { (1, 1) };
+    let phases = 1 + random.below(phases_max * if confined { short } else { long });
     let is_shallow = cursor.is_replayed && !random.percent(TUNING.deep_walk);
     let length = if is_shallow { REPLAYED_EVENTS_MAX as usize } else { usize::MAX };
     match saved {
         Some(saved) => cursor.restore(&saved),
         None => cursor.enter()?,
     }
-
     let end = length.saturating_add(cursor.walker.world.path.len());
     for _ in 0..phases {
         if cursor.walker.world.path.len() >= end {
             break;
         }
         choose_care(cursor.walker);
-        if !phase::run(cursor)? && needs_push(cursor) && !cursor.wander(TUNING.push_length, true)? {
+        if !phase::run(cursor, confined)? && needs_push(cursor) && !cursor.wander(TUNING.push_length, true)? {
             break;
         }
     }

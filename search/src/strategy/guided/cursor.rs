@@ -1,5 +1,6 @@
 //! The current state of a guided walk: takes chosen steps, archives novel states, and jumps back to them.
 
+use std::cmp::Ordering;
 use std::rc::Rc;
 
 use framework::Address;
@@ -11,7 +12,7 @@ use super::tuning::TUNING;
 use crate::results::Budget;
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::random::mix;
-use crate::strategy::walk::table::Move;
+use crate::strategy::walk::table::{Move, Sort};
 use crate::strategy::walk::uniform::Menu;
 use crate::strategy::walk::walked::End;
 use crate::strategy::walk::walker::{Effects, Stop, Walker};
@@ -45,6 +46,10 @@ pub(super) struct Saved {
 struct Shapes {
     /// The shape of each node; one that is down keeps its last.
     nodes: Vec<Rc<Shape>>,
+    /// For each node, the latest of its shapes with the most counters.
+    peaks: Vec<Rc<Shape>>,
+    /// For each node, whether it is a server that has left its initial shape.
+    involved: Vec<bool>,
     /// The node for which to look ahead, as of the latest change of a shape.
     suspect: Option<usize>,
     /// For each node, what the observer has seen of it; empty without an observer.
@@ -128,6 +133,8 @@ impl<'c, 'p> Cursor<'c, 'p> {
         }
         self.shapes = Rc::new(Shapes {
             nodes: self.initial.clone(),
+            peaks: self.initial.clone(),
+            involved: vec![false; self.initial.len()],
             suspect: None,
             pasts: vec![Rc::default(); if self.guidance.observes() { self.initial.len() } else { 0 }],
         });
@@ -166,6 +173,16 @@ impl<'c, 'p> Cursor<'c, 'p> {
 
     pub(super) fn is_dangerous(&self, node: usize) -> bool {
         self.shapes.nodes[node].is_dangerous()
+    }
+
+    /// Compares the number of servers that have left their initial shape with a bare majority.
+    fn scope(&self) -> Ordering {
+        self.shapes.involved.iter().filter(|is| **is).count().cmp(&(self.servers.len() / 2 + 1))
+    }
+
+    /// Returns whether a node has to keep its shape for the state to stay [small](Level::Small).
+    pub(super) fn is_bystander(&self, node: usize) -> bool {
+        !self.clients[node] && !self.shapes.involved[node] && self.scope().is_ge()
     }
 
     /// Runs a handler without taking its step. A panic is a finding, so the step must be within the limits.
@@ -244,6 +261,16 @@ impl<'c, 'p> Cursor<'c, 'p> {
         Ok(self.perform(message, false)?.sent)
     }
 
+    /// Delivers what a step sent to clients. A wrong response only shows there, and only if it comes first.
+    pub(super) fn respond(&mut self, sent: &[Move]) -> Result<(), Stop> {
+        for message in sent {
+            if self.is_client(message.node()) {
+                self.deliver(*message)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Takes steps of a uniform walk, and returns whether there were enough. A push leaves crashes to the phases, and does not count the
     /// steps that only a history variable sees.
     pub(super) fn wander(&mut self, mut steps: usize, is_push: bool) -> Result<bool, Stop> {
@@ -303,14 +330,18 @@ impl<'c, 'p> Cursor<'c, 'p> {
             && shape != *self.shapes.nodes[node]
         {
             let shapes = Rc::make_mut(&mut self.shapes);
+            shapes.involved[node] = !self.clients[node] && !shape.resembles(&self.initial[node]);
             let before = std::mem::replace(&mut shapes.nodes[node], Rc::new(shape));
+            if shapes.nodes[node].counters().len() >= shapes.peaks[node].counters().len() {
+                shapes.peaks[node] = Rc::clone(&shapes.nodes[node]);
+            }
             let is_dangerous =
                 |node: &usize| shapes.nodes[*node].is_dangerous() && self.walker.world.is_up(*node);
             let has_turned = shapes.nodes[node].watched() != before.watched();
             shapes.suspect = (0..shapes.nodes.len()).find(is_dangerous).or(has_turned.then_some(node));
             if !shapes.nodes[node].resembles(&before) {
                 self.reshaped += 1;
-                self.record()?;
+                self.record(step, &before)?;
             }
             self.record_danger(0);
         }
@@ -321,31 +352,36 @@ impl<'c, 'p> Cursor<'c, 'p> {
         Ok(())
     }
 
-    /// Shows the observer an event that has just happened.
-    fn observe(&mut self, step: Move, has_changed: bool) {
+    /// Shows the observer an event that has just happened, and returns the feature of its situation.
+    fn observe(&mut self, step: Move, has_changed: bool) -> Option<u64> {
         let node = step.node();
-        if self.is_client(node) || !self.is_up(node) || self.within_limits().is_err() {
-            return;
-        }
-        self.shapes.pasts[node].count_old(self.walker, step);
-
+        let is_observed = !self.is_client(node) && self.is_up(node) && self.within_limits().is_ok();
+        let past = self.shapes.pasts.get(node).filter(|_| is_observed)?;
+        past.count_old(self.walker, step);
         let latest = || self.walker.world.messages().iter().rfind(|message| message.link() == step.link());
         let is_request = self.is_client(step.from()) && latest().is_none_or(|latest| *latest == step);
-        if has_changed || is_request || !step.is_message() {
-            let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
-            past.advance(self.walker, self.guidance, step, is_request);
+        if !has_changed && !is_request && step.is_message() {
+            return None;
         }
+        let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
+        past.advance(self.walker, self.guidance, step, is_request)
     }
 
-    /// Follows the walker after a move. The observer comes first, because a state is archived with its past.
+    /// Follows the walker after a move, and archives the state under its situations. Every archived state needs both its past and its shapes.
     fn follow(&mut self, tried: Option<Move>, effects: &Effects) -> Result<(), End> {
-        if effects.happened
-            && !self.shapes.pasts.is_empty()
-            && let Some(step) = if effects.is_step { self.last() } else { tried }
-        {
-            self.observe(step, effects.changed);
-        }
-        self.arrive(effects)
+        let step = if effects.is_step { self.last() } else { tried };
+        let step = step.filter(|_| effects.happened && !self.shapes.pasts.is_empty());
+        let feature = step.and_then(|step| self.observe(step, effects.changed));
+        self.arrive(effects)?;
+        let Some(feature) = feature.filter(|_| effects.is_step) else { return Ok(()) };
+        let Self { walker, archive, in_flight, shapes, .. } = self;
+        let feature = mix(feature, walker.world.has_faults_left().into());
+        let extent = Extent { depth: walker.world.path.len(), size: 0 };
+        let replaces = walker.random.percent(TUNING.replace);
+        let save = || Rc::new(Saved::of(walker, in_flight, shapes));
+        let is_novel = archive.visit(Level::Situation, feature, extent, replaces, save);
+        self.limit_archive();
+        if is_novel { self.walker.check_invariants() } else { Ok(()) }
     }
 
     /// Returns whether a server has turned to its group about a message from outside. Whatever else it says now may be premature.
@@ -358,7 +394,11 @@ impl<'c, 'p> Cursor<'c, 'p> {
     }
 
     /// Offers the current state to the lookaheads. Depth does not count against it, since a longer past has left more old messages.
+    /// Large groups have too many such states outside the [small scope](Level::Small).
     fn record_danger(&mut self, cause: u64) {
+        if self.groups.iter().any(|group| group.len() >= TUNING.large_group) && self.scope().is_gt() {
+            return;
+        }
         let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
         let Some(suspect) = shapes.suspect.map(|node| &shapes.nodes[node]) else { return };
         let whole = feature(shapes.nodes.iter().map(Rc::as_ref), ranks);
@@ -380,30 +420,55 @@ impl<'c, 'p> Cursor<'c, 'p> {
         self.walker.ask("the abstraction of a node", |_| self.guidance.shape(node))
     }
 
-    /// Counts, checks and archives the current state, after a step that changed a shape.
-    fn record(&mut self) -> Result<(), End> {
-        let Self { walker, archive, in_flight, shapes, ranks, .. } = self;
-        let whole = feature(shapes.nodes.iter().map(Rc::as_ref), ranks);
+    /// Offers the current state to the archive after a step that changed a shape, and checks it if it is novel.
+    fn record(&mut self, step: Move, before: &Shape) -> Result<(), End> {
+        let (is_small, node) = (self.scope().is_le(), step.node());
+        let depth = self.walker.world.path.len();
+        let left = self.walker.plan.deepest.saturating_sub(self.walker.depth()) as usize;
+        let reach =
+            REPLAYED_EVENTS_MAX as usize + self.walker.walked.states as usize / TUNING.deepening_steps;
+        let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * TUNING.replayed_depth;
+        let Self { walker, archive, in_flight, shapes, ranks, servers, .. } = self;
+        let (world, nodes) = (&walker.world, &shapes.nodes);
+        let size = nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
+        // Shapes hide what a node has lost in a crash, and its next step may repair that.
+        let is_fresh = |node| {
+            world.path.iter().rfind(|step| step.node() == node).is_some_and(|step| step.sort == Sort::Restart)
+        };
+        let has_fresh = !walker.plan.settings.faults.is_off() && servers.iter().copied().any(is_fresh);
+        // States that have used up their faults must not displace those that can still crash.
+        let faults = u64::from(world.has_faults_left()) + 2 * u64::from(has_fresh);
+        let cause = if step.is_message() { world.table.kind_hash(step) } else { 0 };
+        let extent = Extent { depth, size };
+
+        let (after, whole) = (&*nodes[node], feature(nodes.iter().map(Rc::as_ref), ranks));
         // Checking first saves the walks that restart here from checking again.
         let is_new = walker.walked.survey.reach(whole, walker.walked.states);
         if walker.sampler.checks(TUNING.reshape_weight) || is_new {
             walker.check_invariants()?;
         }
-
-        let depth = walker.world.path.len();
-        let left = walker.plan.deepest.saturating_sub(walker.depth()) as usize;
-        let reach = REPLAYED_EVENTS_MAX as usize + walker.walked.states as usize / TUNING.deepening_steps;
-        let is_too_deep = self.is_replayed && depth * 100 > reach.min(depth + left) * TUNING.replayed_depth;
-
-        // States that have used up their faults must not displace those that can still crash.
-        let feature = mix(whole, walker.world.has_faults_left().into());
-        let size = shapes.nodes.iter().map(|shape| shape.counters().len()).max().unwrap_or(0);
-        let replaces = walker.random.percent(TUNING.replace);
-        if !is_too_deep {
-            let save = || Rc::new(Saved::of(walker, in_flight, shapes));
-            archive.visit(Level::Whole, feature, Extent { depth, size }, replaces, save);
+        let (mut saved, replaces) = (None, walker.random.percent(TUNING.replace));
+        let mut visit = |level, feature| {
+            !is_too_deep
+                && archive.visit(level, mix(feature, faults), extent, replaces, || {
+                    Rc::clone(saved.get_or_insert_with(|| Rc::new(Saved::of(walker, in_flight, shapes))))
+                })
+        };
+        let mut is_novel =
+            visit(Level::Step, mix(cause ^ after.facts(), feature([before, after].into_iter(), ranks)));
+        for other in (0..nodes.len()).filter(|other| *other != node) {
+            is_novel |= visit(Level::Pair, feature([after, &nodes[other]].into_iter(), ranks));
+        }
+        visit(Level::Whole, whole);
+        if is_small {
+            visit(Level::Small, whole);
+        }
+        if (is_small || servers.len() < TUNING.large_group)
+            && let Some(losses) = archive::losses(nodes, &shapes.peaks, ranks)
+        {
+            visit(Level::Loss, mix(whole, losses));
         }
         self.limit_archive();
-        Ok(())
+        if is_novel { self.walker.check_invariants() } else { Ok(()) }
     }
 }

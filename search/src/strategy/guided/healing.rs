@@ -66,7 +66,14 @@ pub(super) fn property<'g>(guidance: &'g Guidance, rules: &Rules) -> Option<&'g 
 /// Heals the current state in a drawn way, and checks stability too if it `lingers`. The trace of a finding ends where the healing begins.
 pub(super) fn check(cursor: &mut Cursor<'_, '_>, property: &Healing, lingers: bool) -> Result<(), Stop> {
     check_drawn(cursor, property, lingers, &|cursor| {
-        partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all])
+        let mut connected = partition(cursor, None, |all| vec![all / 2 + 1, all.saturating_sub(1), all]);
+        // The server that has just acted is the likeliest to disturb the others from outside.
+        if let Some(last) = cursor.last().map(Move::node).filter(|last| lingers && !cursor.is_client(*last))
+            && let Some(outsider) = cursor.servers.iter().find(|server| !connected[**server])
+        {
+            connected.swap(last, *outsider);
+        }
+        connected
     })
 }
 
@@ -100,6 +107,7 @@ fn check_drawn(
         }
         connected = draw(cursor);
     }
+    deliver_last_words(cursor, &connected)?;
     let trial = Trial { connected, lingers, seed: cursor.walker.random.next() };
     let prefix = cursor.walker.world.path.len();
     if run(cursor, property, &trial, property.patience(), Judging::Sampled)?.is_some() {
@@ -110,6 +118,23 @@ fn check_drawn(
         walker.walked.survey.healed += 1;
         if walker.walked.survey.recovered.is_none() {
             walker.walked.survey.recovered = Some(walker.world.to_state(&walker.plan.start));
+        }
+    }
+    Ok(())
+}
+
+/// Lets the latest messages of some disconnected nodes arrive. They may start work that their sender will never finish.
+fn deliver_last_words(cursor: &mut Cursor<'_, '_>, connected: &[bool]) -> Result<(), Stop> {
+    for outsider in (0..connected.len()).filter(|node| !connected[*node]) {
+        if !cursor.walker.random.percent(TUNING.last_words) {
+            continue;
+        }
+        for receiver in (0..connected.len()).filter(|node| connected[*node]) {
+            let latest =
+                cursor.walker.world.messages().iter().rfind(|message| message.link() == (outsider, receiver));
+            if let Some(&message) = latest.filter(|_| cursor.within_limits().is_ok()) {
+                cursor.deliver(message)?;
+            }
         }
     }
     Ok(())

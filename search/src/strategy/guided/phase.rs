@@ -21,15 +21,20 @@ struct Phase {
     early_timer: usize,
     /// The chance of any message that was ever sent.
     old_message: usize,
+    in_order: bool,
+    /// Whether responses reach their clients at once.
+    responsive: bool,
     crashing: bool,
     /// The chance that a server which does not tick crashes and restarts right after a reply. It may have saved less than it promised.
     bounce: usize,
+    /// Whether events that would reshape a bystander are skipped. It still votes, if the abstraction hides votes.
+    confined: bool,
 }
 
 /// Draws a phase and runs it. Returns whether it has made progress to its end.
-pub(super) fn run(cursor: &mut Cursor<'_, '_>) -> Result<bool, Stop> {
-    let focus = focus(cursor);
-    let phase = Phase::draw(cursor, focus);
+pub(super) fn run(cursor: &mut Cursor<'_, '_>, confined: bool) -> Result<bool, Stop> {
+    let focus = focus(cursor, confined);
+    let phase = Phase::draw(cursor, focus, confined);
     let rules = &cursor.walker.plan.rules;
     if phase.crashing && cursor.walker.random.percent(TUNING.opening_crash) {
         let nodes = phase.connected.len();
@@ -50,11 +55,14 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>) -> Result<bool, Stop> {
     if cursor.walker.random.percent(TUNING.opening_loss) {
         cursor.lose_messages();
     }
-
     // Sweeps go back all the time.
     let backtracks = !cursor.is_replayed;
+    if backtracks && cursor.walker.random.percent(TUNING.opening_sweep) {
+        sweep::run(cursor, focus)?;
+    }
     // Ending at a change of shape puts the next fault right after an election or a commit.
-    let changes = 1 << cursor.walker.random.below(TUNING.changes_log);
+    let exponents = if confined { TUNING.confined_changes_log } else { TUNING.changes_log };
+    let changes = 1 << cursor.walker.random.below(exponents);
     for _ in 0..changes {
         let has_advanced = phase.advance(cursor)?;
         if let Some(response) =
@@ -80,14 +88,33 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>) -> Result<bool, Stop> {
         if !has_advanced {
             return Ok(false);
         }
+        if backtracks && cursor.walker.random.percent(TUNING.stale_sweep) {
+            sweep::stale_messages(cursor)?;
+        }
     }
     Ok(true)
 }
 
-/// Draws the node that drives a phase: a server, if there is one.
-fn focus(cursor: &mut Cursor<'_, '_>) -> usize {
-    let Walker { world, random, .. } = &mut *cursor.walker;
-    if cursor.servers.is_empty() { random.below(world.len()) } else { random.pick(&cursor.servers) }
+/// Draws the node that drives a phase: a server, often one that has just been active, or the one that has missed most.
+fn focus(cursor: &mut Cursor<'_, '_>, confined: bool) -> usize {
+    let servers: Vec<usize> =
+        cursor.servers.iter().copied().filter(|node| !(confined && cursor.is_bystander(*node))).collect();
+    let walker = &mut *cursor.walker;
+    if walker.random.percent(TUNING.recent_focus)
+        && let Some(last) = walker.world.path.last()
+    {
+        let node = walker.random.pick(&[last.node(), last.from()]);
+        if servers.contains(&node) {
+            return node;
+        }
+    }
+    if walker.random.percent(TUNING.stale_focus) {
+        let last_step = |node: &&usize| walker.world.path.iter().rposition(|step| step.node() == **node);
+        if let Some(stale) = servers.iter().filter(|node| last_step(node).is_some()).min_by_key(last_step) {
+            return *stale;
+        }
+    }
+    if servers.is_empty() { walker.random.below(walker.world.len()) } else { walker.random.pick(&servers) }
 }
 
 /// Draws the connected nodes: `focus`, further servers of each group up to one of the numbers from `counts`, and some clients.
@@ -112,11 +139,12 @@ pub(super) fn partition(
 }
 
 impl Phase {
-    fn draw(cursor: &mut Cursor<'_, '_>, focus: usize) -> Self {
+    fn draw(cursor: &mut Cursor<'_, '_>, focus: usize, confined: bool) -> Self {
         // Bare majorities overlap least, and so diverge most.
         let connected = partition(cursor, Some(focus), |all| {
             let majority = all / 2 + 1;
-            vec![2, majority, majority, majority, majority, all.saturating_sub(1), all, all]
+            let larger = if confined { [majority; 3] } else { [all.saturating_sub(1), all, all] };
+            [&[2, majority, majority, majority, majority][..], &larger].concat()
         });
         let all_tick = cursor.walker.random.percent(TUNING.all_tick);
         let ticks =
@@ -126,8 +154,11 @@ impl Phase {
         Self {
             connected,
             ticking,
+            confined,
             early_timer: random.pick(&TUNING.early_timer),
             old_message: random.pick(&TUNING.old_message),
+            responsive: random.percent(TUNING.responsive),
+            in_order: random.percent(TUNING.in_order),
             crashing: random.percent(TUNING.crashing),
             bounce: random.pick(&TUNING.bounce),
         }
@@ -136,6 +167,9 @@ impl Phase {
     fn take(&self, cursor: &mut Cursor<'_, '_>, step: Move) -> Result<(), Stop> {
         cursor.within_limits()?;
         let node = step.node();
+        if self.confined && cursor.is_bystander(node) && cursor.would_reshape(step)? {
+            return Ok(());
+        }
         let effects = cursor.perform(step, self.crashing)?;
         let Walker { world, random, .. } = &mut *cursor.walker;
         if effects.changed
@@ -151,7 +185,7 @@ impl Phase {
                 cursor.perform(fault, false)?;
             }
         }
-        Ok(())
+        if self.responsive && cursor.is_up(node) { cursor.respond(&effects.sent) } else { Ok(()) }
     }
 
     /// Takes steps until a shape changes. Returns `false` if none does within a few timeouts.
@@ -194,9 +228,9 @@ impl Phase {
             return Some(message);
         }
         let passes = |message: Move| self.connected[message.from()] && self.connected[message.node()];
-        let ready =
+        let mut ready =
             (0..in_flight.len()).filter(|at| passes(in_flight[*at]) && world.is_up(in_flight[*at].node()));
-        let mut message = random.choose(ready);
+        let mut message = if self.in_order { ready.next() } else { random.choose(ready) };
         if let Some(at) = message.filter(|_| rules.links.keep_order()) {
             // Overtaking would drop messages.
             message = in_flight.iter().position(|other| other.link() == in_flight[at].link());

@@ -13,23 +13,23 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
         return Ok(());
     }
     let before = cursor.walker.random.percent(TUNING.undo_sweep).then(|| cursor.save());
-
-    let world = &cursor.walker.world;
-    let arrives = |message: &Move| message.node() == node && world.rules.lets_through(message.from(), node);
-    let mut old: Vec<Move> = world.messages().iter().copied().filter(arrives).collect();
-    cursor.walker.random.shuffle(&mut old);
-    old.truncate(TUNING.sweep_messages);
+    let mut old = draw(cursor, |_, message| message.node() == node);
     // Requests create the state that a stale reply may then complete.
     old.sort_by_key(|message| !cursor.is_client(message.from()));
-
     let mut absorbed = false;
     for message in old {
-        if cursor.preview(message)? == Impact::Hidden {
-            absorbed = true;
-            exchange(cursor, message, node)?;
+        match cursor.preview(message)? {
+            Impact::Hidden => {
+                absorbed = true;
+                exchange(cursor, message, node)?;
+            }
+            // A leader that steps down would ignore the rest.
+            Impact::Reshapes if cursor.walker.random.percent(TUNING.sweep_aside) => {
+                aside(cursor, message, node)?
+            }
+            _ => {}
         }
     }
-
     if absorbed {
         let latest = cursor.in_flight.iter().rev().copied().filter(|message| message.from() == node);
         let mut requests: Vec<Move> = latest.take(2 * cursor.servers.len()).collect();
@@ -37,6 +37,35 @@ pub(super) fn run(cursor: &mut Cursor<'_, '_>, node: usize) -> Result<(), Stop> 
         requests.iter().take(TUNING.sweep_requests).try_for_each(|request| aside(cursor, *request, node))?;
     }
     before.inspect(|saved| cursor.restore(saved));
+    Ok(())
+}
+
+/// Draws some of the matching messages that the settings let through.
+fn draw(cursor: &mut Cursor<'_, '_>, matches: impl Fn(&Cursor<'_, '_>, Move) -> bool) -> Vec<Move> {
+    let world = &cursor.walker.world;
+    let arrives = |message: &Move| world.rules.lets_through(message.from(), message.node());
+    let all = world.messages().iter().copied().filter(arrives);
+    let mut messages: Vec<Move> = all.filter(|message| matches(cursor, *message)).collect();
+    cursor.walker.random.shuffle(&mut messages);
+    messages.truncate(TUNING.sweep_messages);
+    messages
+}
+
+/// Delivers each message that is no longer in flight and would still reshape its server, and undoes it. Correct servers ignore most
+/// of these, so the few that matter are suspects, such as a deposed leader's proposal that overwrites a newer one.
+pub(super) fn stale_messages(cursor: &mut Cursor<'_, '_>) -> Result<(), Stop> {
+    let stale = draw(cursor, |cursor, message| {
+        let node = message.node();
+        cursor.is_up(node)
+            && !cursor.is_client(node)
+            && !cursor.is_bystander(node)
+            && !cursor.in_flight.contains(&message)
+    });
+    for message in stale {
+        if cursor.would_reshape(message)? {
+            aside(cursor, message, message.node())?;
+        }
+    }
     Ok(())
 }
 
@@ -84,17 +113,7 @@ fn exchange(cursor: &mut Cursor<'_, '_>, message: Move, node: usize) -> Result<(
     let sent = cursor.deliver(message)?;
     for reply in sent.iter().filter(|reply| reply.node() == node) {
         let responses = cursor.deliver(*reply)?;
-        respond(cursor, &responses)?;
+        cursor.respond(&responses)?;
     }
-    respond(cursor, &sent)
-}
-
-/// Delivers what a step sent to clients. A wrong response only shows there, and only if it comes first.
-fn respond(cursor: &mut Cursor<'_, '_>, sent: &[Move]) -> Result<(), Stop> {
-    for message in sent {
-        if cursor.is_client(message.node()) {
-            cursor.deliver(*message)?;
-        }
-    }
-    Ok(())
+    cursor.respond(&sent)
 }

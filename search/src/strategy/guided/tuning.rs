@@ -23,8 +23,20 @@ pub(super) struct Tuning {
     pub(super) mean_walk: u64,
     /// The uniform steps that then follow a phase which has stalled.
     pub(super) push_length: usize,
+    /// The share of walks that begin where a node has lost something.
+    pub(super) loss_walk: usize,
+    /// The share of walks that begin in a situation, if the guidance observes any.
+    pub(super) situation_walk: usize,
+    /// The least number of servers for which the small scope leaves out little.
+    pub(super) large_group: usize,
+    /// The share of walks that stay in the small scope.
+    pub(super) confined_walk: usize,
+    /// The same in a large group.
+    pub(super) large_confined_walk: usize,
     /// The most phases of a walk from the start.
     pub(super) fresh_phases: usize,
+    /// The most phases of a confined walk from the archive.
+    pub(super) confined_phases: usize,
     /// The most phases of any other walk.
     pub(super) phases: usize,
 
@@ -39,13 +51,19 @@ pub(super) struct Tuning {
     pub(super) replace: usize,
     /// The chance that a draw passes over a size of states, to the next larger one.
     pub(super) larger: usize,
-    /// The same for dangerous states.
-    pub(super) larger_danger: usize,
+    /// The same in the small scope.
+    pub(super) larger_small: usize,
+    /// The same for losses and dangerous states.
+    pub(super) larger_rare: usize,
     /// The number of steps that a change of shape counts as when checks are sampled. Many such changes are undone at once, and a wrong one,
     /// such as an election without a quorum, may lead to a known shape.
     pub(super) reshape_weight: usize,
 
     // Phases
+    /// The share of phases that a server of the last step drives.
+    pub(super) recent_focus: usize,
+    /// The share of the other phases that are driven by the server which has been idle longest.
+    pub(super) stale_focus: usize,
     /// The chance that a client is connected.
     pub(super) connected_client: usize,
     /// The share of phases in which the timers of all connected nodes fire.
@@ -56,6 +74,10 @@ pub(super) struct Tuning {
     pub(super) old_message: [usize; 4],
     /// The same for a crash and a restart right after a reply.
     pub(super) bounce: [usize; 4],
+    /// The share of phases in which responses reach their clients at once.
+    pub(super) responsive: usize,
+    /// The share of phases that deliver the oldest message first.
+    pub(super) in_order: usize,
     /// The share of phases in which handlers may be interrupted by a crash.
     pub(super) crashing: usize,
     /// The share of those that begin with a crash.
@@ -64,14 +86,22 @@ pub(super) struct Tuning {
     pub(super) opening_loss: usize,
     /// A phase ends after 2ⁿ changes of shape, with n drawn below this.
     pub(super) changes_log: usize,
+    /// The same in a confined walk.
+    pub(super) confined_changes_log: usize,
     /// The timeouts for each ticking node after which a phase is fruitless.
     pub(super) fruitless_timeouts: usize,
     /// The steps for each node after which it is fruitless, too.
     pub(super) fruitless_steps: usize,
 
     // Sweeps
+    /// The share of phases that begin with a sweep.
+    pub(super) opening_sweep: usize,
     /// The chance of a sweep of the node that a change of shape, or its absence, makes suspect.
     pub(super) suspect_sweep: usize,
+    /// The share of changes of shape after which the stale messages of all servers are tried.
+    pub(super) stale_sweep: usize,
+    /// The chance that a sweep also tries, and undoes, a message that changes a shape.
+    pub(super) sweep_aside: usize,
     /// The chance of a sweep of a server that is asked for a second opinion.
     pub(super) opinion_sweep: usize,
     /// The share of sweeps that are undone, since a sweep ignores the partition of its phase.
@@ -86,6 +116,8 @@ pub(super) struct Tuning {
     pub(super) lookahead_calls: u64,
     /// The most lookaheads after one walk.
     pub(super) lookaheads: u32,
+    /// The share of lookaheads that begin in a situation.
+    pub(super) situation_lookahead: usize,
     /// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
     pub(super) cut: usize,
     /// The number of timeouts in a lookahead, for each server of a group.
@@ -110,10 +142,14 @@ pub(super) struct Tuning {
     pub(super) healing_calls: u64,
     /// The most healing runs after one walk.
     pub(super) healings: u32,
+    /// The share of those from the archive that begin in a situation.
+    pub(super) situation_healing: usize,
     /// The share of healing runs that also check stability, which takes several times as many events as progress.
     pub(super) linger: usize,
     /// The number of tries to draw enough connected nodes.
     pub(super) healing_draws: usize,
+    /// The chance that the latest messages of a disconnected node arrive before a run.
+    pub(super) last_words: usize,
     /// The number of events for which a sampled run is not judged again unless a shape changes.
     pub(super) judging_period: usize,
 
@@ -128,8 +164,8 @@ pub(super) struct Tuning {
     pub(super) outlasting_wait: [usize; 2],
 
     // Replayed nodes
-    /// The factor by which walks are longer if nodes are replayed, to make up for the replay with which each begins.
-    pub(super) replayed_length: usize,
+    /// The factors by which confined and other walks are longer if nodes are replayed, to make up for the replay with which each begins.
+    pub(super) replayed_length: (usize, usize),
     /// The share of walks of replayed nodes that go beyond their default depth, if the search allows that.
     pub(super) deep_walk: usize,
     /// The share of the greatest depth up to which replayed nodes are archived. A restart replays that far, so it must leave room for a
@@ -153,7 +189,13 @@ pub(super) const TUNING: Tuning = Tuning {
     stagnant_length: 20,
     mean_walk: 10,
     push_length: 10,
+    loss_walk: 15,
+    situation_walk: 20,
+    large_group: 5,
+    confined_walk: 25,
+    large_confined_walk: 50,
     fresh_phases: 10,
+    confined_phases: 3,
     phases: 4,
 
     // The archive
@@ -162,24 +204,33 @@ pub(super) const TUNING: Tuning = Tuning {
     tournament: 10,
     replace: 40,
     larger: 80,
-    larger_danger: 50,
+    larger_small: 30,
+    larger_rare: 50,
     reshape_weight: 28,
 
     // Phases
+    recent_focus: 30,
+    stale_focus: 25,
     connected_client: 60,
     all_tick: 30,
     early_timer: [0, 2, 15],
     old_message: [0, 0, 5, 40],
     bounce: [0, 0, 0, 60],
+    responsive: 70,
+    in_order: 30,
     crashing: 45,
     opening_crash: 50,
     opening_loss: 35,
     changes_log: 6,
+    confined_changes_log: 3,
     fruitless_timeouts: 4,
     fruitless_steps: 16,
 
     // Sweeps
+    opening_sweep: 10,
     suspect_sweep: 50,
+    stale_sweep: 20,
+    sweep_aside: 50,
     opinion_sweep: 50,
     undo_sweep: 70,
     sweep_messages: 40,
@@ -188,6 +239,7 @@ pub(super) const TUNING: Tuning = Tuning {
     // Lookaheads
     lookahead_calls: 25,
     lookaheads: 4,
+    situation_lookahead: 25,
     cut: 50,
     cut_timeouts: 3,
     cut_messages: 16,
@@ -200,8 +252,10 @@ pub(super) const TUNING: Tuning = Tuning {
     // Healing runs
     healing_calls: 25,
     healings: 4,
+    situation_healing: 40,
     linger: 30,
     healing_draws: 8,
+    last_words: 50,
     judging_period: 16,
 
     // Leases and waits
@@ -211,7 +265,7 @@ pub(super) const TUNING: Tuning = Tuning {
     outlasting_wait: [2, 35],
 
     // Replayed nodes
-    replayed_length: 16,
+    replayed_length: (4, 16),
     deep_walk: 3,
     replayed_depth: 30,
     deepening_steps: 300,
