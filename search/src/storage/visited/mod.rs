@@ -346,7 +346,10 @@ impl Shard {
         }
         let old = self.make_slots(needed);
         let (before, places) = (Places::of(old.len()), Places::of(self.slots.len()));
-        for (at, slot) in old.into_iter().enumerate().filter(|(_, slot)| *slot != 0) {
+        for (at, slot) in old.into_iter().enumerate() {
+            if slot == 0 {
+                continue;
+            }
             let record = before.record_of(slot);
             let hash = before.hash(at, slot);
             let hash = hash.unwrap_or_else(|| hash_of_state(self.records.key(self.base + record)));

@@ -186,7 +186,9 @@ impl Expander<'_> {
         for record in range.clone() {
             if record + AHEAD < range.end {
                 let soon = states.components(record + AHEAD);
-                tables.iter().zip(soon).for_each(|(table, id)| table.prefetch(*id));
+                for node in 0..tables.len() {
+                    tables[node].prefetch(soon[node]);
+                }
             }
             let moved = states.moved_in(part, record);
             if moved.node == Moved::SKIP {
@@ -276,9 +278,9 @@ impl Expander<'_> {
         let (tables, records) = (&tables[..nodes], &mut records[..nodes]);
         let space = &self.engine.space;
         let mut hash = if N == 0 { space.rest_hash(ids) } else { 0 };
-        for ((id, table), record) in ids.iter().zip(tables).zip(&mut *records) {
-            *record = table.record(*id);
-            hash = hash.wrapping_add(hash_in(record));
+        for node in 0..nodes {
+            records[node] = tables[node].record(ids[node]);
+            hash = hash.wrapping_add(hash_in(records[node]));
         }
         let (last_moved, before) = if self.engine.commutation {
             let last_moved = usize::from(moved.node);
@@ -298,8 +300,8 @@ impl Expander<'_> {
             for group in events {
                 let possible = &records[group.sender][group.set..][..group.sources.len()];
                 let no_ops = &own[group.no_op..][..group.sources.len()];
-                for (w, (possible, no_ops)) in possible.iter().zip(no_ops).enumerate() {
-                    let mut enabled = possible & !no_ops;
+                for w in 0..possible.len() {
+                    let mut enabled = possible[w] & !no_ops[w];
                     if enabled == 0 {
                         continue;
                     }
