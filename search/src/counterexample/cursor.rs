@@ -30,7 +30,7 @@ pub enum StepOutcome {
     Goal(String),
     /// A prune holds.
     Pruned,
-    /// A search would go on from here.
+    /// A search would continue from here.
     Passed,
 }
 

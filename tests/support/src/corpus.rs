@@ -151,7 +151,7 @@ fn event_with_key(settings: &Settings, state: &State, wanted: &str) -> Option<Ev
 }
 
 /// Performs the events one after the other, without those for which `find` finds none, until something fails or a search would
-/// not go on.
+/// not continue.
 fn replay<T>(
     settings: &Settings,
     start: &State,

@@ -17,7 +17,7 @@ pub(super) enum Applies {
     No,
 }
 
-/// What a search has cost.
+/// The cost of a search.
 pub(super) struct Cost {
     /// The states or steps that it takes from the query's budget.
     pub(super) states: u64,

@@ -1,4 +1,4 @@
-//! What the turns of `auto` have found and established so far.
+//! The findings of the turns of `auto` so far, and what they have established.
 
 use std::mem::take;
 use std::time::Duration;

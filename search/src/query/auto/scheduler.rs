@@ -34,7 +34,7 @@ pub(super) enum End<E> {
 
 pub(super) type Flow<E> = ControlFlow<End<E>>;
 
-/// What a paused search leaves to the turns in its pause.
+/// The limits that a paused search sets for the turns in its pause.
 #[derive(Clone, Copy)]
 struct Room {
     /// Only attempts that have done less work get a turn.
