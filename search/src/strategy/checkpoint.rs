@@ -447,7 +447,7 @@ fn replay(engine: &mut Engine<'_>, learned: &Learned) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use framework::Address;
-    use framework::testing::{Outcome, Predicate, StepPredicate};
+    use framework::testing::{HistoryVariable, Outcome, Predicate, StepPredicate};
 
     use super::*;
 
@@ -465,7 +465,9 @@ mod tests {
 
         settings.invariants.push(Predicate::holds("safe", |_| true));
         settings.step_invariants.push(StepPredicate::new("steady", |_| Outcome::holds()));
-        settings.monitors.push(clientserver::store_linearizable());
+        settings
+            .monitors
+            .push(HistoryVariable::new((), |(), _| {}).invariant("orderly", |(), _| Outcome::holds()));
         settings.stuck = Some(vec![Predicate::holds("done", |_| true)]);
         settings.delivery.link(Address::server(1), Address::client(1), false);
         settings.faults.crashes(2).restarts(1).only_servers(&[Address::server(3)]);
@@ -473,7 +475,7 @@ mod tests {
         assert_eq!(
             settings_text(&settings, true),
             "Settings { invariants: [Predicate(safe)], step_invariants: [StepPredicate(steady)], \
-             monitors: [Monitor(results are linearizable)], goals: [], prunes: [], stuck: Some([Predicate(done)]), \
+             monitors: [Monitor(orderly)], goals: [], prunes: [], stuck: Some([Predicate(done)]), \
              delivery: Delivery { links: {(server1, client1): false}, senders: {}, receivers: {}, network: true, \
              node_timers: {}, timers: true }, \
              faults: Faults { crashes: 2, restarts: 1, nodes: {server3: true}, spares_other_servers: true, \

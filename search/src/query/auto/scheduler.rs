@@ -258,7 +258,7 @@ fn fit_into(memory: u64, query: &mut Query) {
 
 #[cfg(test)]
 mod tests {
-    use framework::testing::{Lab, LabOptions, Predicate};
+    use framework::testing::Predicate;
 
     use super::*;
     use crate::query::auto::attempt::{Cost, is_final};
@@ -299,9 +299,7 @@ mod tests {
 
     /// Returns whether twelve turns end with a finding, and the number of turns of each attempt.
     fn schedule<const N: usize>(settings: Settings, mut attempts: [Fixed; N]) -> (bool, [u32; N]) {
-        let own = [("pings".to_owned(), "3".to_owned())].into();
-        let system =
-            pingpong::PingPong.scenario(&LabOptions { own, ..LabOptions::default() }).unwrap().system;
+        let system = models::timer_ring::system(3, 3);
         let scheduler = Scheduler::<QueryError> {
             query: &Query::new(settings),
             own: Some(&system),
