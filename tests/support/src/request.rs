@@ -50,7 +50,7 @@ pub(crate) struct Answer {
     pub(crate) stage: Option<String>,
     /// The omissions of the stages.
     pub(crate) left_out: Option<String>,
-    /// How often guided searches met each occurrence in each circumstance; empty unless notes are wanted.
+    /// The number of times that guided searches met each occurrence in each circumstance; empty unless notes are wanted.
     pub(crate) situations: BTreeMap<String, BTreeMap<String, u64>>,
 }
 

@@ -86,9 +86,9 @@ impl WrongStep {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Durability {
-    /// What a node saves.
+    /// Whether it is about the state that a node saves.
     pub persist: bool,
-    /// What it restores in a restart.
+    /// Whether it is about the state that a restart restores.
     pub recover: bool,
 }
 

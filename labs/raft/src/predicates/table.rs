@@ -24,9 +24,9 @@ pub enum Topic {
     Persistence,
     /// Changes of the members.
     Membership,
-    /// What a server must keep although others ask: matching entries, and its term during a pre-vote.
+    /// The state that no request may take from a server: matching entries, and its term during a pre-vote.
     Retention,
-    /// Why a vote, a term or a role may change.
+    /// The permitted causes of a new vote, term or role.
     Cause,
     /// The remaining properties, which are slow or belong to one feature.
     Thorough,
