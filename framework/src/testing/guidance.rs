@@ -131,8 +131,8 @@ impl Guidance {
         self
     }
 
-    /// Makes the search count situations, and spend part of its budget on the rare ones. `observe` describes each event of a node that
-    /// is not a client, with an `M` of its own for each node and path. This changes where the search looks, never whether a finding is real.
+    /// Makes the search count situations. `observe` describes each event of a node that is not a client, with an `M` of its own for each
+    /// node and path. This changes neither where the search looks nor what it finds.
     #[must_use]
     pub fn observing<M: Clone + Default + 'static>(
         mut self,

@@ -1,4 +1,4 @@
-//! Situations: what happens to a node, and in which circumstances. A guided search counts them, and seeks the rare ones.
+//! Situations: what happens to a node, and in which circumstances. A guided search counts them.
 
 use std::any::Any;
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The situations of a server that guided searches seek. They decide no verdict.
+//! The situations of a server that guided searches count. They decide no verdict.
 
 use clientserver::observe_request;
 use framework::Node;

@@ -2,8 +2,7 @@
 //!
 //! Every system begins with a short guided search. One that still reaches new abstract states at the end waits for a search four
 //! times as long; one that does not is small, and gets a breadth-first search that may exhaust it. Each length has a fixed share of
-//! the budget, as in successive halving, so a shallow bug of one system never waits for deep searches of others. Of the systems that
-//! wait for a longer search, the one goes first that is nearest to the most situations which no search has met.
+//! the budget, as in successive halving, so a shallow bug of one system never waits for deep searches of others.
 //!
 //! Once no new system can be drawn, the rest of the budget goes to those that are not exhausted. They alternate between walks and
 //! breadth-first searches, each of which is four times as large as the one before.
@@ -13,7 +12,6 @@ use std::collections::{BTreeMap, VecDeque};
 use super::report::Report;
 use super::{Query, Strategy};
 use crate::results::{Budget, Verdict};
-use crate::strategy::guided::Reach;
 
 /// The steps of a system's first search.
 pub(super) const FIRST_STEPS: u64 = 2_000;
@@ -63,9 +61,6 @@ pub struct Allocation {
     reserve: VecDeque<Turn>,
     /// For each system, the budget of its last breadth-first search, if that did not suffice.
     too_few: BTreeMap<usize, u64>,
-    /// The situations that the searches of each system have met, and those of all.
-    met: BTreeMap<usize, Reach>,
-    all_met: Reach,
     drawn: usize,
     skips: usize,
 }
@@ -78,8 +73,6 @@ impl Allocation {
             levels: vec![(0, VecDeque::new()); SHARES.len()],
             reserve: VecDeque::new(),
             too_few: BTreeMap::new(),
-            met: BTreeMap::new(),
-            all_met: Reach::default(),
             drawn: 0,
             skips: 0,
         }
@@ -110,13 +103,7 @@ impl Allocation {
         let ready = (0..self.levels.len())
             .filter(|level| !self.levels[*level].1.is_empty() || *level == 0 && may_draw);
         let level = ready.min_by_key(|level| (self.levels[*level].0 + length(*level)) / SHARES[*level])?;
-        let prospects =
-            |turn: &Turn| self.met.get(&turn.system).map_or(0, |met| met.prospects(&self.all_met));
-        let waiting = self.levels[level].1.iter().enumerate().rev();
-        let best = waiting
-            .max_by_key(|(_, turn)| if level == 0 { 0 } else { prospects(turn) })
-            .map(|(place, _)| place);
-        Some(best.and_then(|place| self.levels[level].1.remove(place)).unwrap_or_else(|| {
+        Some(self.levels[level].1.pop_front().unwrap_or_else(|| {
             self.drawn += 1;
             Turn::first(self.drawn - 1, FIRST_STEPS)
         }))
@@ -125,10 +112,6 @@ impl Allocation {
     /// Takes the report of a search without a failure. A system whose walks took fewer steps than its turn allowed yields to new ones.
     pub fn record(&mut self, turn: Turn, report: &Report) {
         let is_growing = report.details.reach.as_ref().map(|reach| reach.growing);
-        if let Some(reach) = report.details.reach.as_ref().filter(|reach| !reach.situations.is_empty()) {
-            self.met.entry(turn.system).or_default().add_situations(reach);
-            self.all_met.add_situations(reach);
-        }
         self.account(turn, report.results.stats.states, is_growing);
         if is_growing.is_none() && !is_complete(report) {
             self.retry(turn);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use framework::testing::{Guidance, Observation, System};
 use framework::{Address, Context, Node};
-use search::{Allocation, Budget, Query, Report, Settings, State, Strategy, Verdict};
+use search::{Budget, Query, Report, Settings, State, Strategy, Verdict};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -59,6 +59,12 @@ fn an_occurrence_is_paired_with_the_circumstances_before_it() {
 }
 
 #[test]
+fn situations_do_not_change_the_walks() {
+    let walks = |report: Report| (report.results.stats.probes, report.results.stats.generated);
+    assert_eq!(walks(search(parity)), walks(search(|_, _| {})));
+}
+
+#[test]
 fn a_panic_of_the_observer_is_reported_and_changes_no_verdict() {
     let report = search(|count, observation| {
         assert_ne!(count, 3);
@@ -67,23 +73,4 @@ fn a_panic_of_the_observer_is_reported_and_changes_no_verdict() {
     assert_eq!(report.results.verdict, Verdict::BudgetSpent(Budget::States));
     let text = report.details.reach.unwrap().to_string();
     assert!(text.contains("the observer of situations has panicked"), "{text}");
-}
-
-#[test]
-fn the_system_nearest_to_unmet_situations_gets_the_first_longer_turn() {
-    let first_longer = |promising: Option<usize>| {
-        let (mut allocation, mut report) = (Allocation::new(u64::MAX), search(parity));
-        let met = report.details.reach.as_ref().unwrap().situations.clone();
-        loop {
-            let turn = allocation.next_turn().unwrap();
-            if turn.round > 0 {
-                return turn.system;
-            }
-            let reach = report.details.reach.as_mut().unwrap();
-            reach.growing = true;
-            reach.situations = if promising == Some(turn.system) { met.clone() } else { BTreeMap::new() };
-            allocation.record(turn, &report);
-        }
-    };
-    assert_eq!([None, Some(2)].map(first_longer), [0, 2]);
 }

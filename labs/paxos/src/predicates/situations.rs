@@ -1,4 +1,4 @@
-//! The situations of a server that guided searches seek. They decide no verdict, so they may be imprecise for some designs.
+//! The situations of a server that guided searches count. They decide no verdict, so they may be imprecise for some designs.
 
 use clientserver::{MemberChange, delivers_snapshot, observe_request};
 use framework::Node;

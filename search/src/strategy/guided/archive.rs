@@ -29,8 +29,6 @@ pub(super) enum Level {
     Loss,
     /// The shapes of all nodes, in a state from which the guidance wants to look ahead.
     Danger,
-    /// The [circumstances](super::situations) that a node has just entered, with what has brought it there.
-    Situation,
 }
 
 /// The measures by which simple states are preferred.
@@ -65,7 +63,7 @@ struct Shelf<T> {
 /// An archive of states of type `T`.
 pub(super) struct Archive<T> {
     /// By level and size. Sizes do not compete, or the many large states would crowd out the rare small ones.
-    shelves: [BTreeMap<usize, Shelf<T>>; 7],
+    shelves: [BTreeMap<usize, Shelf<T>>; 6],
     cells: usize,
 }
 

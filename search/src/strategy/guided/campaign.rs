@@ -10,7 +10,6 @@ use super::tuning::TUNING;
 use super::{healing, lookahead, phase};
 use crate::strategy::walk::plan::REPLAYED_EVENTS_MAX;
 use crate::strategy::walk::sampler::Care;
-use crate::strategy::walk::table::Move;
 use crate::strategy::walk::walked::{End, Walked};
 use crate::strategy::walk::walker::{Stop, Walker};
 
@@ -61,11 +60,6 @@ fn walk_all(cursor: &mut Cursor<'_, '_>) -> Result<(), End> {
     Ok(())
 }
 
-/// Draws whether to begin in an archived situation, if there is one.
-fn prefers_situation(cursor: &mut Cursor<'_, '_>, share: usize) -> bool {
-    cursor.archive.has(Level::Situation) && cursor.walker.random.percent(share)
-}
-
 /// Looks ahead from archived dangerous states, while lookaheads are within their share of the calls.
 fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &mut u64) -> Result<(), End> {
     for _ in 0..TUNING.lookaheads {
@@ -73,12 +67,9 @@ fn look_ahead(cursor: &mut Cursor<'_, '_>, property: Option<&Healing>, spent: &m
         if 100 * *spent > TUNING.lookahead_calls * calls || !cursor.archive.has(Level::Danger) {
             break;
         }
-        let is_situation = prefers_situation(cursor, TUNING.situation_lookahead);
-        let level = if is_situation { Level::Situation } else { Level::Danger };
-        let Some(saved) = cursor.archive.draw(level, &mut cursor.walker.random) else { break };
+        let Some(saved) = cursor.archive.draw(Level::Danger, &mut cursor.walker.random) else { break };
         cursor.restore(&saved);
-        let suspect = cursor.suspect().filter(|node| !is_situation || cursor.is_dangerous(*node));
-        let Some(suspect) = suspect.or(cursor.last().map(Move::node)) else { continue };
+        let Some(suspect) = cursor.suspect() else { continue };
         if let Err(Stop::Search(end)) = lookahead::run(cursor, suspect, property) {
             return Err(end);
         }
@@ -99,12 +90,10 @@ fn heal(cursor: &mut Cursor<'_, '_>, property: &Healing, healing_calls: &mut u64
         let lingers = property.stability().is_some() && cursor.walker.random.percent(TUNING.linger);
         if run > 0 || lingers {
             cursor.walker.check_invariants()?;
-            let is_situation = prefers_situation(cursor, TUNING.situation_healing);
             let random = &mut cursor.walker.random;
             // A server that is cut off right after a rare step is the likeliest to misbehave.
             let level =
                 if lingers { Level::Step } else { random.pick(&[Level::Step, Level::Pair, Level::Whole]) };
-            let level = if is_situation { Level::Situation } else { level };
             let Some(saved) = cursor.archive.draw(level, random) else { break };
             cursor.restore(&saved);
         }
@@ -131,7 +120,6 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         cursor.enter()?;
         return if cursor.wander(TUNING.stagnant_length, false)? { Ok(()) } else { Err(Stop::Walk) };
     }
-    let is_situation = prefers_situation(cursor, TUNING.situation_walk);
     let random = &mut cursor.walker.random;
     let (is_large, is_after_loss) =
         (cursor.servers.len() >= TUNING.large_group, random.percent(TUNING.loss_walk));
@@ -142,8 +130,6 @@ fn walk(cursor: &mut Cursor<'_, '_>, careful_until: u64) -> Result<(), Stop> {
         Level::Loss
     } else if confined {
         Level::Small
-    } else if is_situation {
-        Level::Situation
     } else {
         random.pick(&[Level::Step, Level::Pair, Level::Whole, Level::Whole])
     };

@@ -352,36 +352,31 @@ impl<'c, 'p> Cursor<'c, 'p> {
         Ok(())
     }
 
-    /// Shows the observer an event that has just happened, and returns the feature of its situation.
-    fn observe(&mut self, step: Move, has_changed: bool) -> Option<u64> {
+    /// Shows the observer an event that has just happened.
+    fn observe(&mut self, step: Move, has_changed: bool) {
         let node = step.node();
-        let is_observed = !self.is_client(node) && self.is_up(node) && self.within_limits().is_ok();
-        let past = self.shapes.pasts.get(node).filter(|_| is_observed)?;
-        past.count_old(self.walker, step);
+        if self.is_client(node) || !self.is_up(node) || self.within_limits().is_err() {
+            return;
+        }
+        self.shapes.pasts[node].count_old(self.walker, step);
+
         let latest = || self.walker.world.messages().iter().rfind(|message| message.link() == step.link());
         let is_request = self.is_client(step.from()) && latest().is_none_or(|latest| *latest == step);
-        if !has_changed && !is_request && step.is_message() {
-            return None;
+        if has_changed || is_request || !step.is_message() {
+            let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
+            past.advance(self.walker, self.guidance, step, is_request);
         }
-        let past = Rc::make_mut(&mut Rc::make_mut(&mut self.shapes).pasts[node]);
-        past.advance(self.walker, self.guidance, step, is_request)
     }
 
-    /// Follows the walker after a move, and archives the state under its situations. Every archived state needs both its past and its shapes.
+    /// Follows the walker after a move. The observer comes first, because a state is archived with its past.
     fn follow(&mut self, tried: Option<Move>, effects: &Effects) -> Result<(), End> {
-        let step = if effects.is_step { self.last() } else { tried };
-        let step = step.filter(|_| effects.happened && !self.shapes.pasts.is_empty());
-        let feature = step.and_then(|step| self.observe(step, effects.changed));
-        self.arrive(effects)?;
-        let Some(feature) = feature.filter(|_| effects.is_step) else { return Ok(()) };
-        let Self { walker, archive, in_flight, shapes, .. } = self;
-        let feature = mix(feature, walker.world.has_faults_left().into());
-        let extent = Extent { depth: walker.world.path.len(), size: 0 };
-        let replaces = walker.random.percent(TUNING.replace);
-        let save = || Rc::new(Saved::of(walker, in_flight, shapes));
-        let is_novel = archive.visit(Level::Situation, feature, extent, replaces, save);
-        self.limit_archive();
-        if is_novel { self.walker.check_invariants() } else { Ok(()) }
+        if effects.happened
+            && !self.shapes.pasts.is_empty()
+            && let Some(step) = if effects.is_step { self.last() } else { tried }
+        {
+            self.observe(step, effects.changed);
+        }
+        self.arrive(effects)
     }
 
     /// Returns whether a server has turned to its group about a message from outside. Whatever else it says now may be premature.

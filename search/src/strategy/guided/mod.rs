@@ -15,7 +15,7 @@ mod sweep;
 mod time;
 mod tuning;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
@@ -84,19 +84,6 @@ impl Reach {
                 .iter()
                 .for_each(|(occurrence, count)| *known.entry(occurrence.clone()).or_default() += count);
         }
-    }
-
-    /// Returns the number of situations that `all` lacks, although this search met their circumstance and their occurrence.
-    pub(crate) fn prospects(&self, all: &Self) -> usize {
-        let occurrences = BTreeSet::from_iter(self.situations.values().flat_map(BTreeMap::keys));
-        let open = |circumstance: &&str| {
-            let met = all.situations.get(*circumstance);
-            occurrences
-                .iter()
-                .filter(|occurrence| !met.is_some_and(|met| met.contains_key(**occurrence)))
-                .count()
-        };
-        self.situations.keys().map(open).sum()
     }
 }
 

@@ -1,7 +1,4 @@
-//! Follows the situations that the guidance describes: counts them, and names the features under which their states are archived.
-//!
-//! Shapes tell states apart by what the nodes hold, and hide which operations overlap or have failed. A feature is the whole set of a node's
-//! circumstances, so the archive's preference for rare features leads walks, lookaheads and healing runs to unusual combinations.
+//! Counts the situations that the guidance describes. They do not affect where the search looks.
 
 use framework::testing::{Guidance, Memory, Observation, Sighting};
 use xxhash_rust::xxh3::xxh3_64;
@@ -51,14 +48,14 @@ impl Past {
         }
     }
 
-    /// Adds an event of this node, and returns the feature under which to archive the state, if the event has changed its circumstances.
+    /// Adds an event of this node, and counts its situations.
     pub(super) fn advance(
         &mut self,
         walker: &mut Walker<'_>,
         guidance: &Guidance,
         step: Move,
         is_request: bool,
-    ) -> Option<u64> {
+    ) {
         let (world, sender) = (&walker.world, walker.plan.rules.addresses[step.from()]);
         let mut sighting = Sighting::default();
         let observed = walker.ask("the observer of situations", |view| {
@@ -70,7 +67,7 @@ impl Past {
         // An observer decides no verdict, so its panic is only reported.
         if observed.is_err() {
             walker.walked.survey.meet(0, || ("the observer", "panics".to_owned()));
-            return None;
+            return;
         }
 
         for occurrence in &sighting.occurrences {
@@ -79,7 +76,7 @@ impl Past {
                 walker.walked.survey.meet(mix(hash(circumstance), hash(occurrence)), names);
             }
         }
-        let has_turned = !sighting.turns.is_empty();
+
         for (aspect, circumstance) in sighting.turns.into_iter().filter(|_| !world.rules.links.consume()) {
             self.turns.retain(|earlier| earlier.aspect != aspect);
             self.turns.push(Turn {
@@ -89,9 +86,6 @@ impl Past {
                 messages: world.messages().len(),
             });
         }
-        let before = std::mem::replace(&mut self.circumstances, sighting.circumstances);
-        let sum = |names: &[&str]| names.iter().map(|name| hash(name)).fold(0, u64::wrapping_add);
-        let is_eventful = has_turned || before != self.circumstances;
-        is_eventful.then(|| mix(sum(&self.circumstances), sum(&sighting.occurrences)))
+        self.circumstances = sighting.circumstances;
     }
 }

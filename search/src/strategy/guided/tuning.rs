@@ -25,8 +25,6 @@ pub(super) struct Tuning {
     pub(super) push_length: usize,
     /// The share of walks that begin where a node has lost something.
     pub(super) loss_walk: usize,
-    /// The share of walks that begin in a situation, if the guidance observes any.
-    pub(super) situation_walk: usize,
     /// The least number of servers for which the small scope leaves out little.
     pub(super) large_group: usize,
     /// The share of walks that stay in the small scope.
@@ -116,8 +114,6 @@ pub(super) struct Tuning {
     pub(super) lookahead_calls: u64,
     /// The most lookaheads after one walk.
     pub(super) lookaheads: u32,
-    /// The share of lookaheads that begin in a situation.
-    pub(super) situation_lookahead: usize,
     /// The share of lookaheads after a change that also cut the suspect off, which takes many more steps than its old messages.
     pub(super) cut: usize,
     /// The number of timeouts in a lookahead, for each server of a group.
@@ -142,8 +138,6 @@ pub(super) struct Tuning {
     pub(super) healing_calls: u64,
     /// The most healing runs after one walk.
     pub(super) healings: u32,
-    /// The share of those from the archive that begin in a situation.
-    pub(super) situation_healing: usize,
     /// The share of healing runs that also check stability, which takes several times as many events as progress.
     pub(super) linger: usize,
     /// The number of tries to draw enough connected nodes.
@@ -190,7 +184,6 @@ pub(super) const TUNING: Tuning = Tuning {
     mean_walk: 10,
     push_length: 10,
     loss_walk: 15,
-    situation_walk: 20,
     large_group: 5,
     confined_walk: 25,
     large_confined_walk: 50,
@@ -239,7 +232,6 @@ pub(super) const TUNING: Tuning = Tuning {
     // Lookaheads
     lookahead_calls: 25,
     lookaheads: 4,
-    situation_lookahead: 25,
     cut: 50,
     cut_timeouts: 3,
     cut_messages: 16,
@@ -252,7 +244,6 @@ pub(super) const TUNING: Tuning = Tuning {
     // Healing runs
     healing_calls: 25,
     healings: 4,
-    situation_healing: 40,
     linger: 30,
     healing_draws: 8,
     last_words: 50,
