@@ -1,7 +1,4 @@
-//! Situations of a guided search: how they are counted and reported, and how they order the turns of many systems.
-
-use std::collections::BTreeMap;
-use std::time::Duration;
+//! Situations of a guided search: how they are counted and reported.
 
 use framework::testing::{Guidance, Observation, System};
 use framework::{Address, Context, Node};
