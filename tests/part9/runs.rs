@@ -12,7 +12,7 @@ use raft::{
     AdminCommand, AdminParser, AdminResponse, CLOCK_DRIFT, Options, Reconfigurable, server_addresses,
 };
 use raftkit::{A1, C1, LONG, Setup, Talk, in_term, linearizable, undisturbed, without};
-use runner::{Action, Check, Latency, Nemesis, Network, Run, Scope, Settings};
+use runner::{Action, Check, Interactive, Latency, Nemesis, Network, Run, Scope, Settings};
 use testkit::{Failed, RunTest, check};
 
 use super::{drifting, options};
@@ -82,11 +82,7 @@ pub(crate) fn lease_returns<D: Reconfigurable + Default>(test: &mut RunTest) -> 
     let mut talk = talk::<D>(test, (3, 4), &Options { pre_vote: true, check_quorum: true, ..options() })?;
     let (all, members) = (talk.servers.clone(), server_addresses(3));
     let admin = talk.run.add_interactive(A1, D::default().admin(&all))?;
-    let administer = |talk: &mut Talk<D>, text: &str| {
-        let response = talk.run.ask(&admin, AdminParser.command(text).map_err(Failed::because)?, LONG)?;
-        check!(response == AdminResponse::Ok, "the administrator got {response:?} for `{text}`");
-        Ok::<(), Failed>(())
-    };
+    let administer = |talk: &mut Talk<D>, text: &str| administer(talk, &admin, text);
     await_lease::<D>(&mut talk.run)?;
     talk.append(1, "a")?;
 
@@ -108,7 +104,37 @@ pub(crate) fn lease_returns<D: Reconfigurable + Default>(test: &mut RunTest) -> 
     administer(&mut talk, "LEARN:4")?;
     administer(&mut talk, &format!("CHANGE:{kept},4"))?;
     lease_is_kept(&mut talk, &[Address::server(kept), all[3]], "after a membership change")?;
-    talk.expect(2, "a")
+    talk.expect(2, "a")?;
+
+    grown_group::<D>(test)
+}
+
+/// A single server adds two others, and is then cut off. It is still a majority of the first members, but no longer of the voters.
+fn grown_group<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
+    let mut talk = talk::<D>(test, (1, 3), &options())?;
+    let all = talk.servers.clone();
+    let admin = talk.run.add_interactive(A1, D::default().admin(&all))?;
+    for command in ["LEARN:2", "LEARN:3", "CHANGE:1,2,3"] {
+        administer(&mut talk, &admin, command)?;
+    }
+    talk.append(1, "a")?;
+
+    let elected = undisturbed::<D::Server>(&mut talk.run, &all, 0)?;
+    await_lease::<D>(&mut talk.run)?;
+    talk.cut(&[elected.leader]);
+    talk.elect(&without(&all, &[elected.leader]), elected.term)?;
+    talk.append(2, "b")?;
+    talk.expect(1, "ab")
+}
+
+fn administer<D: Reconfigurable + Default>(
+    talk: &mut Talk<D>,
+    admin: &Interactive<D::Admin>,
+    command: &str,
+) -> Result<(), Failed> {
+    let response = talk.run.ask(admin, AdminParser.command(command).map_err(Failed::because)?, LONG)?;
+    check!(response == AdminResponse::Ok, "the administrator got {response:?} for `{command}`");
+    Ok(())
 }
 
 pub(crate) fn paused_leader<D: Reconfigurable + Default>(test: &mut RunTest) -> Result<(), Failed> {
