@@ -609,6 +609,7 @@ fn stands_after<N: Node + Inspect>(server: Address, term: u64) -> Predicate {
 
 /// No server is leader, because all votes are old.
 fn no_leader_yet<N: Node + Inspect>() -> Predicate {
+    // Shown as "stale votes do not elect a leader".
     Predicate::for_each("old votes elect no leader", |server, node: &N| {
         if node.role() != Role::Leader {
             return Outcome::holds();

@@ -317,6 +317,7 @@ fn half<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed>
     let three = [P[0], A[0], A[1], A[2]];
     let done = reach(search, "three acceptors of four are enough", &three, has_decided::<D>(P[0]), &start)?;
     let two = [P[0], P[1], A[0], A[1]];
+    // Shown as "two of four acceptors cannot choose a value".
     let none = someone_decided::<D>().not().named("two acceptors of four choose nothing");
     let stage = search.stage("two acceptors of four").delivery(only(&two, &P[..2]));
     stage.invariant(none).bounded(200_000).from(&start)?;

@@ -46,6 +46,31 @@ fn every_file_begins_with_its_responsibility() {
 }
 
 #[test]
+fn every_title_belongs_to_a_name_and_leads_to_it_in_the_source() {
+    let of_labs =
+        |(path, _): &(PathBuf, String)| ["labs", "tests"].iter().any(|it| path.starts_with(root().join(it)));
+    let sources = String::from_iter(all(".rs").into_iter().filter(of_labs).map(|(_, text)| text));
+    let longest_part = |pattern: &'static str| pattern.split("{}").max_by_key(|part| part.len()).unwrap();
+
+    for (name, _) in portable::titles::STAGES.iter().chain(portable::titles::PROPERTIES) {
+        assert!(sources.contains(longest_part(name)), "nothing is named `{name}`");
+    }
+    for (_, title) in portable::titles::PROPERTIES {
+        assert!(sources.contains(longest_part(title)), "no comment has the title `{title}`");
+    }
+}
+
+#[test]
+fn the_pages_of_the_labs_use_titles() {
+    for (path, text) in all(".md").iter().filter(|(path, _)| path.starts_with(root().join("labs"))) {
+        for (name, _) in portable::titles::PROPERTIES {
+            let is_quoted = text.contains(&format!("`{name}`")) || text.contains(&format!("<code>{name}<"));
+            assert!(!is_quoted, "{} has the name `{name}`", path.display());
+        }
+    }
+}
+
+#[test]
 fn labs_depend_on_the_framework_and_on_other_labs_only() {
     // Without programs, what two of them share, and tests.
     let programs = ["driver", "bench", "api"].map(|kind| format!("{kind}/Cargo.toml"));

@@ -33,8 +33,10 @@ pub(crate) fn begin<D: Reconfigurable + Default>(
 /// After a change from {1} to {1,2}: server1 alone answers client2 no more, and both together do.
 fn both_are_needed(search: &mut SearchTest, changed: &State) -> Result<Reached, Failed> {
     search
+        // Shown as "server1 can no longer answer by itself".
         .stage("server1 alone answers no more")
         .delivery(only(&[S1, C2], &[S1, C2]))
+        // Shown as "one of two members cannot choose a command".
         .invariant(client_done(C2).not().named("one of two members chooses nothing"))
         .max_depth(changed.depth() + EVENTS)
         .bounded(50_000)
@@ -103,6 +105,7 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     search
         .stage("server1 and server2 are not a majority any more")
         .delivery(only(&[S1, S2, C2], &[S1, S2, C2]))
+        // Shown as "one of three members cannot choose a command".
         .invariant(client_done(C2).not().named("one of three members chooses nothing"))
         .bounded(150_000)
         .from(&changed)?;
@@ -127,6 +130,7 @@ pub(crate) fn no_slot_before_its_members<D: Reconfigurable + Default>(
     let all: (&[Address], &[Address]) = (&[S1, S2, C1], &[S1, C1]);
     let has = lead::<D>(search, "server1 leads", all, (S1, C1), &start)?;
     let net = only(&[S1, C1, C2, C3], &[S1, C2, C3]);
+    // Shown as "commands outrun the slots whose membership is known".
     search.stage("more commands come than slots are known").delivery(net).bounded(50_000).from(&has)?;
     let net = only(&[S1, S2, S3, C1, C2, C3], &[S1]);
     search.stage("whatever servers 1 to 3 choose").delivery(net).bounded(200_000).from(&has)?;

@@ -65,6 +65,7 @@ pub(crate) fn two_commands<D: Design + Default>(search: &mut SearchTest) -> Resu
     let all = || only(&[S1, S2, S3, C1], &[S1, C1]);
     let done = script.reach("the client is done", all(), clients_done(), &first)?;
     script.some("every state near the first commit", only(&[S1, S2, S3, C1], &[]), 100_000, &first)?;
+    // Shown as "explore nearby states".
     script.stage("around it", |_| {}, 2).prune(clients_done()).bounded(500_000).from(&first)?;
     search.stage("every state near the start").prune(term_above::<D::Server>(2)).to_depth(9).from(&start)?;
     Ok(done)
@@ -137,6 +138,7 @@ fn two_of<D: Design + Default>(search: &mut SearchTest, servers: u16, why: &str)
     let stage = stage.invariant(committed_somewhere::<D::Server>(C1, 1).not().named(why));
     stage.invariant(none_decided()).bounded(100_000).from(&leader)?;
     let three = only(&[S1, S2, S3, C1], &[S1, C1]);
+    // Shown as "three of five servers can commit".
     script.reach("three are enough", three, clients_done(), &stored)
 }
 

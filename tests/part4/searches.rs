@@ -124,6 +124,7 @@ pub(crate) fn removed<D: Design + Default>(search: &mut SearchTest) -> Result<Re
     let net = || only(&[S1, S2, C2], &[S2, C2]);
     // Only messages of the second leader arrive; those of the first one, which also gets requests, would only add
     // states.
+    // Shown as "client2's command has overwritten the other".
     let replaced = has(S1, C2).and(&has(S1, C1).not()).named("client2's command is in place of the other");
     let b = script.reach("another entry replaces it", net(), replaced, &second)?;
     let done = script.reach("client2 is answered", net(), client_done(C2), &b)?;

@@ -50,6 +50,7 @@ fn compacted<D: Design>(
         state = script.reach(name, net(), client_has_results(C1, count), &state)?;
     }
     let both = discarded::<D::Server>(S1).and(&discarded::<D::Server>(S2));
+    // Shown as "server1 and server2 have compacted their logs".
     let both = both.named("server1 and server2 have discarded the beginning of their logs");
     script.reach("both compact their logs", net(), both, &state)
 }
@@ -150,11 +151,14 @@ pub(crate) fn votes<D: Design + Default>(search: &mut SearchTest) -> Result<Reac
     let mut script = Script::<D::Server>::new(search);
     let compacted = compacted::<D>(&mut script, 3, &start)?;
     let term = latest_term::<D::Server>(&compacted.view());
+    // Shown as "server3 starts an election with an empty log".
     let stage = script.stage("server3, which lacks everything, stands", only(&THREE, &[S3]), term + 2);
     // Messages of server1 may still bring it some or all of the entries; with all of them it may be elected.
     let last = compacted.view().node::<D::Server>(S1).map_or(0, Inspect::last_index);
+    // Shown as "server3 has all entries".
     let complete = about(S3, "server3 has all", move |node: &D::Server| node.last_index() >= last);
     let wins = leads_after::<D::Server>(S3, term).not().or(&complete);
+    // Shown as "a server that lacks the compacted entries is not elected".
     let wins = wins.named("a server without discarded entries is not elected");
     stage.invariant(wins).bounded(100_000).from(&compacted)?;
     let next = script.elect("server2 is leader", S2, &[S2, S3], &without_pending(&compacted))?;
@@ -253,6 +257,7 @@ pub(crate) fn crossing<D: Design + Default>(search: &mut SearchTest) -> Result<R
     let second = script.reach("server1 has its second command", net, b, &first)?;
     let net = only(&[S1, C2], &[C2]);
     let both = script.reach("server1 has a command of client2, too", net, x, &second)?;
+    // Shown as "snapshots and entries arrive out of order".
     script.some("snapshots and entries cross", only(&[S1, S2, S3, C1, C2], &[S1]), 300_000, &both)?;
     let net = only(&[S1, S2, S3, C1, C2], &[S1, C1, C2]);
     let answered = client_done(C1).and(&client_done(C2));
@@ -279,6 +284,7 @@ fn tail_behind_a_snapshot<D: Design + Default>(
     let first = script.elect("server3 is leader", S3, &[S2, S3], &start)?;
     let two = has(S3, C1).and(&has(S3, C2)).named("server3 has two commands");
     let two = script.reach("two commands", only(&[S3, C1, C2], &[C1, C2]), two, &first)?;
+    // Shown as "a third command is added".
     let three = script.reach("and a third", only(&[S3, C3], &[C3]), has(S3, C3), &two)?;
     let ends_at = |server, index: u64| {
         about(server, format!("the snapshot of {server} ends at {index}"), move |node: &D::Server| {
@@ -294,10 +300,12 @@ fn tail_behind_a_snapshot<D: Design + Default>(
     // Six steps are enough for a design that compacts at once; in others the search would take long, and find nothing.
     let stage = stage.max_depth(three.depth() + 6);
     let Some(apart) = stage.perhaps(apart).from(&three)? else { return Ok(()) };
+    // Shown as "server3 has two more entries".
     let tail = has(S3, C4).and(&has(S3, C5)).named("server3 has two more");
     let tail =
         script.reach("entries that no other server gets", only(&[S3, C4, C5], &[C4, C5]), tail, &apart)?;
     let second = script.elect("server2 is leader", S2, &[S1, S2], &without_pending(&tail))?;
+    // Shown as "the new leader appends an entry".
     let own = script.reach("with an entry of its own", only(&[S2, C6], &[C6]), has(S2, C6), &second)?;
     // Now it expects the others to have all its entries.
     let term = latest_term::<D::Server>(&own.view());

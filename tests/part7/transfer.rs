@@ -31,6 +31,7 @@ fn administered<D: Reconfigurable + Default>(
 fn complete_first<D: Reconfigurable>(server: Address) -> Predicate {
     let stands = has_role::<D::Server>(server, Role::Candidate);
     let has = has_command::<D::Server>(server, C1, 1);
+    // Shown as "the transfer target starts an election only after it has caught up".
     Predicate::new("who shall lead stands when its log is complete", move |view| {
         if !stands.check(view).is_ok() || has.check(view).is_ok() {
             return Outcome::holds();
@@ -109,6 +110,7 @@ pub(crate) fn old<D: Reconfigurable + Default>(search: &mut SearchTest) -> Resul
     let follows = in_term_after::<D::Server>(S3, term - 1);
     let follows = script.reach("server3 follows server2", net, follows, &next)?;
     let kept = raft::predicates::term_above::<D::Server>(term).not();
+    // Shown as "a stale transfer request does not start an election".
     let kept = kept.named("a transfer of an earlier term begins no election");
     let stage = search.stage("all messages to server3 arrive again").invariant(kept);
     stage.delivery(only(&[S1, S3], &[])).bounded(100_000).from(&follows)?;

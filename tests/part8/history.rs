@@ -352,6 +352,7 @@ fn requests_once<D: Reconfigurable + Default>(
     let mut script = Script::<D::Server>::new(search);
     let ready = script.learners_ready(S1, &[S1], &[S2], &start)?;
     let net = || only(&[S1, S2, A1], &[S1, A1]);
+    // Shown as "the learner is removed".
     let done = script.reach("the learner is forgotten", net(), clients_done(), &ready)?;
     let term = latest_term::<D::Server>(&done.view());
     script

@@ -206,6 +206,7 @@ fn a_change_deposes_nobody<N: Node + Inspect>(
     let term = latest_term::<N>(&begun.view());
     let stage = script.stage("a timer of server1 fires", only(&[], &[S1]), term);
     let leads =
+        // Shown as "starting a membership change does not make the leader fail check-quorum".
         leads::<N>(S1).named("a leader that a majority has answered still leads when a change begins");
     stage.invariant(leads).max_depth(begun.depth() + 1).bounded(1_000).from(&begun).map(drop)
 }
@@ -238,6 +239,7 @@ pub(crate) fn voters_become_learners<D: Reconfigurable + Default>(
     let entered = script.reach("C_old,new is in its log", net, has::<D::Server>(S1, &change), &led)?;
     let term = latest_term::<D::Server>(&entered.view());
     script
+        // Shown as "server1 alone cannot commit it".
         .stage("server1 is not enough for it", only(&[S1, A1], &[S1, A1]), term)
         .invariant(knows::<D::Server>(S1, &change).not().named("the old voters count until C_new"))
         .bounded(FAR)

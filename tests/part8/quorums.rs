@@ -43,6 +43,7 @@ pub(crate) fn a_change_commits<D: Reconfigurable + Default>(
         .from(&without_pending(&told))?;
     let net = only(&[S1, S2, S4, C1], &[S1, C1]);
     let done = script.reach("three of four execute commands", net, client_done(C1), &told)?;
+    // Shown as "explore nearby states".
     script.some("around it", only(&[S1, S2, S3, S4, A1, C1], &[S1]), 60_000, &entered)?;
     Ok(done)
 }
@@ -225,6 +226,7 @@ pub(crate) fn learners_do_not_count<D: Reconfigurable + Default>(
     let stored = without_pending(&stored);
     script
         .stage("their votes do not count", only(&[S2, S4, S5], &[S2]), term + 1)
+        // Shown as "a candidate with the votes of only one of three voters is not elected".
         .invariant(leads::<D::Server>(S2).not().named("one of three does not win"))
         .bounded(FAR)
         .from(&ready)?;
@@ -268,6 +270,7 @@ fn needed_without_knowing<D: Reconfigurable + Default>(
     let moved = script.reach(&name, net, moved, &ready)?;
     let term = latest_term::<D::Server>(&moved.view());
     script
+        // Shown as "a server whose log lists it as a learner does not start an election".
         .stage("a learner by its own log does not stand", only(&[S3], &[S3]), term + 1)
         .invariant(follows::<D::Server>(S3))
         .bounded(FAR)
@@ -341,11 +344,13 @@ pub(crate) fn reads_ask_both<D: Reconfigurable + Default>(
     let wrote = script.reach("server2 executes a command", net, client_done(C1), &other)?;
     script
         .stage("the new majority answers no read", only(&[S1, S4, S5, C2], &[S1, C2]), term + 1)
+        // Shown as "a read must be confirmed by a majority of the old voters".
         .invariant(client_done(C2).not().named("a read without the old majority may be an old one"))
         .bounded(FAR)
         .from(&wrote)?;
     script
         .stage("the old majority answers no read", only(&[S1, S2, S3, C2], &[S1, C2]), term)
+        // Shown as "a read must be confirmed by a majority of the new voters".
         .invariant(client_done(C2).not().named("a read without the new majority may be an old one"))
         .bounded(FAR)
         .from(&without_pending(&split))?;

@@ -52,6 +52,7 @@ fn two_of<D: Design + Default>(search: &mut SearchTest, count: u16, enough: &str
             .stage(name)
             .delivery(only(&[S1, S2, C1], &[S1, S2, C1]))
             .invariant(none_decided())
+            // Shown as "a minority cannot choose a command".
             .invariant(chosen_somewhere::<D::Server>().not().named("two servers choose nothing"))
             .bounded(150_000)
             .from(from)?;
@@ -81,6 +82,7 @@ pub(crate) fn sequential_appends<D: Design + Default>(search: &mut SearchTest) -
 }
 
 pub(crate) fn has_cleared<D: Design>(server: Address) -> Predicate {
+    // Shown as "{server} has garbage-collected a slot".
     Predicate::holds(format!("{server} has forgotten a slot"), move |view| {
         view.node::<D::Server>(server).is_some_and(|node| node.first_non_cleared() > 1)
     })

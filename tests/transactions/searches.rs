@@ -302,6 +302,7 @@ fn outcome_is_pending<D: Design>(search: &mut SearchTest, groups: &[u16]) -> Res
         .delivery(only(&nodes, &[S11, S21, C2]))
         .goal(client_done(C2))
         .from(&written)?;
+    // Shown as "explore the earlier states".
     search.stage("what can happen before").prune(client_done(C2)).bounded(100_000).from(&written)?;
     Ok(done)
 }

@@ -1,5 +1,5 @@
 //! Text from other people's machines: the one reader for text files, and escaping for terminals. [`counters`] has the
-//! compiler flags that differ between platforms.
+//! compiler flags that differ between platforms, and `titles` the names of properties as people see them.
 //!
 //! Every crate that needs Unix depends on this one, so a build on native Windows stops here, with a single error.
 
@@ -9,6 +9,8 @@ compile_error!(
 );
 
 pub mod counters;
+#[doc(hidden)]
+pub mod titles;
 
 use std::borrow::Cow;
 use std::path::Path;

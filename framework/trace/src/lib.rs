@@ -30,4 +30,6 @@ pub mod sample;
 pub mod text;
 
 pub use model::Model;
+#[doc(hidden)]
+pub use portable::titles;
 pub use tracefile::{TraceFile, TraceFileError, file, numbers, values};

@@ -16,6 +16,7 @@ pub fn invariants<R: Replica>() -> Vec<Predicate> {
 /// No two servers lead in the same term.
 pub fn one_leader<R: Replica>() -> Predicate {
     Predicate::for_each_pair(
+        // Shown as "at most one leader per term".
         "one leader a term",
         |(a, first): (Address, &EtcdServer<R>), (b, second): (Address, &EtcdServer<R>)| {
             let term = first.current_term();
@@ -51,6 +52,7 @@ pub fn stores_agree<R: Replica>() -> Predicate {
 
 /// The keys of a lease are those that say so: none is left when a lease has ended, and none ends before.
 pub fn keys_and_leases<R: Replica>() -> Predicate {
+    // Shown as "a lease's keys are deleted when it ends".
     Predicate::for_each("a lease and its keys end together", |server: Address, node: &EtcdServer<R>| {
         let store = node.store();
         let all = KeyRange { key: vec![0].into(), end: vec![0].into() };
@@ -81,6 +83,7 @@ pub fn keys_and_leases<R: Replica>() -> Predicate {
 ///
 /// A server that still counts the time of a lease has a timer for it, so the log must say why the lease is gone.
 pub fn leases_last<R: Replica>() -> Predicate {
+    // Shown as "no lease expires early".
     Predicate::new("no lease ends before its time", |view| {
         for (server, node) in view.nodes::<EtcdServer<R>>().filter(|(_, node)| node.first_index() == 1) {
             let has_ended = |lease: i64, counted: u64| {

@@ -169,6 +169,7 @@ fn ballot_above(number: u64) -> Predicate {
 }
 
 fn slot_above(slot: u64) -> Predicate {
+    // Shown as "a log extends beyond slot {slot}".
     Predicate::holds(format!("a log ends after slot {slot}"), move |view| {
         view.nodes::<PaxosServer>().any(|(_, server)| Inspect::last_non_empty(server) > slot)
     })
@@ -269,6 +270,7 @@ mod tests {
         );
         let scenario = Paxos.scenario(&options).unwrap();
         assert_eq!(scenario.system.len(), 5);
+        // Shown as "servers agree on each slot's membership".
         assert!(scenario.invariants.iter().any(|invariant| invariant.name() == "one set of members a slot"));
     }
 }

@@ -17,14 +17,18 @@ pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule
         Rule::of_steps(views_follow_each_other::<V>()).about("view: view"),
         Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>)
             .about("is_acknowledged view: is_acknowledged view"),
+        // Shown as "view numbers never decrease".
         Rule::new("views never go back", view_never_goes_back::<S>).about("view: number"),
         Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>)
             .about("store: number primary"),
+        // Shown as "the primary replies only after the backup has the command".
         Rule::new("the backup has what the primary answers", backup_has_answer::<S>)
             .about("Reply store: backup"),
+        // Shown as "a view is acknowledged only after the state transfer".
         Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>)
             .about("send: store backup"),
         Rule::new("a backup keeps its values", backup_keeps_values::<S>).about("store: view"),
+        // Shown as "acknowledged appends are never lost".
         Rule::new("finished appends stay", state_stays::<V, S>).about("store persist: view"),
     ]
 }

@@ -9,8 +9,8 @@ use framework::testing::{Envelope, Event, guard};
 use search::record::{new_messages, system_of};
 use search::{Delivery, Query, Report, Settings, State, Trace};
 use supervisor::{Activity, Supervision};
-use trace::TraceFile;
 use trace::file::{Origin, WrongStep};
+use trace::{TraceFile, titles};
 
 /// The numbers of events that are judged at the beginning and at the end of a path: rules look back, so their time is quadratic.
 const FIRST_EVENTS: usize = 4_000;
@@ -72,8 +72,9 @@ pub(super) fn judge(file: &mut TraceFile, trace: &Trace, rules: &[Rule], supervi
     let Ok(initial) = State::supervised(&system_of(&trace.start), supervision) else { return };
     let wrong = first_wrong_step(initial, &events, rules, supervision).or_else(|| {
         let (kind, name, reason) = (&file.verdict.kind, &file.verdict.name, &file.verdict.reason);
-        let rule =
-            rules.iter().find(|rule| rule.is_of_verdict() && kind == "violated" && rule.name() == name)?;
+        let rule = rules
+            .iter()
+            .find(|rule| rule.is_of_verdict() && kind == "violated" && titles::means(rule.name(), name))?;
         let mut wrong = WrongStep::new(returned, name, reason);
         rule.keywords().clone_into(&mut wrong.keywords);
         Some(wrong).filter(|_| (1..=FIRST_EVENTS).contains(&returned))

@@ -167,6 +167,7 @@ pub fn knows<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Pred
 /// others, so a stage that allows no further election cannot ask that a follower [`knows`].
 pub fn is_committed<N: Node + Inspect>(server: Address, wanted: &Configuration) -> Predicate {
     let (stored, wanted) = (has::<N>(server, wanted), wanted.clone());
+    // Shown as "some server has committed the configuration".
     stored.and(&Predicate::holds("some server knows it to be committed", move |view| {
         view.nodes::<N>().any(|(_, node)| places(node, &wanted).any(|index| index <= node.commit_index()))
     }))

@@ -11,6 +11,7 @@ use trace::model::Model;
 use trace::model::line::{Line, Role};
 use trace::model::pending::is_shown_lost;
 use trace::model::spacetime::{Marks, abbreviations, is_duplicate, lost_text};
+use trace::titles::with_titles;
 
 use super::markup::Escaped;
 use super::{ExportError, Output};
@@ -88,7 +89,12 @@ pub(super) fn title(model: &Model, name: &str) -> String {
 /// The kind and the name of the verdict, without its reason.
 pub(super) fn verdict(model: &Model) -> String {
     let (verdict, doubt) = (&model.file().verdict, doubt(model.file()).map(|it| format!("; {it}")));
-    format!("{}: {}{}", verdict.kind.replace('-', " "), verdict.subject(), doubt.unwrap_or_default())
+    format!(
+        "{}: {}{}",
+        verdict.kind.replace('-', " "),
+        with_titles(verdict.subject()),
+        doubt.unwrap_or_default()
+    )
 }
 
 pub(super) fn write(model: &Model, name: &str, out: &mut Output) -> Result<(), ExportError> {

@@ -5,6 +5,7 @@ use trace::file::{Finding, Happening, MessageId, NodeState, Step, TraceFile, Tru
 use trace::model::Model;
 use trace::model::diff::{FieldChange, Sign, changes, timer_changes};
 use trace::question::Stuck;
+use trace::titles::with_titles;
 
 use super::splice::Splice;
 use super::tree::Tree;
@@ -218,8 +219,8 @@ fn step_differences(file: &TraceFile, now: &Step, then: &Step) -> Vec<String> {
 /// Compares the recorded finding with today's.
 fn verdicts(then: &Finding, now: &Finding) -> Option<String> {
     let text = |finding: &Finding| match finding.kind.as_str() {
-        "goal-found" => format!("`{}` holds", finding.name),
-        "violated" => format!("`{}` is violated", finding.name),
+        "goal-found" => format!("`{}` holds", with_titles(&finding.name)),
+        "violated" => format!("`{}` is violated", with_titles(&finding.name)),
         EXPLORED => "nothing is violated".to_owned(),
         kind => kind.replace('-', " "),
     };

@@ -92,7 +92,7 @@ impl Session {
                 Live::of(&mut self.live)?.orders = orders;
                 self.cursor.panel = Panel::Why;
                 let holds = self.why().holds;
-                let name = &self.model.predicates()[self.cursor.predicate].name;
+                let name = &self.model.predicates()[self.cursor.predicate].title();
                 Ok(Done::message(orders_summary(name, holds, &results)))
             }
             (then, Reply::Nothing(why)) => {

@@ -82,12 +82,14 @@ impl Session {
             (self.cursor.predicate + 1) % rows.len()
         } else {
             let wanted = argument.to_lowercase();
-            rows.iter().position(|row| row.name.to_lowercase().contains(&wanted)).ok_or_else(|| {
-                let names: Vec<String> = rows.iter().map(|row| format!("`{}`", row.name)).collect();
+            let fits = |text: &str| text.to_lowercase().contains(&wanted);
+            let by_name = rows.iter().position(|row| fits(&row.name));
+            by_name.or_else(|| rows.iter().position(|row| fits(&row.title()))).ok_or_else(|| {
+                let names: Vec<String> = rows.iter().map(|row| format!("`{}`", row.title())).collect();
                 format!("unknown predicate `{argument}`; the predicates are {}", names.join(", "))
             })?
         };
-        let message = format!("now explaining `{}`", rows[next].name);
+        let message = format!("now explaining `{}`", rows[next].title());
         self.cursor.predicate = next;
         Ok(Done::message(message))
     }

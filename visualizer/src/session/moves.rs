@@ -117,9 +117,9 @@ impl Session {
             flips.iter().rev().find(|flip| **flip < here)
         };
         let which = if forward { "later" } else { "earlier" };
-        let flip = *found.ok_or_else(|| format!("`{}` does not change at any {which} step", row.name))?;
+        let flip = *found.ok_or_else(|| format!("`{}` does not change at any {which} step", row.title()))?;
         let text = if row.holds(flip) == Some(true) { "true" } else { "false" };
-        let message = format!("`{}` becomes {text} at step {}", row.name, self.model.number(flip));
+        let message = format!("`{}` becomes {text} at step {}", row.title(), self.model.number(flip));
         self.jump_to(flip);
         Ok(Done::message(message))
     }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use format::{Header, TestRecord};
+use trace::titles::{stage_title, title};
 
 /// A failing test, with its surroundings.
 pub(super) struct Failing<'a> {
@@ -58,14 +59,17 @@ impl Failing<'_> {
     fn claim_and_reading(&self) -> Vec<String> {
         let record = self.record;
         let mut lines = vec![format!("{} claims: {}.", record.test, record.claim.trim_end_matches('.'))];
-        lines.extend(record.stage.as_ref().map(|stage| format!("It fails in the stage: {stage}.")));
+        lines.extend(
+            record.stage.as_ref().map(|stage| format!("It fails in the stage: {}.", stage_title(stage))),
+        );
         let Some((page, text)) = self.page() else {
             lines.extend(self.run.hint.as_ref().map(|hint| format!("Read {hint}.")));
             return lines;
         };
         // A stub names a place to read. Otherwise the page may have the heading of the test.
         let stub = portable::after_todo(self.message()).and_then(|rest| rest.strip_prefix(": "));
-        let heading = record.section.as_deref().filter(|section| has_heading(&text, section));
+        let heading =
+            record.section.as_deref().map(stage_title).filter(|section| has_heading(&text, section));
         if let Some(stub) = stub {
             lines.push(format!("Something is not written yet. {stub}; the page is {page}."));
         } else if let Some(heading) = heading {
@@ -115,7 +119,8 @@ impl Failing<'_> {
         names.any(|name| {
             // In a table names may be shortened.
             let name = name.trim_end_matches('…').trim();
-            let about = self.record.detector.as_deref().is_some_and(|detector| detector.starts_with(name));
+            let is_named = |detector: &str| detector.starts_with(name) || title(detector).starts_with(name);
+            let about = self.record.detector.as_deref().is_some_and(is_named);
             !name.is_empty()
                 && (about
                     || self.message().contains(&format!("violated: {name}"))

@@ -172,18 +172,14 @@ fn report(root: &Path, handout: &Handout, tree: &GradedTree, about: &SubmissionI
                 let stale = if run.stale { "; you changed something since, run it again" } else { "" };
                 let ran =
                     Results::read(&root.join(GRADES).join(suite)).map_or(run.tests, |all| all.tests.len());
-                let part = if ran < run.tests {
-                    format!("; only {ran} ran last, `cargo test --test {suite}` runs all")
+                let tests = counted(run.tests as u64, "test");
+                if ran < run.tests {
+                    format!(
+                        "  {suite}: points unknown; the last run had only {ran} of {tests}, and `cargo test --test {suite}` runs all"
+                    )
                 } else {
-                    String::new()
-                };
-                format!(
-                    "  {suite}: {} of {} points, {} of {} passed{part}{stale}",
-                    run.earned,
-                    run.points,
-                    run.passed,
-                    counted(run.tests as u64, "test")
-                )
+                    format!("  {suite}: {} of {} points, {} of {tests} passed{stale}", run.earned, run.points, run.passed)
+                }
             }
             None => format!("  {suite}: not run; `cargo test --test {suite}` says what you have"),
         });
@@ -378,7 +374,7 @@ mod tests {
         let one = results.lines().take(2).collect::<Vec<_>>().join("\n");
         fs::write(root.join("target/grades/a/results.jsonl"), one + "\n").unwrap();
         assert!(packed(root).unwrap().contains(
-            "a: 30 of 40 points, 1 of 2 tests passed; only 1 ran last, `cargo test --test a` runs all"
+            "a: points unknown; the last run had only 1 of 2 tests, and `cargo test --test a` runs all"
         ));
         fs::write(root.join("target/grades/a/results.jsonl"), results).unwrap();
 

@@ -16,6 +16,7 @@ use clap::{Arg, ArgMatches, Command};
 use format::{Results, TestRecord};
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::counted;
+use trace::titles::with_titles;
 
 use crate::command;
 use crate::student::hints::Failing;
@@ -349,7 +350,7 @@ impl Watch {
         }
         if let Some(record) = self.focused() {
             lines.push(format!("next: {}: {}", record.test, record.claim));
-            lines.extend(record.message.as_ref().map(|message| format!("  {message}")));
+            lines.extend(record.message.as_ref().map(|message| format!("  {}", with_titles(message))));
             lines.extend(self.trace().map(|path| {
                 format!("  step through it: cargo lab show {}", shell::quoted(&self.shown(&path)))
             }));

@@ -121,6 +121,12 @@ impl Model {
         })
     }
 
+    /// The text of a column in the supplied row of a node after a step.
+    pub(crate) fn pictured(&self, node: usize, step: usize, column: &str) -> Option<String> {
+        self.pictures()?;
+        self.row(node, step)?.iter().find(|it| it.name == column).map(|it| it.text.clone())
+    }
+
     fn changing(&self) -> &Changing {
         self.changing.get_or_init(|| Changing::of(self))
     }

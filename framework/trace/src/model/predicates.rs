@@ -18,6 +18,12 @@ pub struct PredicateRow {
 }
 
 impl PredicateRow {
+    /// Its name as people see it.
+    #[doc(hidden)]
+    pub fn title(&self) -> String {
+        crate::titles::with_titles(&self.name)
+    }
+
     /// Whether it holds after a step; `None` if unknown.
     pub fn holds(&self, step: usize) -> Option<bool> {
         self.truth.get(step)?.holds

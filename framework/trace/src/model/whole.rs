@@ -90,9 +90,15 @@ impl Model {
         Self { staged: Some(Box::new(Self::new(file))), ..self }
     }
 
-    /// The named stages.
+    /// The named stages, with their names as people see them.
     pub fn stages(&self) -> &[Stage] {
-        self.stages.get_or_init(|| self.file.stages())
+        self.stages.get_or_init(|| {
+            let mut stages = self.file.stages();
+            for stage in &mut stages {
+                stage.name = crate::titles::stage_title(&stage.name).into_owned();
+            }
+            stages
+        })
     }
 
     /// The name of the stage that begins after a step.

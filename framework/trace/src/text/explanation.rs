@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::remarks::{consequence, crashed, crashed_earlier, stalled};
-use super::{COLUMNS, Layout, clocks, numbered_sentence, verdict, wrapped};
+use super::{COLUMNS, Layout, clocks, numbered_sentence, standstill, verdict, wrapped};
 use crate::code;
 use crate::file::{Site, SiteKind};
 use crate::model::Model;
 use crate::model::culprit::Culprit;
 use crate::model::line::{Line, Role};
 use crate::model::picture::Room;
+use crate::titles::with_titles;
 
 /// The largest number of source locations.
 const PLACES_MAX: usize = 3;
@@ -46,6 +47,8 @@ pub struct Explanation {
     pub places: Vec<Place>,
     /// Further sentences, such as the consequence of the wrong step.
     pub remarks: Vec<String>,
+    /// The number of the first remarks that are read before the event.
+    leading_remarks: usize,
 }
 
 /// A source line of an [`Explanation`].
@@ -123,14 +126,16 @@ impl Explanation {
         if let Some(event) = code::first_event(model) {
             own.add_functions(model, event);
         }
-        let silence = if file.is_judged() { "no rule names a wrong step: " } else { "" };
-        let only = format!("{silence}event {} is where the bug showed", last.unwrap_or_default());
+        let only = format!("the bug shows in event {}", last.unwrap_or_default());
+        let mut has_stalled = file.is_of_run() && matches!(file.verdict.kind.as_str(), "time-up" | "waited");
         match model.culprit() {
             Some(Culprit::Rule(wrong)) => {
+                has_stalled = false;
                 own.remarks = consequence(model, &wrong);
                 (own.sentence, own.rule, own.event) = (wrong.reason, Some(wrong.rule), Some(wrong.event));
             }
             Some(Culprit::Stalled(stalls)) => {
+                has_stalled = true;
                 let retry = model.last_retry();
                 own.event = retry.or(stalls.first().and_then(|stall| stall.ignored));
                 own.remarks = stalls.iter().map(|stall| stalled(whole, stall)).collect();
@@ -138,8 +143,10 @@ impl Explanation {
                     format!("event {event} is the waiting client's last timeout; it has no timer left")
                 }));
                 own.remarks.extend(match own.event.or(code::first_event(model)) {
-                    Some(event) => Some(format!("{silence}event {event} is only a guess")),
-                    None => file.is_judged().then(|| "no rule names a wrong step".to_owned()),
+                    Some(event) => {
+                        Some(format!("the faulty step is not known; event {event} is only a guess"))
+                    }
+                    None => file.is_judged().then(|| "the faulty step is not known".to_owned()),
                 });
             }
             Some(Culprit::Reply(sender)) => {
@@ -147,7 +154,7 @@ impl Explanation {
                 own.remarks.push(format!("{only}, and event {sender} sent that reply"));
             }
             Some(Culprit::Last(_)) if file.is_judged() => {
-                own.remarks.push(format!("{only}, and it may be in an earlier one"));
+                own.remarks.push(format!("{only}; its cause may be earlier"));
             }
             None if file.verdict.kind == "goal-not-found" => {
                 own.remarks = model.stalls().iter().map(|stall| stalled(whole, stall)).collect();
@@ -187,6 +194,15 @@ impl Explanation {
         let losses = whole.losses(last.map_or(whole.len(), |last| whole.step_called(last)));
         own.remarks.extend(own.event.and_then(|event| crashed_earlier(whole, event)));
         own.remarks.extend(losses.iter().filter_map(|loss| crashed(whole, loss)));
+
+        if has_stalled {
+            let first = standstill::sentences(whole);
+            own.leading_remarks = first.len();
+            own.remarks.splice(..0, first);
+        }
+        for text in own.remarks.iter_mut().chain([&mut own.sentence]) {
+            *text = with_titles(text);
+        }
         Some(own)
     }
 
@@ -237,7 +253,9 @@ impl Explanation {
     pub fn lines(&self, model: Option<&Model>, width: usize) -> Vec<Line> {
         let width = width.min(COLUMNS);
         let inner = width.saturating_sub(2);
-        let (mut event_lines, mut details) = (Vec::new(), Vec::new());
+        let (leading, remarks) = self.remarks.split_at(self.leading_remarks.min(self.remarks.len()));
+        let mut event_lines = Vec::from_iter(leading.iter().flat_map(|remark| paragraph(remark, inner)));
+        let mut details = Vec::new();
         if let Some(model) = model {
             let event = self
                 .event
@@ -255,7 +273,7 @@ impl Explanation {
                 None => model.picture(model.len(), room),
             });
         }
-        details.extend(self.remarks.iter().flat_map(|remark| paragraph(remark, inner)));
+        details.extend(remarks.iter().flat_map(|remark| paragraph(remark, inner)));
         let times =
             model.map(|model| clocks::lines(model.staged(), &Layout { width: inner, ..Layout::default() }));
         details.extend(times.into_iter().flatten().map(Line::plain));
@@ -416,9 +434,9 @@ mod tests {
     #[test]
     fn silence_of_the_rules_is_said_and_a_file_may_claim_anything() {
         let (mut trace, root) = (sample::violated(), Path::new(""));
-        assert!(!said(&trace, root).contains("no rule"));
+        assert!(!said(&trace, root).contains("its cause may be earlier"));
         trace.set_wrong_step(Some(&WrongStep::new(99, "rule", "it broke")));
-        assert!(said(&trace, root).contains("no rule names a wrong step: event 5 is where the bug showed"));
+        assert!(said(&trace, root).contains("the bug shows in event 5; its cause may be earlier"));
         trace.set_wrong_step(Some(&WrongStep::new(2, "rule", &"it broke\x1b ".repeat(999))));
         let text = said(&trace, root);
         assert!(text.starts_with("error: it broke\u{fffd} ") && text.lines().count() < 25, "{text}");

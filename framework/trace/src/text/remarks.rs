@@ -49,14 +49,16 @@ pub(super) fn stalled(model: &Model, stall: &Stall) -> String {
     let is_down = file.node(to).is_some_and(|node| !model.state(node, model.len()).up);
     let text = if is_down { format!("{text}; {to} is down at the end") } else { text };
     if let Some(client) = stall.waiting {
+        let client = model.address(client);
         let fate = if may_be_ignored { "is lost or has no effect" } else { "does not arrive in this trace" };
-        let end = match stall.ignored {
-            Some(event) => {
-                format!("what {to} gets from {from} in event {event}, which causes no new message")
-            }
-            None => format!("what {from} sends {to} {sent}, which {fate}"),
+        return match stall.ignored {
+            Some(event) => format!(
+                "waiting: the command of {client} gets no further than event {event}, where {to} receives this from {from}, and at most repeats earlier messages: {text}"
+            ),
+            None => format!(
+                "waiting: the command of {client} gets no further than this message, which {from} sends {to} {sent}, and which {fate}: {text}"
+            ),
         };
-        return format!("waiting: {}'s command leads to {end}: {text}", model.address(client));
     }
     match stall.ignored {
         Some(event) => format!(

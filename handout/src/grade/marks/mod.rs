@@ -12,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use jiff::Zoned;
+use portable::titles::title;
 use serde::Deserialize;
 
 use crate::console::count;
@@ -393,7 +394,7 @@ fn template(class: &Class) -> String {
 ",
     );
     for cluster in cluster::clusters(class) {
-        let detector = cluster.detector.map(|name| format!(", {name}")).unwrap_or_default();
+        let detector = cluster.detector.map(|name| format!(", {}", title(name))).unwrap_or_default();
         let _never_fails = write!(
             text,
             "\n# {}: {}, {}{detector} (see {})\n# [[comment]]\n# cluster = \"{}\"\n# text = \"\"\n",

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use format::gradescope;
+use portable::titles::with_titles;
 use serde_json::{Value, json};
 
 use crate::grade::cluster;
@@ -142,8 +143,8 @@ pub(super) fn output(
     let public = suite.tests.iter().filter(|other| !hidden.contains(other.test.as_str()));
     let text = match cluster::explained_by(&suite.suite, record, public) {
         Some(best) => {
-            let (claim, message) =
-                (record.claim.trim_end_matches('.'), record.message.as_deref().unwrap_or_default());
+            let claim = record.claim.trim_end_matches('.');
+            let message = with_titles(record.message.as_deref().unwrap_or_default());
             format!(
                 "  {claim}.\n  {message}\n  The cause is most likely the one that is explained under {}.",
                 best.test

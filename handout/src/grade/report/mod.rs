@@ -11,6 +11,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use format::junit;
+use portable::titles::title;
 
 use crate::console::count;
 use crate::grade::class::{self, Class};
@@ -99,7 +100,7 @@ pub(super) fn summary(class: &Class, seconds: u64) -> String {
         let _never_fails = writeln!(text, "late: {}", late.join(", "));
     }
     for cluster in cluster::clusters(class).iter().filter(|cluster| cluster.members.len() > 1).take(10) {
-        let detector = cluster.detector.map(|name| format!(", {name}")).unwrap_or_default();
+        let detector = cluster.detector.map(|name| format!(", {}", title(name))).unwrap_or_default();
         let _never_fails = writeln!(
             text,
             "{} share one failure of {}: {}{detector} (see {}; {})",

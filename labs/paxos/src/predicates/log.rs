@@ -11,6 +11,7 @@ use crate::predicates::{Group, deciders, describe, slots_of};
 ///
 /// Source: DSLabs `MARKERS_VALID`.
 pub fn markers_in_order<N: Node + Inspect>() -> Predicate {
+    // Shown as "slot statuses agree with the first and last slot that the server reports".
     Predicate::for_each("the slots of a server are in order", |server: Address, node: &N| {
         let (first, last) = (node.first_non_cleared(), node.last_non_empty());
         let wrong = |slot, why: &str| {
@@ -48,6 +49,7 @@ pub fn markers_in_order<N: Node + Inspect>() -> Predicate {
 ///
 /// Source: DSLabs `LOGS_CONSISTENT`.
 pub fn one_command_a_slot<N: Node + Inspect>() -> Predicate {
+    // Shown as "at most one command is chosen per slot".
     Predicate::for_each_pair("one command a slot", |(a, one): (Address, &N), (b, other): (Address, &N)| {
         let first = one.first_non_cleared().max(other.first_non_cleared());
         let last = one.last_non_empty().min(other.last_non_empty());
@@ -113,6 +115,7 @@ pub fn chosen_by_majority<N: Node + Inspect>(group: &Group<N>) -> Predicate {
 /// It is a rule of this lab. Other systems send the whole store to a server that is too late.
 pub fn cleared_when_all_executed<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
+    // Shown as "a slot is garbage-collected only after all servers have executed it".
     Predicate::new("commands are forgotten when all servers have executed them", move |view| {
         let cleared = view.nodes::<N>().map(|(server, node)| (node.first_non_cleared() - 1, server)).max();
         let Some((slot, server)) = cleared.filter(|(slot, _)| *slot > 0) else { return Outcome::holds() };
@@ -135,6 +138,7 @@ pub fn cleared_when_all_executed<N: Node + Inspect>(group: &Group<N>) -> Predica
 /// in one of them.
 pub fn results_are_chosen<N: Node + Inspect>(group: &Group<N>) -> Predicate {
     let group = group.clone();
+    // Shown as "acknowledged writes were accepted by a majority".
     Predicate::new("finished writes are accepted by a majority", move |view| {
         let mut all = None;
         for worker in view.workers() {

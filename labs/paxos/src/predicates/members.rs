@@ -22,6 +22,7 @@ pub(super) fn known(members: Option<&BTreeSet<Address>>) -> String {
 
 /// The members that decide about slot `n + alpha` are those that the store names after slot `n`; the first ones until it names any.
 pub fn members_are_those_of_the_store<N: Node + Inspect>(first: BTreeSet<Address>, alpha: u64) -> Predicate {
+    // Shown as "each slot uses the membership that was stored alpha slots earlier".
     Predicate::for_each("members are those that the store has named", move |server: Address, node: &N| {
         let (executed, slot) = (node.last_executed(), node.last_executed() + alpha);
         // After an invalid value, the store no longer shows the members.
@@ -74,6 +75,7 @@ pub fn one_set_of_members_a_slot<N: Node + Inspect>(alpha: u64) -> Predicate {
 /// That some server has executed them would be too much to ask, since the leader may have forgotten that in a crash.
 pub fn nothing_runs_ahead<N: Node + Inspect>(group: &Group<N>, alpha: u64) -> Predicate {
     let group = group.clone();
+    // Shown as "no proposal is made for a slot whose membership is unknown".
     Predicate::new("nothing is proposed before its members are known", move |view| {
         let is_blind = |node: &N| node.leads() && node.members(node.last_executed() + 1).is_none();
         if let Some((server, _)) = view.nodes::<N>().find(|(_, node)| is_blind(node)) {

@@ -17,7 +17,7 @@ pub fn durable_state_is_current<N: Node + Inspect>(group: &Group<N>) -> Predicat
         let Some(after) = group.restarted(server, durable) else { return Outcome::holds() };
         if let Some((field, now, later)) = lost(node, &after) {
             return Outcome::fails(format!(
-                "{server} {now}, but after a crash and a restart now it would {later}"
+                "{server} {now}, but if it crashed and restarted here, it would {later}"
             ))
             .blaming(server, field);
         }
@@ -60,6 +60,7 @@ pub(super) fn lost<N: Inspect>(node: &N, after: &N) -> Option<(&'static str, Str
 /// log has the committed entries.
 pub fn durable_state_survives<N: Node + Inspect>(group: &Group<N>) -> StepPredicate {
     let group = group.clone();
+    // Shown as "term, vote and committed entries survive a crash".
     StepPredicate::new("a crash loses no term, no vote and no committed entry", move |step| {
         let server: Address = step.event.node();
         if !matches!(step.event, Event::Crash { .. }) {

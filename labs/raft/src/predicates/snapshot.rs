@@ -12,6 +12,7 @@ use crate::predicates::{Group, term_at};
 /// keeps although the snapshot covers them end with the same term as the snapshot.
 pub fn snapshot_in_order<N: Node + Inspect>() -> Predicate {
     Predicate::for_each(
+        // Shown as "a snapshot covers all discarded entries and only applied ones".
         "a snapshot covers what was discarded and nothing that is not applied",
         |server: Address, node: &N| match out_of_order(server, node) {
             None => Outcome::holds(),
@@ -120,6 +121,7 @@ pub fn snapshots_agree<N: Node + Inspect>() -> Predicate {
             _ => Outcome::holds(),
         }
     }
+    // Shown as "snapshots contain only committed entries".
     Predicate::for_each_pair("snapshots are of what is committed", |a: (Address, &N), b: (Address, &N)| {
         let outcome = check(a, b);
         if outcome.is_ok() { check(b, a) } else { outcome }
@@ -172,6 +174,7 @@ fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) ->
 /// While a server is up, a snapshot is never replaced by an older one, and discarded entries do not come back.
 pub fn snapshots_never_get_older<N: Node + Inspect>() -> StepPredicate {
     let end = |node: &N| node.snapshot().map_or(0, |snapshot| snapshot.last_included_index);
+    // Shown as "the snapshot index never decreases".
     StepPredicate::for_each("snapshots never get older", move |server, before: &N, after: &N, _| {
         let (old, new) = (end(before), end(after));
         if new < old {
@@ -204,9 +207,9 @@ pub fn snapshot_is_persisted<N: Node + Inspect>(group: &Group<N>) -> Predicate {
             return Outcome::holds();
         }
         let Some(after) = group.restarted(server, durable) else { return Outcome::holds() };
-        let then = "after a crash and a restart now";
+        let then = format!("if {server} crashed here, then after `recover`");
         if let Some(reason) = out_of_order(server, &after) {
-            return Outcome::fails(format!("{then}: {reason}")).blaming(server, "snapshot");
+            return Outcome::fails(format!("{then} {reason}")).blaming(server, "snapshot");
         }
         let covered = after.snapshot().map_or(0, |snapshot| snapshot.last_included_index);
         let hole = (covered.max(after.first_index() - 1) + 1..node.first_index())
@@ -220,7 +223,7 @@ pub fn snapshot_is_persisted<N: Node + Inspect>(group: &Group<N>) -> Predicate {
         }
         if after.last_applied() == node.last_applied() && !same_store(node.store(), after.store()) {
             return Outcome::fails(format!(
-                "{server} has applied its log up to index {}; {then} it would say the same, but have another store",
+                "{server} has applied its log up to index {}; {then} it would claim the same, but have another store",
                 node.last_applied()
             ))
             .blaming(server, "snapshot")

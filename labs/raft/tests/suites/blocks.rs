@@ -35,7 +35,12 @@ const EXPLAINED: [(&str, &str, &str, &str); 9] = [
         "t19_search_longer_log_of_an_earlier_term",
         "The path to a wrong step:",
     ),
-    ("naive+NeverAborts", "part7", "t05_run_transfer_aborts", "takes no command since the request of event"),
+    (
+        "naive+NeverAborts",
+        "part7",
+        "t05_run_transfer_aborts",
+        "a leadership transfer must end after a timeout",
+    ),
     // The voter did what the request allowed.
     (
         "batching+OverstatesLog",

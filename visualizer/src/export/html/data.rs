@@ -174,7 +174,7 @@ pub(super) fn of<'a>(
             PredicateKind::Prune => "prune",
         };
         predicates.push(Predicate {
-            name: harmless(&row.name),
+            name: harmless(&row.title()),
             kind,
             must,
             truth,

@@ -83,7 +83,8 @@ pub(super) fn lines(
     let more = (hidden > 0).then(|| format!("and {}", count(hidden, "more node")));
     let has_cells =
         |entry: &Entry| entry.row.iter().flat_map(|row| row.iter()).any(|it| !it.cells.is_empty());
-    let legend = (!legend.is_empty() && groups.iter().flatten().any(has_cells)).then(|| legend.to_owned());
+    let legend =
+        (!legend.is_empty() && groups.iter().flatten().any(has_cells)).then(|| format!("key: {legend}"));
     let last = more.into_iter().chain(legend).reduce(|more, legend| format!("{more}; {legend}"));
     all.extend(last.map(|last| Line::of(Role::Dim, format!("  {last}"))));
     all.iter().map(|line| line.clone().trim_end().fit(width, "…")).collect()

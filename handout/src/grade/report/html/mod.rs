@@ -6,6 +6,7 @@ mod submission;
 use std::fmt::Write;
 
 use format::Judgement;
+use portable::titles::{title, with_titles};
 
 use crate::console::count;
 use crate::grade::class::{Alike, Class};
@@ -147,7 +148,7 @@ fn groups(page: &mut String, class: &Class) {
                 .collect();
             format!("<p>In {}</p>\n", names.join(", "))
         };
-        let detector = detector.map(|name| format!(", {}", escaped(name))).unwrap_or_default();
+        let detector = detector.map(|name| format!(", {}", escaped(&title(name)))).unwrap_or_default();
         let _never_fails = writeln!(
             page,
             "<details><summary>{sharing}: {}, {}{detector}</summary>\n<p>{}</p>\n{several}<p>Shortest: {}{}</p>\n{}<pre>{}</pre>\n\
@@ -215,7 +216,7 @@ fn trace_links(folder: &str, record: &Record) -> String {
 /// Returns the harness's text for the student.
 fn said(record: &Record) -> String {
     if record.block.is_empty() {
-        return record.message.as_ref().or(record.detector.as_ref()).cloned().unwrap_or_default();
+        return with_titles(record.message.as_deref().or(record.detector.as_deref()).unwrap_or_default());
     }
     // Times differ from run to run, and the page must not.
     let lines = record.block.iter().filter(|line| !line.contains("states/s"));

@@ -87,8 +87,8 @@ pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) ->
             && matches!(path.event(**at), Event::Fire { timer, .. } if timer.length.at_most() == longest)
     };
     let reason = format!(
-        "{server} takes no command since the request of event {ordered}, such as that of {client} in event {arrived}, and neither \
-         this timeout nor a later one changes that (dissertation §3.10)"
+        "{server} has ignored new commands, such as that of {client} in event {arrived}, since the administrator's request of event \
+         {ordered}; a leadership transfer must end after a timeout, but neither this one nor a later one ends it (dissertation §3.10)"
     );
     Some(Breach::at(*reign.iter().rfind(is_timeout)?, reason))
 }

@@ -1,0 +1,82 @@
+//! Plain titles for the released names of the labs' properties, rules and stages.
+//!
+//! Those names are identifiers: traces, results and users' tests contain them. So files and JSON keep them, and text for people has the
+//! titles. Any other name is its own title.
+
+mod table;
+
+use std::borrow::Cow;
+
+pub use table::{PROPERTIES, STAGES};
+
+/// Returns the title of a property, a goal or a rule.
+pub fn title(name: &str) -> Cow<'_, str> {
+    look_up(PROPERTIES, name)
+}
+
+/// Returns the title of a stage or of a suite's section.
+pub fn stage_title(name: &str) -> Cow<'_, str> {
+    look_up(STAGES, name)
+}
+
+/// Returns whether a user means the property with this name, by that name or by its title.
+pub fn means(given: &str, name: &str) -> bool {
+    given == name || given == title(name)
+}
+
+/// Returns a sentence with titles for the names in it: those in backticks, and those between colons, as in `violated: NAME: reason`.
+pub fn with_titles(sentence: &str) -> String {
+    let of_clauses = |part: &str| Vec::from_iter(part.split(": ").map(title)).join(": ");
+    Vec::from_iter(sentence.split('`').map(of_clauses)).join("`")
+}
+
+fn look_up<'n>(table: &[(&str, &'static str)], name: &'n str) -> Cow<'n, str> {
+    for (pattern, title) in table {
+        let Some((start, end)) = pattern.split_once("{}") else {
+            if *pattern == name {
+                return Cow::Borrowed(title);
+            }
+            continue;
+        };
+
+        if let Some(rest) = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end)) {
+            return Cow::Owned(title.replace("{}", rest));
+        }
+    }
+    Cow::Borrowed(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_released_name_has_a_title_and_any_other_is_its_own() {
+        assert_eq!(title("one vote a term"), "at most one vote per term");
+        assert_eq!(title("a log ends after index 3"), "a log is longer than 3 entries");
+        assert_eq!(stage_title("server2 wins, perhaps"), "server2 wins (optional)");
+        assert_eq!(title("my lamp stands"), "my lamp stands");
+    }
+
+    #[test]
+    fn both_spellings_mean_a_property() {
+        assert!(means("one vote a term", "one vote a term"));
+        assert!(means("at most one vote per term", "one vote a term"));
+        assert!(!means("at most one leader per term", "one vote a term"));
+    }
+
+    #[test]
+    fn only_whole_names_in_a_sentence_are_replaced() {
+        assert_eq!(
+            with_titles("violated: one vote a term: not one vote a term, see `learners stay`"),
+            "violated: at most one vote per term: not one vote a term, see `changing the voters keeps the learners`"
+        );
+    }
+
+    #[test]
+    fn a_title_is_its_own_title() {
+        for (_, known) in PROPERTIES {
+            assert_eq!(title(known), *known);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! The plainest reasons for a lack of progress: that no node leads, or that a node which is up has no timer.
+
+use crate::file::Timer;
+use crate::model::Model;
+
+/// The column of a picture that has a node's role, and two of its values.
+const ROLE: &str = "role";
+const LEADER: &str = "leader";
+const NOT_LEADING: [&str; 3] = ["follower", "pre-candidate", "candidate"];
+
+/// Returns a sentence for each of them that holds at the end of a trace.
+pub(super) fn sentences(model: &Model) -> Vec<String> {
+    without_leader(model).into_iter().chain(without_timer(model)).collect()
+}
+
+fn without_leader(model: &Model) -> Option<String> {
+    let some_node_is = |roles: &[&str], step: usize| {
+        let mut texts = (0..model.nodes()).filter_map(|node| model.pictured(node, step, ROLE));
+        texts.any(|role| roles.contains(&role.as_str()))
+    };
+    if some_node_is(&[LEADER], model.len()) || !some_node_is(&NOT_LEADING, model.len()) {
+        return None;
+    }
+
+    Some(match (0..model.len()).rfind(|step| some_node_is(&[LEADER], *step)) {
+        Some(step) => format!("no server is leader from event {} on", model.number(step + 1)),
+        None => "no server is leader at any point of the trace".to_owned(),
+    })
+}
+
+fn without_timer(model: &Model) -> Option<String> {
+    let end = model.len();
+    let has_timer = |node: usize, step: usize| !model.state(node, step).timers.iter().all(Timer::is_action);
+    // Some kinds of nodes only ever answer.
+    let uses_timers = |node: usize| {
+        let mut same_type =
+            (0..model.nodes()).filter(|other| model.type_name(*other) == model.type_name(node));
+        same_type.any(|other| (0..=end).any(|step| has_timer(other, step)))
+    };
+    let is_idle = |node: &usize| {
+        model.state(*node, end).up && !model.is_client(*node) && !has_timer(*node, end) && uses_timers(*node)
+    };
+
+    let idle = Vec::from_iter((0..model.nodes()).filter(is_idle).map(|node| model.address(node)));
+    match idle.split_last()? {
+        (only, []) => Some(format!("{only} has no timer pending, so it acts only when it gets a message")),
+        (last, others) => Some(format!(
+            "{} and {last} have no timer pending, so they act only when they get a message",
+            others.join(", ")
+        )),
+    }
+}
