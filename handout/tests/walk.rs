@@ -106,7 +106,7 @@ fn a_newcomer_implements_lab_0() {
     implement(&copy);
     let (code, text) = copy.cargo("test --test pingpong");
     assert_eq!(code, Some(101), "{text}");
-    assert!(text.contains("test t01_run_single_client_ping ... ok"), "{text}");
+    assert!(text.contains("\nt01 ok "), "{text}");
     assert!(text.contains("violated: clients got the expected results"), "{text}");
     let command = text.lines().find_map(|line| line.trim().strip_prefix("next: cargo lab ")).unwrap();
     let (code, steps) = copy.lab(&format!("{command} --plain -c why"));

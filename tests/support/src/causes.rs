@@ -28,35 +28,12 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     };
     best.sort_by_key(|(record, diagnosis)| {
         let same = of_cause(diagnosis);
-        let says_little = (record.steps.is_none(), !diagnosis.has_code, clarity(record).0);
+        let says_little = (record.steps.is_none(), !diagnosis.explained.has_code, clarity(record).0);
         ((!diagnosis.is_named).then_some(says_little), Reverse((lost(&same), same.len())))
     });
     let mut lines = Vec::new();
     for (record, diagnosis) in &best {
-        let mut details = Vec::new();
-        // Without a wrong step, the reader has to know what the test was trying.
-        if !diagnosis.is_named && !has_events {
-            let tried = format!("{}: {}", short_name(record), diagnosis.head.join(" It failed in "));
-            details.extend(wrapped(&tried, width));
-        }
-        if !diagnosis.is_named {
-            details.extend(diagnosis.facts.iter().cloned());
-        }
-        details.extend(wrapped(&fails(&of_cause(diagnosis)), width));
-        lines.extend(diagnosis.explanation.iter().cloned());
-        lines.extend(details.iter().map(|line| Line::plain(format!("  {line}"))));
-        let command = |name: &str, command: &str| Line::of(Role::Strong, name).with(Role::Plain, command);
-        if let Some(trace) = &diagnosis.trace {
-            lines.push(command("  next: ", &format!("cargo lab show {trace}")));
-            let locate = command("  all lines that ran: ", &format!("cargo lab locate {trace}"));
-            lines.extend(diagnosis.has_lines.then_some(locate));
-            lines.extend(has_events.then(|| command("  debug: ", &format!("cargo lab debug {trace}"))));
-        }
-        if !has_events {
-            let name = if diagnosis.events.is_empty() { "  again: " } else { "  all events: " };
-            lines.push(command(name, &diagnosis.again));
-        }
-        lines.push(Line::new());
+        lines.extend(explained((record, diagnosis), &of_cause(diagnosis), has_events, width));
     }
     if let [(first, diagnosis), _, ..] = best[..] {
         let (count, name) = (best.len(), short_name(first));
@@ -69,9 +46,57 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     lines
 }
 
+/// The explanation of one failure, and the commands for it. `same` are the tests with its cause, once all have run.
+pub(crate) fn explained(
+    (record, diagnosis): Failing<'_>,
+    same: &[&TestRecord],
+    has_events: bool,
+    width: usize,
+) -> Vec<Line> {
+    let mut details = Vec::new();
+    // Without a wrong step, the reader has to know what the test was trying.
+    if !diagnosis.is_named && !has_events {
+        let stage =
+            diagnosis.stage.as_ref().map(|stage| format!(" It failed in {stage}")).unwrap_or_default();
+        details.extend(wrapped(&format!("{}: {}{stage}", short_name(record), diagnosis.claim), width));
+    }
+    if !diagnosis.is_named {
+        details.extend(diagnosis.facts.iter().cloned());
+    }
+    if !same.is_empty() {
+        details.extend(wrapped(&fails(same), width));
+    }
+
+    let mut lines = diagnosis.explained.lines.clone();
+    lines.extend(details.iter().map(|line| Line::plain(format!("  {line}"))));
+
+    let command = |name: &str, command: &str| Line::of(Role::Strong, name).with(Role::Plain, command);
+    if let Some(trace) = &diagnosis.trace {
+        lines.push(command("  next: ", &format!("cargo lab show {trace}")));
+        if diagnosis.locatable.is_some() {
+            lines.push(command("  all lines that ran: ", &format!("cargo lab locate {trace}")));
+        }
+        if has_events {
+            lines.push(command("  debug: ", &format!("cargo lab debug {trace}")));
+        }
+    }
+    if !has_events {
+        let name = if diagnosis.events.is_empty() { "  again: " } else { "  all events: " };
+        lines.push(command(name, &diagnosis.again));
+    }
+    lines.push(Line::new());
+    lines
+}
+
 /// Less is better. A named wrong step says most.
 fn rank((record, diagnosis): Failing<'_>) -> impl Ord {
-    (!diagnosis.is_named, record.steps.is_none(), !diagnosis.is_located, !diagnosis.has_code, clarity(record))
+    (
+        !diagnosis.is_named,
+        record.steps.is_none(),
+        !diagnosis.explained.is_located,
+        !diagnosis.explained.has_code,
+        clarity(record),
+    )
 }
 
 /// The order of the failures with one cause, the clearest first.

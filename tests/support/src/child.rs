@@ -2,9 +2,11 @@
 
 use std::process::ExitCode;
 use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::Duration;
 
 use framework::testing::guard;
-use supervisor::{Capture, Child, Supervision};
+use supervisor::{CancelToken, Capture, Child, Supervision};
 use trace::question::{Job, RERUN, Reply, Setup};
 
 use crate::audit::audit;
@@ -26,6 +28,8 @@ const SHARE_OF_RUNS: f64 = 0.8;
 const UNOPTIMIZED: f64 = 20.0;
 /// The exit code of a process without a valid request.
 const NO_REQUEST: u8 = 70;
+/// The time between two looks at whether the test was canceled.
+const CANCEL_POLL: Duration = Duration::from_millis(20);
 
 /// Runs the test that the harness requests.
 pub(crate) fn main(part: &Part, child: Child) -> ExitCode {
@@ -41,12 +45,24 @@ pub(crate) fn main(part: &Part, child: Child) -> ExitCode {
     if request.graded && channel::close_memory().is_err() {
         return ExitCode::from(NO_REQUEST);
     }
+    if request.may_be_canceled {
+        exit_when_canceled(child.cancel.clone());
+    }
     let context = context(part, test, request, Some(child));
     let failure = run_body(test, context.clone(), None);
     if failure.is_none() {
         corpus::forget(context.corpus.as_deref());
     }
     if context.reporter.finish(failure) { ExitCode::SUCCESS } else { ExitCode::from(NO_REQUEST) }
+}
+
+fn exit_when_canceled(cancel: CancelToken) {
+    thread::spawn(move || {
+        while !cancel.is_canceled() {
+            thread::sleep(CANCEL_POLL);
+        }
+        std::process::exit(0);
+    });
 }
 
 /// Answers a question about a trace of this suite, for a viewer or, without a supervisor, for a debugger. Exits.

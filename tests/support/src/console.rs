@@ -1,22 +1,25 @@
-//! The output for students: a line or two for each test, the points, and the explanation of each cause of failure.
+//! The output for students: a row for each test, the first failure at once, the points, and the explanation of each cause of failure.
 
 use std::collections::BTreeMap;
 use std::io::{self, IsTerminal, Write};
-use std::sync::Arc;
 use std::time::Duration;
 
 use format::{Judgement, TestRecord};
-use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use libtest_mimic::{Arguments, ColorSetting, FormatSetting};
+use libtest_mimic::{Arguments, ColorSetting};
+use rustix::termios::tcgetwinsize;
 use trace::model::line::Line;
 use trace::numbers::counted;
 use trace::text::{fit, wrapped};
+use trace::titles::{stage_title, with_titles};
 
 use crate::causes::{self, Failing};
-use crate::diagnosis::Diagnosis;
+use crate::diagnosis::{Diagnosis, Explained, short_name};
 use crate::failed::WIDTH;
-use crate::part::{Part, Test};
-use crate::text::seconds;
+use crate::live::StatusLine;
+use crate::part::Part;
+
+/// The heading of the tests that are moved to the front.
+const FAILED_BEFORE: &str = "Failed last time";
 
 /// Prints one line about an error that is not the student's.
 pub(crate) fn error(problem: &str) {
@@ -30,26 +33,29 @@ pub(crate) fn show(lines: &[String]) {
     }
 }
 
-/// Shows the progress of a test.
-pub(crate) type ProgressLine = Arc<dyn Fn(&str) + Send + Sync>;
-
 /// The output of the harness.
 pub(crate) struct Console {
     out: Box<dyn Write + Send>,
     color: bool,
-    quiet: bool,
-    live: Option<ProgressBar>,
-    one_by_one: bool,
+    status: StatusLine,
     /// Whether the events of each failure are printed.
     has_events: bool,
     /// The columns of an indented sentence.
     width: usize,
+    /// The columns of a test's row.
+    row_width: usize,
+    /// Whether rows have headings, and the last heading.
+    has_headings: bool,
+    heading: Option<String>,
     /// The failures so far, by the names of their tests.
     diagnoses: BTreeMap<String, Diagnosis>,
+    /// The test whose failure was explained at once, and whether no row has followed.
+    explained: Option<String>,
+    is_explanation_last: bool,
 }
 
 impl Console {
-    pub(crate) fn new(args: &Arguments, tests: usize, width: usize) -> Self {
+    pub(crate) fn new(args: &Arguments, tests: usize, width: usize, status: StatusLine) -> Self {
         let file = args.logfile.as_ref().and_then(|path| std::fs::File::create(path).ok());
         let terminal = io::stdout().is_terminal() && file.is_none();
         let color = match args.color {
@@ -57,96 +63,177 @@ impl Console {
             Some(ColorSetting::Never) => false,
             _ => terminal && std::env::var_os("NO_COLOR").is_none_or(|word| word.is_empty()),
         };
+        let screen =
+            tcgetwinsize(io::stdout()).ok().filter(|_| terminal).map_or(0, |size| size.ws_col.into());
         Self {
             out: file.map_or_else(|| Box::new(io::stdout()) as Box<dyn Write + Send>, |file| Box::new(file)),
             color,
-            quiet: args.quiet || args.format == Some(FormatSetting::Terse),
-            live: (io::stderr().is_terminal() && !args.nocapture).then(live_line),
-            one_by_one: true,
+            status,
             has_events: tests == 1 || args.show_output || args.nocapture,
             width: width.min(WIDTH),
+            row_width: width.max(screen),
+            has_headings: tests > 1,
+            heading: None,
             diagnoses: BTreeMap::new(),
+            explained: None,
+            is_explanation_last: false,
         }
     }
 
     /// Errors are ignored: if the reader is gone, the tests continue for their records.
-    fn print(&mut self, text: &str) {
+    pub(crate) fn print(&mut self, lines: &[String]) {
+        let text = String::from_iter(lines.iter().map(|line| format!("{line}\n")));
         let out = &mut self.out;
-        let mut write = || {
+        self.status.suspend(|| {
             let _nobody_reads = out.write_all(text.as_bytes()).and_then(|()| out.flush());
-        };
-        match &self.live {
-            // The progress line is removed first.
-            Some(live) => live.suspend(write),
-            None => write(),
-        }
+        });
     }
 
-    pub(crate) fn begin(&mut self, part: &Part, chosen: usize, first: usize) {
-        let mut text = format!("\n{}\nrunning {}\n", part.title, counted(chosen as u64, "test"));
-        if first > 0 && first < chosen {
-            let verb = if first == 1 { "comes" } else { "come" };
-            text.push_str(&format!("({first} of them failed last time and {verb} first)\n"));
-        }
-        self.print(&text);
+    fn styled(&self, lines: &[Line]) -> Vec<String> {
+        lines.iter().map(if self.color { Line::coloured } else { Line::text }).collect()
     }
 
-    pub(crate) fn test_begins(&mut self, test: &Test, one_by_one: bool) {
-        // The progress line has the name already.
-        self.one_by_one = one_by_one && self.live.is_none();
-        if self.one_by_one && !self.quiet {
-            self.print(&format!("test {} ... ", test.name));
-        }
+    pub(crate) fn begin(&mut self, part: &Part, chosen: usize) {
+        self.print(&[
+            String::new(),
+            part.title.to_owned(),
+            format!("running {}", counted(chosen as u64, "test")),
+        ]);
     }
 
-    /// Returns the progress line of a test, if the output is a terminal.
-    pub(crate) fn progress(&self, test: &Test) -> Option<ProgressLine> {
-        let (live, name) = (self.live.clone()?, test.name.clone());
-        live.set_message(format!("test {name} ..."));
-        live.tick();
-        Some(Arc::new(move |line| {
-            live.set_message(fit(&format!("test {name} ... {line}"), 300));
-            live.tick();
-        }))
+    /// Prints the row of a test, with `remarks` below it if it has passed.
+    pub(crate) fn test_ends(
+        &mut self,
+        record: &TestRecord,
+        has_failed_before: bool,
+        remarks: &[String],
+        diagnosis: Option<Diagnosis>,
+    ) {
+        let mut lines = Vec::new();
+        let heading = if has_failed_before { Some(FAILED_BEFORE.to_owned()) } else { record.section.clone() };
+        if self.has_headings && heading != self.heading {
+            lines.push(format!("{}:", stage_title(heading.as_deref().unwrap_or("Other tests"))));
+            self.heading = heading;
+        }
+        lines.push(self.row(record));
+
+        self.is_explanation_last = false;
+        match diagnosis {
+            None => lines.extend_from_slice(remarks),
+            Some(diagnosis) => {
+                lines.extend(self.failure(record, &diagnosis));
+                self.diagnoses.insert(record.test.clone(), diagnosis);
+            }
+        }
+        self.print(&lines);
     }
 
-    pub(crate) fn test_ends(&mut self, record: &TestRecord, diagnosis: Option<Diagnosis>) {
-        if let Some(live) = &self.live {
-            live.set_message("");
-        }
+    /// `t04  ok      5/5  The claim of the test`.
+    fn row(&self, record: &TestRecord) -> String {
         let (word, color) = match record.verdict {
             Judgement::Pass => ("ok", "32"),
             Judgement::Fail => ("FAILED", "31"),
             Judgement::Inconclusive => ("inconclusive", "33"),
         };
-        let word = if self.color { format!("\x1b[{color}m{word}\x1b[0m") } else { word.to_owned() };
-        let mut text = String::new();
-        if self.quiet || !self.one_by_one {
-            text.push_str(&format!("test {} ... ", record.test));
-        }
-        text.push_str(&format!("{word}{}\n", line_end(record)));
-        let lines = match &diagnosis {
-            None => record.block.clone(),
-            Some(diagnosis) if self.has_events => {
-                // Without a wrong step, the facts belong to the explanation.
-                let facts = if diagnosis.is_named { &diagnosis.facts[..] } else { &[] };
-                [&diagnosis.head, facts, &diagnosis.events]
-                    .concat()
-                    .iter()
-                    .map(|line| format!("  {line}"))
-                    .collect()
-            }
-            Some(_) => {
-                record.message.iter().map(|message| format!("  {}", fit(message, self.width))).collect()
-            }
-        };
-        for line in lines {
-            text.push_str(&format!("{line}\n"));
-        }
-        self.print(&text);
-        self.diagnoses.extend(diagnosis.map(|diagnosis| (record.test.clone(), diagnosis)));
+        let points =
+            if record.points == 0 { String::new() } else { format!("{}/{}", record.earned, record.points) };
+
+        let row =
+            fit(&format!("{} {word:6} {points:>5}  {}", short_name(record), record.claim), self.row_width);
+        if self.color { row.replacen(word, &format!("\x1b[{color}m{word}\x1b[0m"), 1) } else { row }
     }
 
+    /// Returns the lines below the row of a failure.
+    fn failure(&mut self, record: &TestRecord, diagnosis: &Diagnosis) -> Vec<String> {
+        let is_first = self.explained.is_none() && self.needs_explanation(record);
+
+        let mut lines = Vec::new();
+        if self.has_events {
+            lines.extend(diagnosis.stage.clone());
+            // Without a wrong step, the facts belong to the explanation.
+            if diagnosis.is_named {
+                lines.extend_from_slice(&diagnosis.facts);
+            }
+            lines.extend_from_slice(&diagnosis.events);
+        } else if !is_first {
+            lines.extend(record.message.iter().map(|message| fit(&with_titles(message), self.width)));
+        }
+        let mut lines = Vec::from_iter(lines.iter().map(|line| format!("  {line}")));
+
+        if is_first {
+            lines.push(String::new());
+            lines.extend(self.styled(&causes::explained(
+                (record, diagnosis),
+                &[],
+                self.has_events,
+                self.width,
+            )));
+            self.explained = Some(record.test.clone());
+            self.is_explanation_last = true;
+        }
+        lines
+    }
+
+    /// A `todo!` needs no explanation, unless it is all that the reader asked about.
+    fn needs_explanation(&self, record: &TestRecord) -> bool {
+        self.has_events || todo_of(record).is_none()
+    }
+
+    /// Prints the points, and what they mean.
+    pub(crate) fn totals(&mut self, part: &Part, records: &[TestRecord], is_stopped: bool) {
+        let mut lines = Vec::new();
+        if records.len() > 1 && records.iter().any(|record| todo_of(record).is_none()) {
+            lines.extend(wrapped(&points(records), self.width));
+        }
+
+        let missing = counted((part.tests.len() - records.len()) as u64, "test");
+        if is_stopped {
+            lines.push(format!("Stopped at the first failure; {missing} of this part did not run."));
+        } else if records.len() > 1 && records.len() < part.tests.len() {
+            lines.push(format!("{missing} of this part did not run."));
+        }
+
+        let has_passed = records.iter().all(|record| record.verdict == Judgement::Pass);
+        if has_passed && records.iter().any(|record| !record.stages.is_empty()) {
+            let bounded = "Searches are bounded, so a pass is not a proof; add `-- --show-output` to see what each covered.";
+            lines.extend(wrapped(bounded, self.width));
+        }
+
+        if !self.is_explanation_last {
+            lines.insert(0, String::new());
+        }
+        self.print(&lines);
+    }
+
+    /// Says that the rest has to wait for the lines that ran.
+    pub(crate) fn waits_for_lines(&mut self) {
+        let text = "Finding the lines that ran. The first time, this compiles; Ctrl-C skips it, and loses no result.";
+        self.print(&wrapped(text, self.width));
+    }
+
+    /// Prints the causes of the failures, with the explanations that have their lines.
+    pub(crate) fn causes(&mut self, records: &[TestRecord], located: BTreeMap<String, Explained>) {
+        let has_lines = !located.is_empty();
+        for (test, explained) in located {
+            self.diagnoses.entry(test).and_modify(|diagnosis| diagnosis.explained = explained);
+        }
+
+        let failing = records.iter().filter(|record| self.needs_explanation(record));
+        let failing: Vec<Failing<'_>> =
+            failing.filter_map(|record| Some((record, self.diagnoses.get(&record.test)?))).collect();
+        let lines = match failing[..] {
+            [] => return,
+            // The rest of its explanation is still on the screen.
+            [_] if self.is_explanation_last && !has_lines => return,
+            [(_, diagnosis)] if self.is_explanation_last => {
+                [&diagnosis.explained.source[..], &[Line::new()]].concat()
+            }
+            _ => [vec![Line::new()], causes::lines(&failing, self.has_events, self.width)].concat(),
+        };
+        self.print(&self.styled(&lines));
+    }
+
+    /// Prints where to begin, where the results are, and the last line of the built-in harness.
     pub(crate) fn end(
         &mut self,
         part: &Part,
@@ -156,36 +243,22 @@ impl Console {
         grades: &str,
         handout: Option<&serde_json::Value>,
     ) {
-        if let Some(live) = self.live.take() {
-            live.finish_and_clear();
-        }
-        let mut lines = vec![String::new()];
-        let todos: Vec<String> = records.iter().filter_map(todo_of).collect();
-        if records.len() > 1 && todos.len() < records.len() {
-            lines.extend(table(part, records));
-            lines.push(String::new());
-        }
-        // A `todo!` needs no explanation, unless it is all that the reader asked about.
-        let failing = records.iter().filter(|record| self.has_events || todo_of(record).is_none());
-        let failing: Vec<Failing<'_>> =
-            failing.filter_map(|record| Some((record, self.diagnoses.get(&record.test)?))).collect();
-        let shown = if self.color { Line::coloured } else { Line::text };
-        lines.extend(causes::lines(&failing, self.has_events, self.width).iter().map(shown));
+        let mut lines = Vec::new();
+        let todos =
+            Vec::from_iter(records.iter().filter_map(|record| Some((short_name(record), todo_of(record)?))));
         // Somebody who has written nothing yet needs no failure to begin with.
-        let hint = part.hint.filter(|_| filtered_out == 0 && records.iter().all(|record| record.earned == 0));
-        // The one that stops most tests; of equally many, that of the first test.
-        let stopped = |todo: &String| todos.iter().filter(|other| *other == todo).count();
-        match (todos.iter().rev().max_by_key(|todo| stopped(todo)), hint) {
-            (Some(todo), _) => {
-                let tests = counted(stopped(todo) as u64, "test");
-                lines.extend(wrapped(&format!("{tests} stopped at a `todo!`. Begin there: {todo}"), WIDTH));
-            }
-            (None, Some(hint)) => {
-                let text = format!("{}: nothing passes yet. Begin with {hint}.", part.title);
-                lines.extend(wrapped(&text, WIDTH));
-            }
-            (None, None) => {}
+        let has_nothing =
+            records.len() == part.tests.len() && records.iter().all(|record| record.earned == 0);
+        if let Some((test, todo)) = todos.first() {
+            let tests = counted(todos.len() as u64, "test");
+            lines.extend(wrapped(
+                &format!("{tests} stopped at a `todo!`. Begin with that of {test}: {todo}"),
+                WIDTH,
+            ));
+        } else if let Some(hint) = part.hint.filter(|_| has_nothing) {
+            lines.extend(wrapped(&format!("{}: nothing passes yet. Begin with {hint}.", part.title), WIDTH));
         }
+
         let handout = handout.map(|handout| {
             let word = |key: &str| handout.get(key).and_then(|word| word.as_str()).unwrap_or("?").to_owned();
             format!(" (handout {}, {:.8})", word("version"), word("hash"))
@@ -193,8 +266,7 @@ impl Console {
         lines.push(format!("results: {grades}{}", handout.unwrap_or_default()));
         lines.push(summary(records, filtered_out, elapsed));
         lines.push(String::new());
-        self.print(&lines.join("\n"));
-        self.print("\n");
+        self.print(&lines);
     }
 }
 
@@ -207,52 +279,19 @@ fn todo_of(record: &TestRecord) -> Option<String> {
     Some(format!("{file}:{line}{text}"))
 }
 
-fn live_line() -> ProgressBar {
-    let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(10));
-    if let Ok(style) = ProgressStyle::with_template("{wide_msg}") {
-        bar.set_style(style);
-    }
-    bar
-}
-
-/// ` (5/20 points, 1.20 s)`.
-fn line_end(record: &TestRecord) -> String {
-    let time = seconds(record.seconds.unwrap_or_default());
-    match record.points {
-        0 => format!(" ({time})"),
-        points => format!(" ({}/{points} points, {time})", record.earned),
-    }
-}
-
-/// The points of each test, added up under each heading.
-fn table(part: &Part, records: &[TestRecord]) -> Vec<String> {
-    let width = records.iter().map(|record| record.test.len()).max().unwrap_or_default();
-    let points = |earned: u32, of: u32| format!("{earned:>4} / {of}");
-    let mut lines = Vec::new();
-    let mut section = None;
-    for record in records {
-        if record.section != section {
-            section.clone_from(&record.section);
-            let of_section = || records.iter().filter(|other| other.section == section);
-            let earned = of_section().map(|other| other.earned).sum();
-            let of = of_section().map(|other| other.points).sum();
-            if let Some(title) = &section {
-                lines.push(format!("{title:width$}  {}", points(earned, of)));
-            }
+/// `points: 19 of 59 (Runs 5/15, Searches 14/44)`.
+fn points(records: &[TestRecord]) -> String {
+    let mut sections = Vec::new();
+    for section in records.chunk_by(|a, b| a.section == b.section) {
+        let (earned, of) = sums(section);
+        if let Some(title) = section[0].section.as_deref().filter(|_| of > 0) {
+            sections.push(format!("{} {earned}/{of}", stage_title(title)));
         }
-        let word = match record.verdict {
-            Judgement::Pass => String::new(),
-            _ => format!("   {}", record.word()),
-        };
-        lines.push(format!("  {:width$}{}{word}", record.test, points(record.earned, record.points)));
     }
+
     let (earned, of) = sums(records);
-    lines.push(format!("{:width$}  {}", "total", points(earned, of)));
-    let missing = part.tests.len() - records.len();
-    if missing > 0 {
-        lines.push(format!("({} of this part did not run)", counted(missing as u64, "test")));
-    }
-    lines
+    let sections = if sections.len() > 1 { format!(" ({})", sections.join("; ")) } else { String::new() };
+    format!("points: {earned} of {of}{sections}")
 }
 
 fn sums(records: &[TestRecord]) -> (u32, u32) {

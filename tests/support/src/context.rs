@@ -167,8 +167,10 @@ impl Reporter {
 
     /// Reports the result; returns whether that succeeded. Only the first result counts.
     pub(crate) fn finish(&self, failure: Option<Failure>) -> bool {
-        let answer =
-            Answer { failure, left_out: locked(&self.left_out).line(), ..locked(&self.answer).clone() };
+        let mut answer = Answer { failure, ..locked(&self.answer).clone() };
+        let left_out = locked(&self.left_out);
+        answer.left_out = left_out.line();
+        answer.warnings = left_out.warnings.iter().cloned().collect();
         self.send(&answer)
     }
 

@@ -1,6 +1,6 @@
 //! The explanation of one failing test, and its block in the results.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use explainer::Build;
 use format::TestRecord;
@@ -8,11 +8,10 @@ use trace::TraceFile;
 use trace::file::SiteKind;
 use trace::model::line::Line;
 use trace::text::{Explanation, UNCUT, fit, folded};
+use trace::titles::{stage_title, with_titles};
 
-use crate::causes::clarity;
 use crate::context::command;
 use crate::failed::{Failure, WIDTH};
-use crate::lines::Locator;
 use crate::places::Places;
 
 /// The greatest length of a message: it may contain any value of a node.
@@ -28,15 +27,12 @@ pub(crate) struct Diagnosis {
     pub(crate) cause: String,
     /// Whether a rule names the wrong step.
     pub(crate) is_named: bool,
-    /// Whether it names a handler or a line.
-    pub(crate) has_code: bool,
-    /// Whether the locations are ranked.
-    pub(crate) is_located: bool,
-    /// Whether `cargo lab locate` can list the lines that ran.
-    pub(crate) has_lines: bool,
+    pub(crate) explained: Explained,
+    /// The failure, if `cargo lab locate` can list the lines that ran.
+    pub(crate) locatable: Option<Explainable>,
     /// The claim of the test, and the stage in which it failed.
-    pub(crate) head: Vec<String>,
-    pub(crate) explanation: Vec<Line>,
+    pub(crate) claim: String,
+    pub(crate) stage: Option<String>,
     /// Further remarks: the coverage of a search, advice, the end of its output.
     pub(crate) facts: Vec<String>,
     pub(crate) events: Vec<String>,
@@ -46,63 +42,106 @@ pub(crate) struct Diagnosis {
     pub(crate) again: String,
 }
 
+/// The explanation of a failure, with or without the lines that ran.
+#[derive(Debug)]
+pub(crate) struct Explained {
+    /// The rule that was broken, else the line that panicked.
+    rule: Option<String>,
+    panic: Option<String>,
+    /// Whether it names a handler or a line.
+    pub(crate) has_code: bool,
+    /// Whether the locations are ranked.
+    pub(crate) is_located: bool,
+    /// Whether a build has failed to give the lines that ran.
+    pub(crate) has_problem: bool,
+    pub(crate) lines: Vec<Line>,
+    /// The lines that a build adds or changes.
+    pub(crate) source: Vec<Line>,
+}
+
+/// A failure with its trace, if it has one.
+#[derive(Clone, Debug)]
+pub(crate) struct Explainable {
+    trace: Option<(PathBuf, TraceFile)>,
+    message: String,
+    width: usize,
+}
+
+impl Explainable {
+    pub(crate) fn explain(&self, root: &Path, build: &Build) -> Explained {
+        let explained =
+            self.trace.as_ref().map(|(path, file)| explainer::explain(file.clone(), Some(path), root, build));
+        let has_problem = explained.as_ref().is_some_and(|it| it.problem.is_some());
+        let (explanation, model) = explained.and_then(|it| Some((it.explanation?, it.model))).unzip();
+
+        let mut explanation: Explanation = explanation.unwrap_or_default();
+        if explanation.rule.is_none() {
+            explanation.sentence = with_titles(&self.message).chars().take(MESSAGE_MAX).collect();
+        }
+
+        let source = match explanation.remarks.last().filter(|_| has_problem) {
+            Some(problem) => vec![Line::plain(format!("  {problem}"))],
+            None => explanation.source(self.width),
+        };
+        let panic = explanation.places.first().filter(|place| place.site.kind == SiteKind::Panic);
+        Explained {
+            panic: panic.map(|place| place.site.to_string()),
+            has_code: explanation.handler.is_some() || !explanation.places.is_empty(),
+            is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
+            has_problem,
+            lines: explanation.lines(model.as_ref(), self.width),
+            source,
+            rule: explanation.rule,
+        }
+    }
+}
+
 /// The surroundings of the failures of one run of a suite.
 pub(crate) struct Diagnoser<'a> {
     pub(crate) places: &'a Places,
     pub(crate) target: &'a str,
-    pub(crate) locator: Option<&'a Locator>,
     pub(crate) seed: Option<u64>,
     /// The columns of a line within a block.
     pub(crate) width: usize,
 }
 
 impl Diagnoser<'_> {
-    /// Explains a failure from its saved trace. `locating` is called before the executed lines are looked for, which takes seconds.
-    pub(crate) fn diagnose(
-        &self,
-        record: &TestRecord,
-        failure: Failure,
-        output: &[String],
-        locating: impl FnOnce(),
-    ) -> Diagnosis {
+    /// Explains a failure from its saved trace, and builds nothing.
+    pub(crate) fn diagnose(&self, record: &TestRecord, failure: Failure, output: &[String]) -> Diagnosis {
         let trace = failure.trace.as_deref().map(|name| self.places.trace_shown(name));
         let root = &self.places.root;
         // Tested code may have replaced the file, even by a pipe.
         let path = trace.as_ref().map(|trace| root.join(trace)).filter(|path| path.is_file());
         let file = path.as_ref().and_then(|path| TraceFile::load(path).ok());
-        let explain = |build| Some(explainer::explain(file.clone()?, path.as_deref(), root, &build));
-        let mut explained = explain(Build::Never);
-        let cause = cause(&failure, explained.as_ref().and_then(|it| it.explanation.as_ref()));
         let has_suspect =
             file.as_ref().is_some_and(explainer::has_suspect) && failure.cause != "nondeterministic";
-        if let Some(locator) = self.locator.filter(|_| has_suspect) {
-            locator.if_clearest(&cause, clarity(record), || {
-                locating();
-                explained = explain(Build::Local);
-                explained.as_ref().is_some_and(|it| it.problem.is_none())
-            });
-        }
-        let (explanation, model) = explained.and_then(|it| Some((it.explanation?, it.model))).unzip();
-        let mut explanation = explanation.unwrap_or_default();
-        if explanation.rule.is_none() {
-            explanation.sentence = failure.message.chars().take(MESSAGE_MAX).collect();
-        }
-        let (head, mut facts) = (head(record, &failure), failure.lines);
+
+        let explainable = Explainable {
+            trace: path.zip(file),
+            message: failure.message.clone(),
+            width: WIDTH.min(self.width),
+        };
+        let explained = explainable.explain(root, &Build::Never);
+        let cause = cause(&failure, &explained);
+        let stage = stage(record, &failure);
+
+        let mut facts = failure.lines;
         if failure.trace.is_none() && !output.is_empty() {
             facts.push("The end of its output:".to_owned());
             let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
             let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
             facts.extend(last.iter().map(|line| fit(&format!("  | {line}"), self.width.min(OUTPUT_MAX))));
         }
-        let fold = |lines: Vec<String>| lines.iter().flat_map(|line| folded(line, self.width)).collect();
+        let fold = |lines: Vec<String>| {
+            lines.iter().flat_map(|line| folded(&with_titles(line), self.width)).collect()
+        };
         Diagnosis {
             cause,
-            head,
-            is_named: explanation.rule.is_some(),
-            has_code: explanation.handler.is_some() || !explanation.places.is_empty(),
-            is_located: explanation.places.iter().any(|place| place.site.kind == SiteKind::Suspect),
-            has_lines: has_suspect,
-            explanation: explanation.lines(model.as_ref(), WIDTH.min(self.width)),
+            is_named: explained.rule.is_some(),
+            explained,
+            locatable: has_suspect.then_some(explainable),
+            claim: format!("{}.", record.claim.trim_end_matches('.')),
+            stage,
             facts: fold(facts),
             events: fold(failure.events),
             // Outside of the workspace are the files of a grader, which the reader does not have.
@@ -118,31 +157,22 @@ pub(crate) fn short_name(record: &TestRecord) -> &str {
 }
 
 /// The broken rule, else the line that panicked, else the verdict without the numbers of nodes.
-fn cause(failure: &Failure, explanation: Option<&Explanation>) -> String {
-    if let Some(rule) = explanation.and_then(|explanation| explanation.rule.as_ref()) {
-        return cause_of_rule(rule);
+fn cause(failure: &Failure, explained: &Explained) -> String {
+    match (&explained.rule, &explained.panic) {
+        (Some(rule), _) => format!("rule {rule}"),
+        (None, Some(site)) => format!("panic {site}"),
+        (None, None) => {
+            let about = failure.detector.as_ref().unwrap_or(&failure.message);
+            format!("{} {}", failure.cause, about.replace(|c: char| c.is_ascii_digit(), ""))
+        }
     }
-    let first = explanation.and_then(|explanation| explanation.places.first());
-    if let Some(panic) = first.filter(|place| place.site.kind == SiteKind::Panic) {
-        return format!("panic {}", panic.site);
-    }
-    cause_of_verdict(&failure.cause, failure.detector.as_ref().unwrap_or(&failure.message))
 }
 
-pub(crate) fn cause_of_rule(rule: &str) -> String {
-    format!("rule {rule}")
-}
-
-pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
-    format!("{word} {}", about.replace(|c: char| c.is_ascii_digit(), ""))
-}
-
-fn head(record: &TestRecord, failure: &Failure) -> Vec<String> {
-    let stage = record.stage.as_ref().map(|stage| {
-        let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
-        format!("stage {}: {stage}", failure.stage.unwrap_or(number))
-    });
-    [format!("{}.", record.claim.trim_end_matches('.'))].into_iter().chain(stage).collect()
+/// `stage 2: an entry is committed`.
+fn stage(record: &TestRecord, failure: &Failure) -> Option<String> {
+    let stage = record.stage.as_ref()?;
+    let number = record.stages.iter().rposition(|s| s.name == *stage).unwrap_or(record.stages.len()) + 1;
+    Some(format!("stage {}: {}", failure.stage.unwrap_or(number), stage_title(stage)))
 }
 
 impl Diagnosis {
@@ -163,9 +193,10 @@ impl Diagnosis {
             }
             None => Vec::new(),
         };
-        let explanation: Vec<String> = self.explanation.iter().map(Line::text).collect();
+        let explanation: Vec<String> = self.explained.lines.iter().map(Line::text).collect();
+        let head = Vec::from_iter([self.claim.clone()].into_iter().chain(self.stage.clone()));
         let again = [format!("Run it again:    {}", self.again)];
-        let parts = [&self.head[..], &explanation, &self.facts, &self.events, &commands, &again];
+        let parts = [&head[..], &explanation, &self.facts, &self.events, &commands, &again];
         parts.concat().iter().map(|line| fit(&format!("  {line}"), UNCUT)).collect()
     }
 }

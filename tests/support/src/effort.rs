@@ -167,7 +167,7 @@ mod tests {
         settings.delivery.partition([&[framework::Address::numbered("sever", 1)][..]]);
         let mut left_out = crate::left_out::LeftOut::default();
         left_out.add(&search(&start(1, 0), &settings, Need::Goal).unwrap(), &settings);
-        let reason = left_out.line().unwrap();
+        let reason = left_out.warnings.first().unwrap();
         assert!(reason.contains("names `sever1`, but this system has no such node"), "{reason}");
     }
 

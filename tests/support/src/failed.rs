@@ -7,6 +7,7 @@ use search::StepError;
 use serde::{Deserialize, Serialize};
 use trace::file::WrongStep;
 use trace::text::folded;
+use trace::titles::with_titles;
 
 /// The columns after which a sentence continues on the next line.
 pub(crate) const WIDTH: usize = 98;
@@ -49,6 +50,8 @@ pub(crate) struct Failure {
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
     pub(crate) replayed: bool,
+    /// Whether it is a long run that was not shortened; see [`Request::skips_shortening`](crate::request::Request::skips_shortening).
+    pub(crate) is_unshortened: bool,
     /// The number of the stage, if the process died and left no records of stages.
     pub(crate) stage: Option<usize>,
 }
@@ -68,6 +71,7 @@ impl Failure {
             wrong: None,
             cluster: None,
             replayed: false,
+            is_unshortened: false,
             stage: None,
         }
     }
@@ -78,7 +82,7 @@ impl Failure {
 
     /// Adds a sentence below the summary, on as many lines as it needs.
     pub(crate) fn say(&mut self, sentence: impl AsRef<str>) {
-        self.lines.extend(folded(sentence.as_ref(), WIDTH));
+        self.lines.extend(folded(&with_titles(sentence.as_ref()), WIDTH));
     }
 
     /// Adds the trace and the lines of another report of the same failure.

@@ -1,36 +1,33 @@
-//! The `main` of a suite: chooses the tests, and runs each in a process of its own, with one line and one record.
+//! The `main` of a suite: chooses the tests, and runs each in a process of its own, with one row and one record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::io::{self, IsTerminal};
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::thread;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use format::{Header, Judgement, Line, StageRecord, TestRecord, VERSION};
+use format::{Header, Judgement, Line, TestRecord, VERSION};
 use libtest_mimic::{Arguments, FormatSetting, Trial};
-use supervisor::Child;
+use supervisor::{CancelToken, Child};
+use trace::file::TestOrigin;
 use trace::text::{self, UNCUT};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
+use crate::causes::clarity;
 use crate::channel::Channel;
-use crate::child;
-use crate::console;
-use crate::console::{Console, ProgressLine};
-use crate::context::locked;
-use crate::corpus;
-use crate::diagnosis::{Diagnoser, Diagnosis};
-use crate::failed::{Failure, WIDTH};
+use crate::console::{self, Console};
+use crate::failed::Failure;
 use crate::filters::Filters;
 use crate::lines::Locator;
+use crate::live::StatusLine;
 use crate::part::{Part, Test};
 use crate::places::Places;
+use crate::record::{Finished, Recorder};
 use crate::request::{Answer, Request};
 use crate::results::Store;
-use crate::supervise;
+use crate::{child, corpus, schedule, supervise};
 
 /// The exit code when a test did not pass, as that of the built-in harness.
 const FAILED: u8 = 101;
@@ -43,9 +40,9 @@ const INTERNAL: u8 = 70;
 ///
 /// # The command line
 ///
-/// As for the built-in harness: filters, `--exact`, `--skip`, `--list`, `--nocapture`, `--test-threads` (by default 1,
-/// because a search uses all cores), `--format`, `--color`. The events of a failure are printed if only one test runs, or with
-/// `--show-output` or `--nocapture`. The exit code is 101 when a test did not pass.
+/// As for the built-in harness: filters, `--exact`, `--skip`, `--list`, `--nocapture`, `--test-threads` (by default as many as
+/// fit the cores and the memory), `--fail-fast`, `--format`, `--color`. The events of a failure are printed if only one test runs, or with
+/// `--show-output` or `--nocapture`, which also print what each search covered. The exit code is 101 when a test did not pass.
 ///
 /// # The environment
 ///
@@ -59,7 +56,7 @@ const INTERNAL: u8 = 70;
 /// | `TESTKIT_RESUME=1` | tests with a record of the same executable in `results.jsonl` do not run again |
 /// | `TESTKIT_TIME=F` | a factor for all time limits |
 /// | `TESTKIT_CHANNEL=stdin` | the standard input is a socket to a grader, which reads the records there instead of files |
-/// | `TESTKIT_THREADS=N` | the number of threads of a search |
+/// | `TESTKIT_THREADS=N` | the number of threads of a search, and the most tests at a time |
 /// | `TESTKIT_NOTES=1` | notes for the author of a test: prunes that cut nothing, messages never delivered, the situations of a guided test, … |
 /// | `TESTKIT_AUDIT=1` | for correct solutions: a test fails if an explaining rule fires in its last run or on the way to a goal |
 /// | `TESTKIT_HUNT=STRATEGY,SECONDS` | guided tests measure the time to a bug with `bfs`, `random` or `guided` |
@@ -113,16 +110,13 @@ struct Session {
     places: Places,
     store: Store,
     channel: Option<Channel>,
-    locator: Option<Locator>,
-    /// See [`Request::explained`]. `None` if every failure is read by itself.
-    explained: Option<Mutex<BTreeSet<String>>>,
+    status: StatusLine,
     seed: Option<u64>,
     time: f64,
     threads: Option<usize>,
     /// The columns of a line within a block.
     width: usize,
     notes: bool,
-    show: bool,
     resume: bool,
 }
 
@@ -149,8 +143,11 @@ impl Session {
         })?;
         Ok(Self {
             store,
-            locator: Locator::wanted(&places.root, part.lab).filter(|_| channel.is_none()),
-            explained: (channel.is_none() && !args.show_output && !args.nocapture).then(Mutex::default),
+            status: if args.nocapture || args.format == Some(FormatSetting::Json) {
+                StatusLine::default()
+            } else {
+                StatusLine::of_terminal()
+            },
             channel,
             seed: number("TESTKIT_SEED")?,
             time: number("TESTKIT_TIME")?.unwrap_or(1.0),
@@ -160,7 +157,6 @@ impl Session {
                 columns => columns - INDENT,
             },
             notes: env::var_os("TESTKIT_NOTES").is_some_and(|word| word == "1"),
-            show: args.nocapture,
             resume,
             part,
             filters,
@@ -171,70 +167,134 @@ impl Session {
     /// Runs the chosen tests and prints the output for students.
     fn run(&self, args: &Arguments) -> ExitCode {
         // Under nextest, other processes run the other tests, and a test that is requested again has to run again.
-        let done = if self.resume { self.store.records() } else { Vec::new() };
+        let mut records = if self.resume { self.store.records() } else { Vec::new() };
         let mut chosen: Vec<&Test> =
             self.part.tests.iter().filter(|test| self.filters.choose(&test.name, args)).collect();
         let filtered_out = self.part.tests.len() - chosen.len();
-        chosen.retain(|test| !done.iter().any(|record| record.test == test.name));
-        // A student most likely works on the tests that failed last time, and begins with the shortest trace.
-        let failed_before: BTreeMap<&str, usize> = chosen
-            .iter()
-            .filter_map(|test| Some((test.name.as_str(), corpus::steps(&self.corpus(test)?)?)))
-            .collect();
-        chosen.sort_by_key(|test| failed_before.get(test.name.as_str()).copied().unwrap_or(usize::MAX));
-        let first = failed_before.len();
-        let threads = args.test_threads.or_else(test_threads).unwrap_or(1).clamp(1, chosen.len().max(1));
-        let console = Mutex::new(Console::new(args, chosen.len(), self.width));
-        locked(&console).begin(&self.part, chosen.len(), first);
+        chosen.retain(|test| !records.iter().any(|record| record.test == test.name));
+
+        let mut console = Console::new(args, chosen.len(), self.width, self.status.clone());
+        console.begin(&self.part, chosen.len());
+        console.print(&self.filters.misses(&self.part.tests));
+
         let began = Instant::now();
-        let next = AtomicUsize::new(0);
-        let records = Mutex::new(done);
-        let problems = Mutex::new(Vec::new());
-        thread::scope(|scope| {
-            for _ in 0..threads {
-                scope.spawn(|| {
-                    while let Some(test) = chosen.get(next.fetch_add(1, Ordering::Relaxed)) {
-                        locked(&console).test_begins(test, threads == 1);
-                        let line = locked(&console).progress(test);
-                        let (record, diagnosis) = self.run_test(test, line);
-                        if let Err(error) = self.keep(&record) {
-                            locked(&problems).push(error.to_string());
-                        }
-                        locked(&console).test_ends(&record, diagnosis);
-                        locked(&records).push(record);
-                    }
-                });
-            }
-        });
-        let mut records = records.into_inner().unwrap_or_default();
+        // Whoever stops at the first failure does not want to wait for a build.
+        let may_locate = self.channel.is_none() && !self.filters.fail_fast;
+        let mut locator = Locator::wanted(&self.places.root, self.part.lab).filter(|_| may_locate);
+        let wanted = records.len() + chosen.len();
+        let written = self.run_tests(chosen, args, &mut console, locator.as_mut(), &mut records);
+        self.status.clear();
+
         records.sort_by_key(|record| record.number);
+        console.totals(&self.part, &records, records.len() < wanted);
+        if locator.as_ref().is_some_and(Locator::has_work) {
+            console.waits_for_lines();
+        }
+        console.causes(&records, locator.map(Locator::finish).unwrap_or_default());
+
         let grades = self.places.shown(&self.places.grades);
-        locked(&console).end(
-            &self.part,
-            &records,
-            filtered_out,
-            began.elapsed(),
-            &grades,
-            self.store.handout(),
-        );
-        if let Some(problem) = problems.into_inner().unwrap_or_default().first() {
+        console.end(&self.part, &records, filtered_out, began.elapsed(), &grades, self.store.handout());
+        if let Err(problem) = written {
             return complain(&format!("cannot write the results to `{grades}`: {problem}"));
         }
         let passed = records.iter().all(|record| record.verdict == Judgement::Pass);
         if passed { ExitCode::SUCCESS } else { ExitCode::from(FAILED) }
     }
 
+    /// Runs tests side by side. All that follows from their results happens in their order, so the number of jobs changes nothing.
+    fn run_tests(
+        &self,
+        mut tests: Vec<&Test>,
+        args: &Arguments,
+        console: &mut Console,
+        mut locator: Option<&mut Locator>,
+        records: &mut Vec<TestRecord>,
+    ) -> io::Result<()> {
+        // A student most likely works on the tests that failed last time, and begins with the shortest trace.
+        let failed_before: BTreeMap<&str, usize> = tests
+            .iter()
+            .filter_map(|test| Some((test.name.as_str(), corpus::steps(&self.corpus(test)?)?)))
+            .collect();
+        tests.sort_by_key(|test| failed_before.get(test.name.as_str()).copied().unwrap_or(usize::MAX));
+
+        let is_verbose = args.show_output || args.nocapture;
+        // Whoever has written a test needs to know what it covers.
+        let shows_coverage = is_verbose || self.notes || TestOrigin::is_own(self.part.target);
+        let shares_causes = self.channel.is_none() && !is_verbose && !self.filters.fail_fast;
+        let mut shown_causes = BTreeSet::new();
+        let mut written = Ok(());
+
+        let work = |number: usize, cancel: &CancelToken| {
+            self.run_test(tests[number], shares_causes && number > 0, cancel)
+        };
+        let deliver = |number: usize, mut finished: Finished| {
+            let test = tests[number];
+            // The first failure with each cause gets a short trace.
+            if is_new_cause(&finished, &mut shown_causes) && finished.is_unshortened {
+                finished = self.run_test(test, false, &CancelToken::default());
+                is_new_cause(&finished, &mut shown_causes);
+            }
+            let Finished { record, diagnosis, warnings, output, .. } = finished;
+
+            if let Err(error) = self.keep(test, &record) {
+                written = Err(error);
+            }
+            if let (Some(locator), Some(diagnosis)) = (&mut locator, &diagnosis) {
+                locator.ask(&record.test, clarity(&record), diagnosis);
+                if locator.has_work() {
+                    self.status.note_locating();
+                }
+            }
+
+            if args.nocapture {
+                console::show(&output);
+            }
+            let remarks = if shows_coverage { &record.block } else { &warnings };
+            console.test_ends(&record, failed_before.contains_key(test.name.as_str()), remarks, diagnosis);
+            if let Some(next) = tests.get(number + 1) {
+                self.status.await_test(next);
+            }
+
+            let stops = self.filters.fail_fast && record.verdict != Judgement::Pass;
+            records.push(record);
+            if stops { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        };
+
+        if let Some(first) = tests.first() {
+            self.status.await_test(first);
+        }
+        schedule::in_order(tests.len(), self.jobs(args, &tests), work, deliver);
+        written
+    }
+
+    /// Returns the number of tests that run at a time.
+    fn jobs(&self, args: &Arguments, tests: &[&Test]) -> usize {
+        args.test_threads.or_else(test_threads).unwrap_or_else(|| {
+            // A grader shares the machine among submissions, and its limits are those of one test.
+            if self.channel.is_some() || tests.len() <= 1 {
+                return 1;
+            }
+            let memory_mib = tests.iter().map(|test| test.memory_mib).max().unwrap_or_default();
+            schedule::jobs_of_machine(memory_mib, self.threads)
+        })
+    }
+
     /// Runs the tests with the output of `libtest-mimic`, which some editors read.
     fn run_as_mimic(self, mut args: Arguments) -> ExitCode {
         args.test_threads = Some(args.test_threads.or_else(test_threads).unwrap_or(1));
+        let shows_output = args.nocapture;
         let session = std::sync::Arc::new(self);
         let tests = &session.part.tests;
         let chosen = (0..tests.len()).filter(|i| session.filters.choose(&tests[*i].name, &args));
         let trials = chosen.map(|i| {
             let session = std::sync::Arc::clone(&session);
             Trial::test(session.part.tests[i].name.clone(), move || {
-                let (record, _) = session.run_test(&session.part.tests[i], None);
-                session.keep(&record)?;
+                let test = &session.part.tests[i];
+                let Finished { record, output, .. } = session.run_test(test, false, &CancelToken::default());
+                if shows_output {
+                    console::show(&output);
+                }
+                session.keep(test, &record)?;
                 if record.verdict == Judgement::Pass { Ok(()) } else { Err(record.block.join("\n").into()) }
             })
         });
@@ -242,7 +302,10 @@ impl Session {
     }
 
     /// Records the result of a test. The grader gets it first, because tested code can make files unwritable.
-    fn keep(&self, record: &TestRecord) -> std::io::Result<()> {
+    fn keep(&self, test: &Test, record: &TestRecord) -> io::Result<()> {
+        if let Some(file) = self.corpus(test).filter(|_| record.verdict != Judgement::Pass) {
+            corpus::remember(&file, record.steps);
+        }
         if let Some(channel) = &self.channel {
             channel.send(&Line::Test(Box::new(record.clone())))?;
         }
@@ -253,7 +316,7 @@ impl Session {
         Some(self.places.failures.as_ref()?.join(format!("{}.json", test.name)))
     }
 
-    fn run_test(&self, test: &Test, progress: Option<ProgressLine>) -> (TestRecord, Option<Diagnosis>) {
+    fn run_test(&self, test: &Test, skips_shortening: bool, cancel: &CancelToken) -> Finished {
         let live = live_file(&test.name);
         let request = Request {
             test: test.name.clone(),
@@ -270,142 +333,34 @@ impl Session {
             notes: self.notes,
             verdict_only: env::var_os("TESTKIT_TRACES").is_some_and(|word| word == "off"),
             graded: self.channel.is_some(),
-            explained: self.explained.as_ref().map(|causes| locked(causes).clone()).unwrap_or_default(),
+            skips_shortening,
+            may_be_canceled: self.filters.fail_fast,
         };
-        let outcome = supervise::run(&request, test.backstop.mul_f64(self.time), progress.clone());
+        let outcome =
+            supervise::run(&request, test.backstop.mul_f64(self.time), cancel, self.status.progress(test));
         if let Some(live) = live {
             let _never_written = std::fs::remove_file(live);
         }
+
         let outcome = outcome.unwrap_or_else(|error| {
             let message = format!("cannot start the test's process: {error}");
             let failure = Some(Failure::fail("not-started", message));
             let answer = Answer { failure, ..Answer::default() };
             supervise::ProcessResult { answer, output: Vec::new(), elapsed: Duration::ZERO }
         });
-        if self.show {
-            console::show(&outcome.output);
-        }
-        let (record, diagnosis) = self.record(test, request.seed, outcome, progress.as_ref());
-        if let Some(file) = self.corpus(test).filter(|_| record.verdict != Judgement::Pass) {
-            corpus::remember(&file, record.steps);
-        }
-        (record, diagnosis)
-    }
-
-    /// Makes the record of a test, and explains its failure.
-    fn record(
-        &self,
-        test: &Test,
-        seed: u64,
-        outcome: supervise::ProcessResult,
-        progress: Option<&ProgressLine>,
-    ) -> (TestRecord, Option<Diagnosis>) {
-        let supervise::ProcessResult {
-            answer: Answer { failure, stages, stage, left_out, situations },
-            output,
-            elapsed,
-        } = outcome;
-        let failure = failure.or_else(|| never_ran(test, &stages));
-        let mut record = TestRecord {
-            test: test.name.clone(),
-            number: Some(test.number),
-            kind: Some(test.kind),
-            claim: test.claim.to_owned(),
-            section: section(&self.part, test),
-            points: test.points,
-            earned: earned(test, &stages, failure.is_none()),
-            verdict: Judgement::Pass,
-            seed: Some(seed),
-            states: Some(stages.iter().map(|stage| stage.states).sum()),
-            stages,
-            seconds: Some(elapsed.as_secs_f64()),
-            ..TestRecord::default()
-        };
-        let Some(mut failure) = failure else {
-            let lines =
-                left_out.iter().flat_map(|line| text::wrapped(&text::one_line(line), WIDTH.min(self.width)));
-            let notes = self.note_situations(test, &situations);
-            record.block = lines.chain(notes).map(|line| format!("  {line}")).collect();
-            return (record, None);
-        };
-        record.verdict = failure.judgement;
-        record.stage = stage;
-        record.message = Some(text::fit(&text::one_line(&failure.message), 1000));
-        record.detector = failure.detector.clone();
-        record.trace = failure.trace.clone();
-        record.steps = failure.steps;
-        record.cluster = Some(match &failure.cluster {
-            Some(cluster) => format!("{}/{cluster}", test.name),
-            None => format!("{}/{}", test.name, failure.cause),
-        });
-        record.replayed = failure.replayed;
-        record.cause = Some(failure.cause.clone());
-        if failure.cause == "nondeterministic" {
-            trace::code::hazards(&self.places.root, self.part.lab).iter().for_each(|hint| failure.say(hint));
-        }
-        let Self { places, part, locator, seed, width, .. } = self;
-        let diagnoser =
-            Diagnoser { places, target: part.target, locator: locator.as_ref(), seed: *seed, width: *width };
-        let diagnosis = diagnoser.diagnose(&record, failure, &output, || {
-            progress.inspect(|progress| {
-                progress("failed; finding the lines that ran (the first time, this compiles)")
-            });
-        });
-        if let Some(causes) = self.explained.as_ref().filter(|_| record.trace.is_some()) {
-            locked(causes).insert(diagnosis.cause.clone());
-        }
-        record.block = diagnosis.block(record.trace.is_some());
-        (record, Some(diagnosis))
-    }
-
-    /// Saves the situations that a test has met beside the results, and returns them as lines.
-    fn note_situations(
-        &self,
-        test: &Test,
-        situations: &BTreeMap<String, BTreeMap<String, u64>>,
-    ) -> Vec<String> {
-        let mut lines = Vec::new();
-        if situations.is_empty() {
-            return lines;
-        }
-
-        for (circumstance, occurrences) in situations {
-            let counts = occurrences.iter().map(|(occurrence, count)| format!("{occurrence} ({count})"));
-            lines.push(format!("{circumstance}: {}", Vec::from_iter(counts).join(", ")));
-        }
-
-        let file = self.places.grades.join(format!("{}.situations.json", test.name));
-        if let Err(error) = std::fs::write(&file, serde_json::json!(situations).to_string()) {
-            lines.push(format!("cannot write `{}`: {error}", self.places.shown(&file)));
-        }
-        lines
+        let recorder =
+            Recorder { part: &self.part, places: &self.places, given_seed: self.seed, width: self.width };
+        recorder.finish(test, request.seed, outcome)
     }
 }
 
-/// The heading above a test.
-fn section(part: &Part, test: &Test) -> Option<String> {
-    let at = part.tests.iter().position(|other| other.number == test.number)?;
-    part.sections.iter().rev().find(|(first, _)| *first <= at).map(|(_, title)| (*title).to_owned())
-}
-
-/// The points of a passed test, or those of the stages that passed, once one of them reached a goal.
-fn earned(test: &Test, stages: &[StageRecord], passed: bool) -> u32 {
-    if passed {
-        return test.points;
+/// Adds the cause of a failure with a trace to those that are shown, and returns whether it is new among them.
+fn is_new_cause(finished: &Finished, shown: &mut BTreeSet<String>) -> bool {
+    let diagnosis = finished.diagnosis.as_ref();
+    match diagnosis.filter(|_| finished.record.trace.is_some()) {
+        Some(diagnosis) => shown.insert(diagnosis.cause.clone()),
+        None => diagnosis.is_some(),
     }
-    let goal = stages.iter().position(|stage| stage.goal && stage.verdict == Judgement::Pass);
-    let Some(goal) = goal else { return 0 };
-    let mut by_name: BTreeMap<&str, u32> = test.credits.iter().copied().collect();
-    let passed =
-        stages.iter().enumerate().filter(|(i, stage)| *i >= goal && stage.verdict == Judgement::Pass);
-    passed.filter_map(|(_, stage)| by_name.remove(stage.name.as_str())).sum()
-}
-
-/// The failure of a suite that gives points for a stage which a passing test never ran.
-fn never_ran(test: &Test, stages: &[StageRecord]) -> Option<Failure> {
-    let (stage, _) = test.credits.iter().find(|(name, _)| !stages.iter().any(|stage| stage.name == *name))?;
-    let message = format!("the test has points for a stage `{stage}`, which it does not have");
-    Some(Failure::fail("suite-error", message))
 }
 
 /// The default seed of a test, the same on every machine.
@@ -443,30 +398,6 @@ fn live_file(test: &str) -> Option<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn stage(name: &str, verdict: Judgement, goal: bool) -> StageRecord {
-        let (name, ended) = (name.to_owned(), String::new());
-        StageRecord { name, verdict, ended, goal, states: 1, depth: 0, seconds: 0.0 }
-    }
-
-    #[test]
-    fn stages_give_points_from_the_first_goal_on() {
-        let test = Test::unit(1, "a", "It holds", |_| Ok(()))
-            .points(10)
-            .credit("safe", 2)
-            .credit("leader", 3)
-            .credit("commit", 4);
-        use Judgement::{Fail, Pass};
-        let earned = |stages: &[StageRecord]| earned(&test, stages, false);
-        assert_eq!(super::earned(&test, &[], true), 10);
-        // A system that does nothing is safe.
-        assert_eq!(earned(&[stage("safe", Pass, false), stage("leader", Fail, false)]), 0);
-        assert_eq!(earned(&[stage("leader", Pass, true), stage("safe", Pass, false)]), 5);
-        assert_eq!(earned(&[stage("leader", Pass, true), stage("commit", Fail, false)]), 3);
-        // A stage counts only once.
-        assert_eq!(earned(&[stage("leader", Pass, true), stage("leader", Pass, true)]), 3);
-        assert_eq!(earned(&[stage("other", Pass, true), stage("commit", Pass, false)]), 4);
-    }
 
     #[test]
     fn a_test_has_its_own_seed_on_every_machine() {

@@ -11,7 +11,6 @@ use trace::Model;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
-use crate::context::Context;
 use crate::failed::Failure;
 use crate::judge::events_of;
 use crate::run_test::RunTest;
@@ -63,13 +62,13 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     }
     let settings = settings(test);
     match shown {
-        Some(Shown { verdict, trace, repeated }) => {
-            let file = match repeated {
+        Some(Shown { verdict, trace, unshortened }) => {
+            let file = match unshortened {
                 None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace), None),
-                Some((rules, steps)) => {
+                Some(steps) => {
                     failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
-                    let context = Context { rules, ..test.context.clone() };
-                    save_steps(&mut failure, (&context, run.trace()), &settings, (verdict, trace), steps)
+                    failure.is_unshortened = true;
+                    save_steps(&mut failure, (&test.context, run.trace()), &settings, (verdict, trace), steps)
                 }
             };
             failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));
@@ -132,6 +131,7 @@ pub(crate) fn detector(kind: &FailureKind) -> Option<String> {
         FailureKind::PredicatePanicked { predicate, .. } => Some(predicate.clone()),
         FailureKind::TimeUp { waited_for, .. } => Some(waited_for.clone()),
         FailureKind::Waited { .. } => Some("clients do not wait too long".to_owned()),
+        // Shown as "the system eventually stops sending messages".
         FailureKind::TooManyEvents { .. } => Some("messages come to an end".to_owned()),
         _ => None,
     }

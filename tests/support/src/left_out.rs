@@ -10,7 +10,7 @@ pub(crate) struct LeftOut {
     omissions: BTreeSet<Omission>,
     /// The properties that applied to something in some stage.
     applied: BTreeSet<String>,
-    warnings: BTreeSet<String>,
+    pub(crate) warnings: BTreeSet<String>,
     /// The questions about goals that a stage has left open.
     pub(crate) undecided: BTreeSet<String>,
 }
@@ -42,13 +42,12 @@ impl LeftOut {
         self.warnings.extend(report.warnings_on_setup());
     }
 
-    /// Returns the line for the student, unless nothing was left out.
+    /// Returns the omissions in one line, unless there are none.
     pub(crate) fn line(&self) -> Option<String> {
         let applied =
             |omission: &Omission| matches!(omission, Omission::Vacuous(name) if self.applied.contains(name));
-        let omitted = Omission::line(self.omissions.iter().filter(|omission| !applied(omission)));
-        let undecided = self.undecided.iter().map(|question| format!("not decided: {question}"));
-        let warnings = self.warnings.iter().map(|warning| format!("warning: {warning}"));
-        warnings.chain(omitted).chain(undecided).reduce(|line, more| format!("{line}; {more}"))
+        let mut phrases = Omission::phrases(self.omissions.iter().filter(|omission| !applied(omission)));
+        phrases.extend(self.undecided.iter().cloned());
+        (!phrases.is_empty()).then(|| format!("not checked: {}", phrases.join("; ")))
     }
 }

@@ -1,6 +1,6 @@
 //! The request of the harness to the process of a test, and the answer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use format::StageRecord;
@@ -35,8 +35,10 @@ pub(crate) struct Request {
     pub(crate) verdict_only: bool,
     /// Whether the outcome goes to a grader that does not trust the tested code.
     pub(crate) graded: bool,
-    /// The causes for which an earlier test of this run has saved a trace.
-    pub(crate) explained: BTreeSet<String>,
+    /// Whether a failed run that is long stays as it is. Shortening it takes seconds, and another test may show the same cause.
+    pub(crate) skips_shortening: bool,
+    /// Whether the process ends as soon as its supervisor cancels it.
+    pub(crate) may_be_canceled: bool,
 }
 
 /// The result of a test.
@@ -50,6 +52,8 @@ pub(crate) struct Answer {
     pub(crate) stage: Option<String>,
     /// The omissions of the stages.
     pub(crate) left_out: Option<String>,
+    /// The likely mistakes in the set-up of the stages.
+    pub(crate) warnings: Vec<String>,
     /// The number of times that guided searches met each occurrence in each circumstance; empty unless notes are wanted.
     pub(crate) situations: BTreeMap<String, BTreeMap<String, u64>>,
 }

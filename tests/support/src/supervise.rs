@@ -12,14 +12,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::available_parallelism;
 use std::time::{Duration, Instant};
 
-use supervisor::{Cause, Death, Output, Supervisor};
+use supervisor::{CancelToken, Cause, Death, Output, Supervisor};
 
 use crate::channel;
-use crate::console::ProgressLine;
 use crate::context::HANDLER_TIME;
 use crate::effort::granted_memory;
 use crate::failed::Failure;
-use crate::live;
+use crate::live::{self, ProgressLine};
 use crate::request::{Answer, LiveStage, Request};
 
 /// The address space in addition to the memory of the test, in MiB for each thread: stacks, and reserves of the
@@ -43,6 +42,7 @@ pub(crate) struct ProcessResult {
 pub(crate) fn run(
     request: &Request,
     limit: Duration,
+    cancel: &CancelToken,
     progress: Option<ProgressLine>,
 ) -> io::Result<ProcessResult> {
     let began = Instant::now();
@@ -55,6 +55,7 @@ pub(crate) fn run(
         memory: Some((request.memory_mib + threads * RESERVED_MIB) << 20),
         time: Some(limit),
         handler_time: HANDLER_TIME.mul_f64(request.time),
+        cancel: cancel.clone(),
         progress: Some(Arc::new(move |now: &supervisor::Progress| {
             *latest.lock().unwrap_or_else(PoisonError::into_inner) = Some(*now);
             if let Some(progress) = &progress {

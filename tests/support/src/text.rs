@@ -2,11 +2,6 @@
 
 use search::Coverage;
 
-/// `0.03 s`, `12.3 s`.
-pub(crate) fn seconds(seconds: f64) -> String {
-    if seconds < 10.0 { format!("{seconds:.2} s") } else { format!("{seconds:.1} s") }
-}
-
 /// Describes which states were covered completely.
 pub(crate) fn depth_covered(coverage: &Coverage, depth: u32) -> String {
     match (coverage.exhausted, coverage.complete_depth) {
@@ -33,14 +28,4 @@ pub(crate) fn coverage(coverage: &Coverage, notes: bool) -> Vec<String> {
         lines.push("no handler ran: nothing was sent, and no timer was set".to_owned());
     }
     lines
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn long_times_are_rounded() {
-        assert_eq!([0.031, 12.34].map(seconds), ["0.03 s", "12.3 s"]);
-    }
 }

@@ -1,6 +1,7 @@
 //! Runs the suite that misbehaves, as cargo does, and checks its output and files.
 #![cfg(test)]
 
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{self, Command, Output};
 use std::sync::OnceLock;
@@ -71,14 +72,89 @@ fn record(number: u32) -> &'static TestRecord {
 }
 
 #[test]
-fn a_pass_names_what_its_limits_left_open() {
-    let printed = text(&suite(folder().path(), &["t35"]).output().unwrap());
-    let printed = Vec::from_iter(printed.split_whitespace()).join(" ");
-    assert!(printed.contains("... ok") && printed.contains("left out: all but the first"), "{printed}");
+fn a_pass_is_quiet_and_names_what_its_limits_left_open_on_request() {
+    let dir = folder();
+    let printed = |args: &[&str]| {
+        let printed = text(&suite(dir.path(), args).output().unwrap());
+        Vec::from_iter(printed.split_whitespace()).join(" ")
+    };
+
+    let quiet = printed(&["t35"]);
+    assert!(quiet.contains("t35 ok") && quiet.contains("Searches are bounded"), "{quiet}");
+    assert!(!quiet.contains("not checked"), "{quiet}");
+    let block = records(&dir.path().join("target/grades/fixture"))[0].block.concat();
+    assert!(block.contains("not checked: all but the first"), "{block}");
+
+    let whole = printed(&["t35", "--show-output"]);
+    assert!(whole.contains("not checked: all but the first"), "{whole}");
     for count in [2, 11] {
-        let note = format!("not decided: whether `client1 has {count} results` is possible");
-        assert!(printed.contains(&note), "{printed}");
+        assert!(whole.contains(&format!("whether `client1 has {count} results` is possible")), "{whole}");
     }
+}
+
+#[test]
+fn the_number_of_jobs_changes_no_row_record_or_trace() {
+    let run = |jobs: &str| {
+        let dir = folder();
+        let tests = ["t01", "t02", "t12", "t13", "t14", "t22", "t25", "t33", "t34", "t37"];
+        let printed =
+            masked(&text(&suite(dir.path(), &tests).args(["--test-threads", jobs]).output().unwrap()));
+
+        let mut records = records(&dir.path().join("target/grades/fixture"));
+        let mut traces = Vec::new();
+        for record in &mut records {
+            record.seconds = None;
+            record.stages.iter_mut().for_each(|stage| stage.seconds = 0.0);
+            traces.extend(
+                record.trace.iter().map(|path| trace::TraceFile::load(&dir.path().join(path)).unwrap().steps),
+            );
+        }
+        (printed, records, traces)
+    };
+
+    let one = run("1");
+    assert_eq!((one.1.len(), one.2.len()), (10, 6));
+    assert!(one == run("4"), "{}", one.0);
+}
+
+#[test]
+fn fail_fast_stops_at_the_first_failure_and_ends_the_running_tests() {
+    for jobs in ["1", "3"] {
+        let dir = folder();
+        // t04 hangs until its time is up, which this factor puts off for hours.
+        let mut suite = suite(dir.path(), &["t01", "t02", "t04", "--fail-fast", "--test-threads", jobs]);
+        let output = suite.env("TESTKIT_TIME", "10000").output().unwrap();
+
+        let ran = Vec::from_iter(
+            records(&dir.path().join("target/grades/fixture")).iter().filter_map(|it| it.number),
+        );
+        assert_eq!((output.status.code(), ran), (Some(101), vec![1, 2]));
+        assert_eq!(text(&output).matches("\nerror: ").count(), 1, "{}", text(&output));
+        assert!(text(&output).contains("Stopped at the first failure"), "{}", text(&output));
+    }
+}
+
+#[test]
+fn the_first_failure_and_its_trace_do_not_wait_for_later_tests() {
+    let dir = folder();
+    // t16 hangs in a handler.
+    let mut suite = suite(dir.path(), &["t13", "t16"]);
+    let mut running = suite.env("TESTKIT_TIME", "10000").stdout(process::Stdio::piped()).spawn().unwrap();
+
+    let mut lines = BufReader::new(running.stdout.take().unwrap()).lines().map(Result::unwrap);
+    let has_cause = lines.any(|line| line.starts_with("error: violated"));
+    let trace = lines.find_map(|line| Some(line.strip_prefix("  next: cargo lab show ")?.to_owned()));
+    running.kill().unwrap();
+    running.wait().unwrap();
+
+    assert!(has_cause);
+    assert_eq!(trace::TraceFile::load(&dir.path().join(trace.unwrap())).unwrap().verdict.kind, "violated");
+}
+
+#[test]
+fn a_word_that_fits_no_test_gets_a_suggestion() {
+    let printed = text(&suite(folder().path(), &["t4"]).output().unwrap());
+    assert!(printed.contains("no test matches `t4`; did you mean `t04`?"), "{printed}");
 }
 
 #[test]
@@ -237,8 +313,12 @@ fn lines_are_cut_only_on_a_terminal() {
 #[test]
 fn points_are_added_up_at_the_end() {
     let output = masked(&text(&whole().output));
-    let table = output.split_once("\nUnits ").unwrap().1.split_once("\nerror: ").unwrap().0;
-    insta::assert_snapshot!(format!("Units {table}{}", &output[output.find("\nresults: ").unwrap()..]));
+    let rows = output
+        .lines()
+        .filter(|line| line.get(3..).is_some_and(|rest| line.starts_with('t') && rest.starts_with(' ')));
+    let totals =
+        output.lines().filter(|line| line.starts_with("points: ") || line.starts_with("test result: "));
+    insta::assert_snapshot!(Vec::from_iter(rows.chain(totals)).join("\n"));
 }
 
 #[test]
@@ -272,7 +352,7 @@ fn the_trace_of_a_timeout_shows_the_command_that_is_not_answered() {
     let block = record.block.join(" ");
     let block = block.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(block.contains("server1 receives Ask(301) from client1"), "{block}");
-    assert!(block.contains("waiting: client1's command leads to what server1 gets"), "{block}");
+    assert!(block.contains("waiting: the command of client1 gets no further than event"), "{block}");
 }
 
 #[test]
@@ -444,7 +524,7 @@ fn the_trace_of_a_long_run_ends_with_its_failure() {
 fn the_trace_of_a_wrong_result_ends_at_that_result() {
     let record = record(37);
     assert_eq!(record.steps, Some(6));
-    assert!(record.block.concat().contains("event 6 is where the bug showed"), "{:#?}", record.block);
+    assert!(record.block.concat().contains("the bug shows in event 6"), "{:#?}", record.block);
 }
 
 #[test]
@@ -476,7 +556,7 @@ fn a_failing_trace_is_tried_first_next_time() {
     let kept = root.join("target/failures/fixture/t13_search_violates.json");
     assert!(kept.exists());
     let (output, again) = run(&["search"]);
-    assert!(output.contains("(1 of them failed last time and comes first)"), "{output}");
+    assert!(output.contains("\nFailed last time:\nt13 FAILED"), "{output}");
     assert_eq!(again[0].test, "t13_search_violates");
     assert!(again[0].replayed && !first[0].replayed);
     assert_eq!((&again[0].message, &again[0].cause), (&first[0].message, &first[0].cause));
