@@ -180,6 +180,14 @@ pub trait Lab: Send + Sync {
         &[]
     }
 
+    /// The values that some of these options imply for others, by name and without dashes: the lab's own, `clients` and `crashes`. If there
+    /// are any, as with Raft's `--part`, the command looks for bugs with `auto` by default. [`vary`](Self::vary) must then draw all of them.
+    #[doc(hidden)]
+    fn preset(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
+        let _ = given;
+        Vec::new()
+    }
+
     /// The default of `--workload`, if the lab has commands. `cargo lab doctor` repeats it.
     fn default_workload(&self) -> Option<&'static str> {
         None

@@ -6,6 +6,7 @@ use clientserver::{MemberChange, client_options, drawn_clients};
 use framework::testing::{Draw, LabOptions};
 
 use crate::options::Options;
+use crate::preset::{part, preset};
 
 /// Returns a random number below its argument.
 type Below<'a> = &'a mut dyn FnMut(usize) -> usize;
@@ -220,8 +221,16 @@ impl Plan {
         ];
         let mut options = vec![("servers", self.members.to_string()), ("steps", "true".to_owned())];
         options.extend(client_options(given, &self.clients));
-        options
-            .extend(optional.into_iter().filter(|(_, value)| !["", "0", "false"].contains(&value.as_str())));
+
+        // A default goes without saying, unless `--part` would replace it.
+        let preset = preset(given);
+        for (name, value) in optional {
+            if !["", "0", "false"].contains(&value.as_str()) || preset.iter().any(|(other, _)| *other == name)
+            {
+                options.push((name, value));
+            }
+        }
+        options.extend(preset.into_iter().filter(|(name, _)| *name == "durable"));
         options
     }
 }
@@ -229,7 +238,13 @@ impl Plan {
 /// Returns the options of a system for `--strategy auto`.
 pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Vec<(&'static str, String)> {
     let leases = [Threat::Restarts, Threat::Transfers, Threat::Changes, Threat::Clocks].map(Family::Leases);
-    let families: &[Family] = if given.own("lease") == Ok(true) { &leases } else { &FAMILIES };
+    let families: &[Family] = match part(given).unwrap_or_default() {
+        Some(9) => &leases,
+        _ if given.own("lease") == Ok(true) => &leases,
+        Some(8) => &[Family::Changes, Family::Part(8)],
+        Some(part) => &[Family::Part(part)],
+        None => &FAMILIES,
+    };
     let family = families[number % families.len()];
     let earlier = families.iter().cycle().take(number).filter(|other| **other == family).count();
     Draw::nth(&|draw| family.draw(draw, given), earlier, below).options(given)

@@ -5,7 +5,9 @@ use framework::Address;
 
 use crate::configuration::Configuration;
 
-/// The role of a server in its term. (Section 5.1)
+/// The role of a server in its term, as the tests see it. (Section 5.1)
+///
+/// It is not serializable, so a server keeps its role in an enum of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
     /// It follows a leader, if there is one.

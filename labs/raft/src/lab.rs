@@ -16,6 +16,7 @@ use crate::leased::{CLOCK_DRIFT, Leased};
 use crate::message::Message;
 use crate::options::Options;
 use crate::predicates::{Group, Scope, Topic, lease_guidance, lease_rules, some_leader, term_above};
+use crate::preset::{part, preset};
 use crate::server::RaftServer;
 
 /// Lab 3 as the `lab` command sees it: `--servers` servers, three unless it is given, and `--clients` clients with the
@@ -23,6 +24,7 @@ use crate::server::RaftServer;
 ///
 /// `--spare 2` adds two more servers, which wait to join the group, and `--admin 'LEARN:4;CHANGE:1,2,4'` an administrator
 /// that adds them; then the goal is that it finishes, too. The other options turn on the features of parts 5 to 7 and 9.
+/// `--part 5` sets all of them for one part.
 ///
 /// All properties of states are checked, and those of the clients' results that lab 1 has. Properties of steps make a
 /// search slower, so they are checked only with `--steps true`.
@@ -40,6 +42,7 @@ impl Lab for Raft {
 
     fn options(&self) -> Vec<LabOption> {
         vec![
+            LabOption { name: "part", help: "Use the features and properties of this part", default: "" },
             LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "durable",
@@ -111,6 +114,10 @@ impl Lab for Raft {
         &[("pipelining", "true"), ("snapshot-every", "10000")]
     }
 
+    fn preset(&self, given: &LabOptions) -> Vec<(&'static str, String)> {
+        preset(given)
+    }
+
     fn default_workload(&self) -> Option<&'static str> {
         Some(DEFAULT_WORKLOAD)
     }
@@ -145,7 +152,10 @@ impl Lab for Raft {
         let group: Group<RaftServer> = Group::of(system).with_members(members);
         let has_clients = group.addresses().count() < system.len();
         let admin = options.own.get("admin").map_or("", String::as_str);
-        match (has_clients, members_stay(admin) && options.own("check-quorum") == Ok(true)) {
+        // Later parts can be solved without part 7.
+        let must_stay =
+            options.own("check-quorum") == Ok(true) && matches!(part(options), Ok(None | Some(7)));
+        match (has_clients, members_stay(admin) && must_stay) {
             (true, true) => group.stable_guidance(),
             (true, false) => group.guidance(),
             (false, _) => group.election_guidance(),
@@ -225,6 +235,7 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
     };
     build(&mut system)?;
 
+    let part = part(options)?;
     let scope = Scope {
         features: asked,
         has_leases: has_leases(options)?,
@@ -233,10 +244,25 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
         commands: commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?,
         is_thorough: options.own("steps")?,
         is_durable: options.own("durable")?,
-        is_command: true,
-        part: None,
+        is_command: part.is_none(),
+        part,
     };
     let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));
+    if part == Some(2) {
+        // The methods of `Inspect` that are about the log need not be written yet.
+        let mut step_invariants = Vec::new();
+        if scope.is_thorough {
+            step_invariants = [group.election_step_invariants(), group.cause_invariants(changes)].concat();
+        }
+        return Ok(Scenario {
+            system,
+            invariants: group.election_invariants(),
+            step_invariants,
+            monitors,
+            goals: vec![goal],
+        });
+    }
+
     let invariants = [
         scope.invariants::<D>(&group, &[Topic::Election, Topic::Log]),
         of_clients,
@@ -265,6 +291,7 @@ fn any_term_above(term: u64) -> Predicate {
 }
 
 fn index_above(index: u64) -> Predicate {
+    // Shown as "a log is longer than {index} entries".
     Predicate::holds(format!("a log ends after index {index}"), move |view| {
         view.nodes::<RaftServer>().any(|(_, server)| Inspect::last_index(server) > index)
             || view.nodes::<LeaseServer>().any(|(_, server)| Inspect::last_index(server) > index)
@@ -382,6 +409,50 @@ mod tests {
         assert_eq!((scenario.system.len(), scenario.goals[0].name()), (3, "a server is leader"));
         let scenario = Raft.scenario(&options("false")).unwrap();
         assert_eq!(scenario.goals[0].name(), "all clients are done");
+    }
+
+    fn of_part(part: u8) -> LabOptions {
+        let mut options = options("false");
+        options.own.insert("part".to_owned(), part.to_string());
+        options
+    }
+
+    #[test]
+    fn a_part_has_its_own_properties_and_no_later_ones() {
+        let has = |part: u8, name: &str| {
+            let mut options = of_part(part);
+            for (name, value) in Raft.preset(&options) {
+                options.own.insert(name.to_owned(), value);
+            }
+            names(&Raft.scenario(&options).unwrap()).0.contains(&name)
+        };
+
+        for (name, first) in [
+            ("log matching", 3),
+            ("term, vote and log are persisted", 4),
+            ("logs are compacted", 5),
+            ("reads make no entries", 6),
+            ("voters change by joint consensus", 8),
+        ] {
+            assert!(has(first, name) && !has(first - 1, name), "{name}");
+        }
+        assert!(Raft.scenario(&of_part(10)).unwrap_err().contains("from 2 to 9"));
+    }
+
+    #[test]
+    fn a_generated_system_of_a_part_leaves_nothing_to_the_preset() {
+        for part in 2..=9 {
+            for number in 0..20 {
+                let mut count = number;
+                let drawn = Raft.vary(&of_part(part), number, &mut |limit| {
+                    count += 7;
+                    count * count / 3 % limit
+                });
+                for (name, _) in Raft.preset(&of_part(part)) {
+                    assert!(drawn.iter().any(|(other, _)| *other == name), "part {part}: {name}");
+                }
+            }
+        }
     }
 
     #[test]

@@ -15,6 +15,7 @@ mod leased;
 mod message;
 mod options;
 pub mod predicates;
+mod preset;
 mod server;
 mod timer;
 

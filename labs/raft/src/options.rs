@@ -24,7 +24,7 @@ pub struct Options {
     /// ignores requests for votes. If this is off, they must not.
     pub check_quorum: bool,
     /// For servers that run as processes: a leader sends entries once for all commands that arrive together, and does not wait
-    /// for acknowledgments of earlier ones, and a server continues while its snapshot is saved. The tests need it to be off, so that
-    /// they can search far.
+    /// for acknowledgments of earlier ones, and a server continues while its snapshot is saved. The tests leave it off. Your
+    /// solution may ignore it, and may pipeline without it.
     pub pipelining: bool,
 }

@@ -94,12 +94,14 @@ impl Query {
     /// Returns what a user can do if a limit has left the query undecided or a goal out of reach, one line for each choice.
     #[doc(hidden)]
     pub fn next_steps(&self, report: &Report, syntax: Syntax) -> Vec<String> {
+        let is_open = matches!(report.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound);
+        if is_open && report.undecided.is_empty() { self.ways_further(report, syntax) } else { Vec::new() }
+    }
+
+    /// Returns the same for any query that has reached a limit, even if that was accepted.
+    #[doc(hidden)]
+    pub fn ways_further(&self, report: &Report, syntax: Syntax) -> Vec<String> {
         let Verdict::BudgetSpent(budget) = report.results.verdict else { return Vec::new() };
-        if !matches!(report.conclusion, Conclusion::Undecided | Conclusion::GoalNotFound)
-            || !report.undecided.is_empty()
-        {
-            return Vec::new();
-        }
 
         let mut steps = Vec::new();
         let mut suggest = |purpose: &str, options: &[Option<Suggested>]| {
@@ -115,13 +117,15 @@ impl Query {
         };
 
         // A limit of the user's own switches the fallback off, and with it the walks that find deep bugs.
-        let needs_auto = self.strategy == Strategy::Bfs
-            && budget != Budget::Depth
-            && self.accepts(|query| query.strategy = Strategy::Auto);
-        let auto = needs_auto.then_some(Suggested::Auto);
+        let allows_auto =
+            self.strategy == Strategy::Bfs && self.accepts(|query| query.strategy = Strategy::Auto);
+        let auto = (allows_auto && budget != Budget::Depth).then_some(Suggested::Auto);
 
         if let Some(limit) = self.raised(budget) {
             suggest("search further", &[auto, Some(limit)]);
+        }
+        if allows_auto && budget == Budget::Depth {
+            suggest("look for deep bugs instead of limiting the depth", &[Some(Suggested::Auto)]);
         }
         if report.advice.contains(&Feature::Checkpoint) {
             suggest("spill states to disk", &[Some(Suggested::Checkpoint)]);
@@ -138,8 +142,8 @@ impl Query {
         let auto = auto.filter(|_| !self.strict || self.required.is_empty());
 
         let pass = match self.goals().next() {
-            Some(_) => "pass at a limit, if the goals lie within it",
-            None => "pass at a limit",
+            Some(_) => "count the limit as a pass once every goal is reached",
+            None => "count the limit as a pass",
         };
         if budget == Budget::Memory {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));

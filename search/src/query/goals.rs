@@ -197,6 +197,7 @@ impl Run<'_> {
         is_lazy: bool,
         folder: &str,
     ) -> Result<Found, QueryError> {
+        self.announce(&format!("the goal `{}`", goal.name()), is_lazy);
         let (mut usage, mut skipping, mut is_reduced) = (Usage::Unknown, None, false);
         let settings = settings.goal(goal.clone());
         let mut warnings = Warnings::default();

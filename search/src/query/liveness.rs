@@ -29,6 +29,7 @@ impl Run<'_> {
         if self.is_over() || stuck.is_none() && properties.is_empty() {
             return Ok(());
         }
+        self.announce("deadlocks and liveness violations", is_lazy);
         let questions = Questions {
             stuck,
             properties: &properties,

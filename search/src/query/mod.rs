@@ -29,7 +29,7 @@ mod warnings;
 
 use std::fmt;
 use std::str::FromStr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 use framework::testing::{Guidance, Predicate, Requirements, Scenario};
 
@@ -165,6 +165,9 @@ pub struct Query {
     pub disk: Option<Disk>,
     /// The processes that share the search. Each of them runs the same query.
     pub peers: Option<Arc<Peers>>,
+    /// Receives a few words on the search that is running, for a callback that shows its progress.
+    #[doc(hidden)]
+    pub running: Option<Arc<Mutex<String>>>,
 }
 
 impl Query {

@@ -87,6 +87,13 @@ impl Omission {
 
     /// Returns the line of a report for some omissions, unless there are none.
     pub fn line<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Option<String> {
+        let parts = Self::phrases(omissions);
+        (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
+    }
+
+    /// Returns the parts of that line.
+    #[doc(hidden)]
+    pub fn phrases<'a>(omissions: impl IntoIterator<Item = &'a Self>) -> Vec<String> {
         let mut parts = Vec::new();
         let mut omissions: Vec<&Self> = omissions.into_iter().collect();
         // The lowest limit of a kind implies the others.
@@ -102,7 +109,7 @@ impl Omission {
                 _ => group[0].to_string(),
             });
         }
-        (!parts.is_empty()).then(|| format!("left out: {}", parts.join("; ")))
+        parts
     }
 
     /// Returns the heading under which several of its kind are listed, and its entry in that list.

@@ -81,6 +81,9 @@ pub struct Details {
     pub found_in: Vec<Option<Turn>>,
     /// Whether the report is that of `auto`, to which the query [fell back](Query::falls_back).
     pub has_fallen_back: bool,
+    /// The number of systems that `auto` has searched; 0 for another strategy.
+    #[doc(hidden)]
+    pub systems: u64,
     pub(super) remarks: Remarks,
     /// The warning about an option that had no effect in this turn.
     pub(super) idle_option: Option<String>,

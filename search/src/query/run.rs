@@ -145,6 +145,24 @@ impl Run<'_> {
         [first].iter().chain(&lazy).try_for_each(|safety| self.check_liveness(safety))
     }
 
+    /// Notes what the next search looks for.
+    pub(super) fn announce(&self, aim: &str, is_lazy: bool) {
+        let Some(running) = &self.query.running else { return };
+        let method = match self.query.strategy {
+            // The searches of `auto` interrupt each other.
+            _ if self.query.is_turn => "with `auto`",
+            Strategy::Bfs if self.query.reduce => "with the reduction",
+            Strategy::Bfs => "breadth first",
+            Strategy::Random => "with random walks",
+            Strategy::Guided | Strategy::Auto => "with guided walks",
+        };
+        let clients = if is_lazy && !self.query.is_turn { ", clients pausing between commands" } else { "" };
+
+        if let Ok(mut running) = running.lock() {
+            *running = format!("looking for {aim} {method}{clients}");
+        }
+    }
+
     /// Returns whether a search has failed or was canceled, so that no other follows.
     pub(super) fn is_over(&self) -> bool {
         let verdict = &self.report.results.verdict;

@@ -74,6 +74,7 @@ impl Run<'_> {
         is_lazy: bool,
         pause: Pause<'_>,
     ) -> Result<Option<Safety>, QueryError> {
+        self.announce("violations", is_lazy);
         let mut notes = Vec::new();
         let mut warnings = Warnings::default();
         let (mut seen, mut idle_option) = (None, None);
@@ -139,10 +140,12 @@ impl Run<'_> {
             self.report.earlier.extend(earlier);
             self.show_if_worse(results);
         } else {
-            let note = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
-            let note = details.remarks.has_trusted_prunes.then(|| note.to_owned());
             let report = &mut *self.report;
-            report.notes.extend(notes.into_iter().chain(note));
+            if details.remarks.has_trusted_prunes {
+                let warning = "the checkpoint is too old to show whether a prune was edited; if one was, start a new search";
+                report.ledger.warnings.add(warning.to_owned());
+            }
+            report.notes.extend(notes);
             (report.missed, report.details) = (results.missed.clone(), Details { idle_option, ..details });
             (report.results, report.earlier) = (results, earlier);
         }

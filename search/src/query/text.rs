@@ -97,16 +97,6 @@ impl Report {
         self.warnings.iter().map(|warning| one_line(&format!("warning: {warning}")))
     }
 
-    /// Returns the short form of a pass, which begins like `passed: 81 states on duplicating links`.
-    #[doc(hidden)]
-    pub fn pass_lines(&self) -> Vec<String> {
-        let states = counted(self.results.stats.states, "state");
-        let mut lines = vec![format!("{}: {states} on {} links", self.passed(), self.links())];
-        lines.extend(self.established());
-        lines.extend(self.warning_lines());
-        lines
-    }
-
     /// Returns the lines after the headline, one fact each.
     pub fn facts(&self) -> Vec<String> {
         let results = &self.results;
@@ -136,8 +126,14 @@ impl Report {
         lines.extend(self.established());
         lines.extend(self.warning_lines());
         lines.extend(self.notes.iter().map(|note| format!("note: {note}")));
-        lines.extend(self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)));
+        lines.extend(self.finish_lines());
         lines
+    }
+
+    /// Returns the lines on whether each goal is reachable from every state.
+    #[doc(hidden)]
+    pub fn finish_lines(&self) -> Vec<String> {
+        self.can_finish.iter().flat_map(|(goal, found)| answer(goal, &found.answer)).collect()
     }
 
     /// Returns the obligations of a query without a finding, one line for each scope, and then what a pass has left out.

@@ -153,6 +153,7 @@ impl Totals {
             situations: self.met.situations.clone(),
         });
         report.details.recovered.clone_from(&self.recovered);
+        report.details.systems = systems;
         let systems = counted(systems, "system");
         let steps = counted(self.steps, "step");
         let is_cut = self.complete.as_ref().is_some_and(|it| it.verdict != Verdict::Exhausted);

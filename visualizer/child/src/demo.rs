@@ -66,9 +66,20 @@ impl Demo {
 
     /// Runs the demo in this process, without a supervisor. `path` replaces the default path of the trace.
     pub fn print(self, path: Option<PathBuf>, console: &mut Console<'_>) -> ExitCode {
+        self.print_with_rules(path, &[], console)
+    }
+
+    /// As [`print`](Self::print), with rules that name the first wrong step.
+    #[doc(hidden)]
+    pub fn print_with_rules(
+        self,
+        path: Option<PathBuf>,
+        rules: &[Rule],
+        console: &mut Console<'_>,
+    ) -> ExitCode {
         let process =
             Process { cancel: self.settings.cancel.clone(), supervision: self.settings.supervision };
-        self.run(path, &[], &process, console)
+        self.run(path, rules, &process, console)
     }
 
     /// Searches and records the trace.

@@ -169,15 +169,42 @@ mod tests {
         out.split_once("\n\n").unwrap().1
     }
 
+    fn without_time(out: &str) -> String {
+        let (before, after) = out.split_once(" links (").unwrap();
+        format!("{before} links{}", after.split_once(')').unwrap().1)
+    }
+
+    #[test]
+    fn a_bounded_search_has_a_verdict_a_scope_and_a_next_step() {
+        let lines = [
+            "search --max-depth 2",
+            "search --max-states 2",
+            "search --max-depth 2 --stuck --livelock",
+            "search --strategy guided --max-states 500",
+            "search --strategy guided --max-states 500 --accept-bound",
+            "search --stuck --livelock --links fifo",
+        ];
+        insta::assert_snapshot!(
+            lines.map(|line| format!("$ {line}\n{}", without_time(&run(line).1))).join("\n")
+        );
+    }
+
+    #[test]
+    fn verbose_adds_the_details_and_changes_no_json() {
+        let out = run("search -v").1;
+        assert!(
+            out.contains("\ndetails:\n  4 states, depth 3, ") && out.contains("checked exhaustively"),
+            "{out}"
+        );
+        assert!(run("search --verbose --json").1.contains(r#""command":"cargo lab search register""#));
+    }
+
     #[test]
     fn an_exhausted_space_is_a_success() {
         let here = folder();
         let (code, out, err) = run_in(here.path(), "search --clients 1");
         assert_eq!((code, err.as_str()), (0, ""));
-        assert!(
-            out.starts_with("exhausted: every reachable state was visited\n4 states, depth 3, "),
-            "{out}"
-        );
+        insta::assert_snapshot!(without_time(&out));
         assert!(!here.path().join("target").exists());
     }
 
@@ -301,12 +328,11 @@ mod tests {
     #[test]
     fn the_verdict_names_the_bounds() {
         let verdict = |line: &str| run(line).1.lines().next().unwrap().to_owned();
-        let all =
-            "exhausted: no violation in any execution of 1 client and 1 server, up to round 1, of any length";
+        let all = "passed: no violation in any execution, of any length, up to round 1";
         assert_eq!(verdict("search --clients 1 --max-round 1"), all);
         assert_eq!(
             verdict("search --clients 1 --max-round 1 --timers server1=off"),
-            format!("{all}, that the other options allow")
+            format!("{all}, within the limits below")
         );
         assert!(verdict("search --clients 1 --max-round 0").starts_with("goal not found"));
         assert!(run("search --clients 1 --max-round 1 --json").1.contains(r#""bounds":{"max-round":1}"#));
@@ -330,9 +356,9 @@ mod tests {
         let (code, out, _) = run("search --clients 2 --crashes 1 --reduce --json");
         assert!(code == 10 && out.contains(r#""reduction":{"status":"on","tuples":"#), "{out}");
         assert!(
-            run("search --reduce --max-depth 2")
-                .1
-                .contains("\nreduction: off: a depth limit counts every event\n")
+            run("search --reduce --max-depth 2").1.contains(
+                "\nwarning: the search ran without the reduction: a depth limit counts every event\n"
+            )
         );
         let (_, out, _) = run("search --clients 2 --crashes 1 --max-states 15");
         assert!(
@@ -349,10 +375,13 @@ mod tests {
 
     #[test]
     fn a_guided_search_reports_its_reach() {
-        let (code, out, _) = run("search --strategy guided --max-states 500");
-        assert!(code == 20 && out.contains("\n500 states") && out.contains("\nabstract states: "), "{out}");
+        let (code, out, _) = run("search --strategy guided --max-states 500 -v");
+        assert!(
+            code == 20 && out.contains("\n  500 states") && out.contains("\n  abstract states: "),
+            "{out}"
+        );
         let (code, out, _) = run("search --strategy auto");
-        assert!(code == 0 && out.starts_with("exhausted"), "{out}");
+        assert!(code == 0 && out.starts_with("passed: "), "{out}");
         let (_, out, _) = run("search --strategy guided --max-states 500 --json");
         let report: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert!(
@@ -449,7 +478,7 @@ mod tests {
 
     #[test]
     fn auto_reports_the_systems_that_it_cannot_build() {
-        let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 10000");
+        let run = |lab| run_with(&lab, folder().path(), "search --strategy auto --max-states 10000 -v");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")]]));
         assert!(code == 0 && out.contains("note: skipped 64 drawn systems; the first: "), "{out}");
         let (code, out, _) = run(Varied(&[&[("mood", "sad")], &[("clients", "1")]]));
@@ -460,6 +489,46 @@ mod tests {
             let (code, _, err) = run(lab);
             assert!(code == 64 && err.starts_with("error: the drawn option `--cli"), "{err}");
         }
+    }
+
+    /// The register, with a preset for any options.
+    struct Preset;
+
+    impl Lab for Preset {
+        fn name(&self) -> &'static str {
+            Register.name()
+        }
+        fn about(&self) -> &'static str {
+            Register.about()
+        }
+        fn options(&self) -> Vec<LabOption> {
+            Register.options()
+        }
+        fn preset(&self, _: &LabOptions) -> Vec<(&'static str, String)> {
+            vec![("clients", "2".to_owned()), ("crashes", "1".to_owned())]
+        }
+        fn scenario(&self, options: &LabOptions) -> Result<Scenario, String> {
+            Register.scenario(options)
+        }
+    }
+
+    #[test]
+    fn a_preset_fills_in_what_the_user_has_left_open() {
+        let searched = |options: &str| {
+            let out = run_with(&Preset, folder().path(), &format!("search --json {options}")).1;
+            let json: serde_json::Value = serde_json::from_str(&out).unwrap();
+            let has_crashes = json["coverage"]["faults"] != "";
+            format!(
+                "{} {} {has_crashes}",
+                json["strategy"].as_str().unwrap(),
+                json["verdict"].as_str().unwrap()
+            )
+        };
+
+        assert_eq!(searched(""), "auto violated false");
+        assert_eq!(searched("--clients 1"), "auto exhausted false");
+        assert_eq!(searched("--clients 1 --max-depth 1"), "bfs budget-depth true");
+        assert_eq!(searched("--clients 1 --crashes 0 --reduce"), "bfs exhausted false");
     }
 
     #[test]
@@ -477,9 +546,13 @@ mod tests {
     #[test]
     fn whether_a_goal_can_always_be_reached() {
         let about = |out: &str| {
-            out.lines().filter(|l| l.contains("all writers are done` can")).collect::<Vec<_>>().join("\n")
+            out.lines()
+                .filter(|l| l.contains("all writers are done` can"))
+                .map(str::trim)
+                .collect::<Vec<_>>()
+                .join("\n")
         };
-        let (code, out, err) = run("search --can-finish");
+        let (code, out, err) = run("search --can-finish -v");
         assert_eq!((code, err.as_str()), (0, ""));
         insta::assert_snapshot!(about(&out), @"`all writers are done` can be reached from every state, and holds in 1 state");
         let (code, out, _) = run("search --can-finish --max-depth 1");
@@ -512,12 +585,12 @@ mod tests {
         let trace = TraceFile::load(&here.path().join("target/traces/register-livelock.json")).unwrap();
         assert_eq!((trace.verdict.kind.as_str(), trace.verdict.round), ("livelock", 2));
 
-        let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3");
+        let (code, out, _) = run("search --livelock --clients 2 --mood fickle --max-depth 3 -v");
         assert_eq!(code, 20);
         assert!(out.contains("liveness is not decided after 10 states"), "{out}");
         let (code, out, _) = run("search --livelock");
         assert_eq!(code, 0);
-        assert!(out.contains("no livelock: every fair run reaches `all writers are done`"), "{out}");
+        assert!(out.contains(" and that every fair run reaches `all writers are done`, in "), "{out}");
         // After a crash, the writers get no answer.
         assert_eq!(run("search --livelock --mood fickle --crashes 1 --restarts 0").0, 11);
     }
@@ -639,7 +712,7 @@ mod tests {
         // Goals have folders of their own.
         let (code, out, err) = run_in(here.path(), "search --clients 1 --checkpoint other");
         assert_eq!((code, err.as_str()), (0, ""));
-        assert!(out.contains("goal reached: all writers are done"), "{out}");
+        assert!(out.contains("\nreached: `all writers are done`"), "{out}");
     }
 
     #[test]

@@ -20,14 +20,13 @@
 //!
 //! | File | Responsibility |
 //! |---|---|
-//! | `command.rs`, `command/`, `options.rs` | `search` and `doctor`, and their command lines; `child::job` defines the options of a search |
+//! | `command.rs`, `command/`, `options.rs`, `help.rs` | `search` and `doctor`, and their command lines; `child::job` defines the options of a search |
 //! | `json.rs`, `missed.rs`, `finish.rs` | the JSON report of a search |
 //! | `doctor.rs`, `growth.rs`, `profile.rs`, `fault.rs` | the report on nodes |
 //! | `live.rs` | the system of a viewer's question |
 //! | `cluster/` | the commands that run nodes as processes |
 //! | `together.rs` | a search that several processes share |
 
-mod bounds;
 mod cluster;
 mod command;
 mod doctor;
@@ -35,6 +34,7 @@ mod ending;
 mod fault;
 mod finish;
 mod growth;
+mod help;
 mod json;
 mod live;
 mod missed;

@@ -9,9 +9,8 @@ use child::job::options::{self, Definition, SEARCH, Trait};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use framework::testing::{Bound, Lab, LabOption, LabOptions};
-use shell::ExitCode;
 
-use crate::bounds;
+use crate::help;
 
 /// The command's own options that `doctor` refuses.
 const NOT_FOR_DOCTOR: [&str; 2] = ["processes", "hosts"];
@@ -25,7 +24,14 @@ const VIEW: &str = "For the appearance of the viewer, see `--plain`, `--theme` a
 /// The request of the user.
 #[derive(Clone, Debug)]
 pub(crate) struct Request {
+    /// `search`, `doctor` or `explore`.
+    pub(crate) verb: &'static str,
+    /// The options of the user's own system, with those that the lab's preset adds.
     pub(crate) lab: LabOptions,
+    /// The same without the preset, if the lab has one for them.
+    pub(crate) before_preset: Option<LabOptions>,
+    /// The crashes of the user's own system, if the preset has any.
+    pub(crate) preset_crashes: Option<u16>,
     pub(crate) options: Vec<SearchOption>,
     pub(crate) bounds: Vec<(Bound, u64)>,
     /// The number of processes on each machine.
@@ -89,14 +95,16 @@ fn names_with(wanted: Trait, definitions: &[Definition]) -> Vec<&'static str> {
 pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
     let definitions = definitions(lab, verb);
     let command = Command::new(verb).bin_name(shell::command(verb, lab.name())).no_binary_name(true);
-    let command = with_system_options(command.about(lab.about()).max_term_width(100));
-    let command = with_own_options(command, &lab.options()).args(definitions.iter().map(|it| &it.arg));
+    let command =
+        with_system_options(command.about(lab.about()).max_term_width(100).args_override_self(true));
+    let command =
+        command.args(lab.options().iter().map(own_switch)).args(definitions.iter().map(|it| &it.arg));
     if verb == "explore" {
         return command.after_help(VIEW);
     }
 
     let command = with_output_options(with_process_options(command));
-    let mut command = command.args(lab.bounds().iter().map(bounds::option)).after_help(ExitCode::table());
+    let mut command = help::shorten(command.args(lab.bounds().iter().map(bound)), lab, verb);
     if verb == "doctor" {
         for name in names_with(Trait::NotForDoctor, &definitions).into_iter().chain(NOT_FOR_DOCTOR) {
             command = command.mut_arg(name, |arg| arg.hide(true));
@@ -108,12 +116,18 @@ pub(crate) fn command(lab: &dyn Lab, verb: &'static str) -> Command {
 /// Parses the arguments after `cargo lab search <lab>`, or after another command. An error may also be a request for help.
 pub(crate) fn parse(lab: &dyn Lab, verb: &'static str, args: &[OsString]) -> Result<Request, clap::Error> {
     let mut command = command(lab, verb);
-    let matches = command.try_get_matches_from_mut(args)?;
+    let matches =
+        command.try_get_matches_from_mut(args).map_err(|error| help::with_suggestion(error, &command))?;
     request(lab, verb, &command, &matches)
         .map_err(|message| command.error(clap::error::ErrorKind::ArgumentConflict, message))
 }
 
-fn request(lab: &dyn Lab, verb: &str, command: &Command, matches: &ArgMatches) -> Result<Request, String> {
+fn request(
+    lab: &dyn Lab,
+    verb: &'static str,
+    command: &Command,
+    matches: &ArgMatches,
+) -> Result<Request, String> {
     let definitions = definitions(lab, verb);
     let mut arguments = arguments(command, matches);
     if verb == "doctor" {
@@ -130,7 +144,10 @@ fn request(lab: &dyn Lab, verb: &str, command: &Command, matches: &ArgMatches) -
     arguments.retain(|argument| !unrecorded.contains(&argument.name.as_str()));
 
     let mut request = Request {
+        verb,
         lab: lab_options(matches, &lab.options()),
+        before_preset: None,
+        preset_crashes: None,
         options: definitions.iter().flat_map(|definition| definition.given(matches)).collect(),
         bounds: Vec::new(),
         processes: 1,
@@ -143,15 +160,37 @@ fn request(lab: &dyn Lab, verb: &str, command: &Command, matches: &ArgMatches) -
     for option in &request.options {
         option.add_to(&mut request.lab);
     }
+    add_preset(lab, &mut request)?;
 
     if verb != "explore" {
-        request.bounds = bounds::given(lab.bounds(), matches);
+        let with_number = |bound: Bound| Some((bound, *matches.get_one(bound.name)?));
+        request.bounds = lab.bounds().into_iter().filter_map(with_number).collect();
         request.processes = matches.get_one("processes").copied().unwrap_or(1);
         request.hosts = matches.get_one("hosts").map(read).transpose()?;
         request.json = matches.get_flag("json");
         request.trace = matches.get_one("trace").cloned();
     }
     Ok(request)
+}
+
+/// Gives the options that the user has left open the values of the lab's preset.
+fn add_preset(lab: &dyn Lab, request: &mut Request) -> Result<(), String> {
+    let preset = lab.preset(&request.lab);
+    if !preset.is_empty() {
+        request.before_preset = Some(request.lab.clone());
+    }
+
+    for (name, value) in preset {
+        let number =
+            || value.parse().map_err(|_| format!("the lab's preset `--{name} {value}` is not a number"));
+        match name {
+            _ if request.arguments.iter().any(|argument| argument.name == name) => {}
+            "clients" => request.lab.clients = Some(number()?),
+            "crashes" => request.preset_crashes = Some(number()?),
+            _ => _ = request.lab.own.insert(name.to_owned(), value),
+        }
+    }
+    Ok(())
 }
 
 /// Returns the options that the user gave, in their order.
@@ -173,17 +212,27 @@ fn arguments(command: &Command, matches: &ArgMatches) -> Vec<Argument> {
 }
 
 pub(crate) fn with_own_options(command: Command, own: &[LabOption]) -> Command {
-    own.iter().fold(command, |command, option| {
-        command.arg(
-            Arg::new(option.name)
-                .long(option.name)
-                .value_name("VALUE")
-                .allow_negative_numbers(true)
-                .default_value(option.default)
-                .help(option.help)
-                .help_heading("System"),
-        )
-    })
+    // A part is about what a search checks.
+    command.args(own.iter().map(|option| own_option(option).hide(option.name == help::PART)))
+}
+
+fn own_option(option: &LabOption) -> Arg {
+    let arg = valued(option.name, "VALUE").default_value(option.default);
+    arg.hide_default_value(option.default.is_empty()).help(option.help).help_heading("This lab")
+}
+
+/// Returns one of the lab's options, whose value may be left out if it is `true`.
+fn own_switch(option: &LabOption) -> Arg {
+    match option.default {
+        "true" | "false" => {
+            own_option(option).value_name("true|false").num_args(0..=1).default_missing_value("true")
+        }
+        _ => own_option(option),
+    }
+}
+
+fn bound(bound: &Bound) -> Arg {
+    valued(bound.name, "N").value_parser(value_parser!(u64)).help(bound.help).help_heading("Bounds")
 }
 
 /// The options for building the system.
@@ -397,5 +446,19 @@ mod tests {
     #[test]
     fn help_shows_all_options_and_exit_codes() {
         insta::assert_snapshot!(error("--help"));
+    }
+
+    #[test]
+    fn an_unknown_option_gets_the_one_that_was_meant() {
+        for (line, meant) in
+            [("--deadlock", "'--stuck'"), ("--depth 5", "'--max-depth'"), ("--reduse", "'--reduce'")]
+        {
+            assert!(error(line).contains(meant), "{}", error(line));
+        }
+    }
+
+    #[test]
+    fn the_last_of_a_repeated_option_counts() {
+        assert_eq!(parsed("--max-depth 3 --max-depth 5").unwrap().options, [SearchOption::MaxDepth(5)]);
     }
 }

@@ -1,7 +1,9 @@
 //! A search as the body of a test.
 
+use std::cell::OnceCell;
 use std::path::PathBuf;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 use std::{slice, thread};
 
@@ -9,7 +11,8 @@ use child::job::{Job, NoScenario, NodeSwitch, SearchOption, Setup};
 use foreign::{Host, Identity};
 use framework::testing::{Lab, LabOptions, Links, Predicate};
 use framework::{Address, Drift};
-use search::{Disk, Query, Results, Search, Settings, Start, Strategy, Verdict};
+use search::{Disk, Query, Results, Search, Settings, Start, Strategy, Syntax, Verdict};
+use trace::titles;
 
 use crate::drawn::{self, Prepared, Systems};
 use crate::model::Model;
@@ -49,6 +52,7 @@ const _: fn(Check, SearchOption) -> Check = |check, option| match option {
     SearchOption::KeepGoing => check.keep_going(),
     SearchOption::Strict => check.strict(),
     SearchOption::AcceptBound => check.accept_bound(),
+    SearchOption::Verbose => check.verbose(),
     SearchOption::Links(links) => check.links(links),
     SearchOption::Drift(drift) => check.drift(drift),
     SearchOption::Crashes(count) => check.crashes(count),
@@ -190,6 +194,11 @@ impl Check {
         self.with(SearchOption::Strict)
     }
 
+    /// Adds all statistics, and the name of every property, to the text of the report.
+    pub fn verbose(self) -> Self {
+        self.with(SearchOption::Verbose)
+    }
+
     /// Also fails on a deadlock: a state that satisfies no goal, and that no event changes.
     pub fn deadlock(self) -> Self {
         self.with(SearchOption::Stuck)
@@ -287,7 +296,7 @@ impl Check {
         self
     }
 
-    /// Searches. A pass prints what it established, and what it left out.
+    /// Searches. A pass prints what it has checked, and what it has not.
     ///
     /// # Panics
     ///
@@ -296,7 +305,7 @@ impl Check {
     pub fn assert_ok(self) {
         let report = self.run();
         assert!(report.is_ok(), "{report}");
-        notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), &report.pass_lines());
+        notices::passed(&test_name().unwrap_or_else(|| UNNAMED.to_owned()), &report.to_string());
     }
 
     /// Searches for a known bug.
@@ -305,13 +314,14 @@ impl Check {
     ///
     /// Unless it finds a violation of the property with this name: an invariant, a monitor, a healing property, a goal that
     /// [`livelock`](Self::livelock) or [`can_finish`](Self::can_finish) checks, `P leads to Q`, `eventually always P`, or `no deadlock`.
+    /// A property of a lab may also be given by the title that reports show.
     #[track_caller]
     pub fn assert_violates(self, name: &str) {
         let report = self.run();
-        let is_it = |found: &Results| matches!(&found.verdict, Verdict::Violated { invariant, .. } if invariant == name);
+        let is_it = |found: &Results| matches!(&found.verdict, Verdict::Violated { invariant, .. } if titles::means(name, invariant));
         let violated = Vec::from_iter(report.violated());
         assert!(
-            report.failures.iter().any(is_it) || violated.contains(&name),
+            report.failures.iter().any(is_it) || violated.iter().any(|found| titles::means(name, found)),
             "expected a violation of `{name}`, but found {violated:?}:\n{report}"
         );
     }
@@ -330,16 +340,23 @@ impl Check {
         self.job.command = test.iter().map(|test| format!("cargo test {}", shell::quoted(test))).collect();
         let name = test.unwrap_or_else(|| UNNAMED.to_owned());
 
-        let Query { settings, reachable, .. } = &mut self.job.query;
+        let Query { settings, reachable, running, .. } = &mut self.job.query;
         // A goal would end the search before all states are checked.
         reachable.append(&mut settings.goals);
-        settings.progress.get_or_insert_with(|| notices::progress(name.clone()));
+        settings.progress.get_or_insert_with(|| {
+            notices::progress(name.clone(), Arc::clone(running.insert(Arc::default())))
+        });
 
         let system = &self.job.setup.scenario.system;
-        let start: &dyn Start = match &self.foreign {
-            Some((identity, build)) => {
-                &Foreign { identity: *identity, build, links: system.links(), drift: system.drift() }
-            }
+        let foreign = self.foreign.as_ref().map(|(identity, build)| Foreign {
+            identity: *identity,
+            build,
+            links: system.links(),
+            drift: system.drift(),
+            first_notes: OnceCell::new(),
+        });
+        let start: &dyn Start = match &foreign {
+            Some(foreign) => foreign,
             None => system,
         };
         let mut answer = match self.job.run(start, &Systems { prepared: &self.systems, job: &self.job }, true)
@@ -349,7 +366,13 @@ impl Check {
         };
 
         answer.report.warnings.append(&mut self.warnings);
-        Report::new(answer, &name)
+        let mut summary = self.job.summary(&answer, &answer.query, Syntax::Methods);
+        for note in foreign.and_then(|foreign| foreign.first_notes.into_inner()).unwrap_or_default() {
+            if answer.report.notes.contains(&note) && !summary.notes.contains(&note) {
+                summary.notes.push(note);
+            }
+        }
+        Report::new(answer, summary, &name)
     }
 }
 
@@ -364,6 +387,8 @@ struct Foreign<'a> {
     build: &'a Build,
     links: Links,
     drift: Option<Drift>,
+    /// The notes of the first search, which even the summary of a pass has.
+    first_notes: OnceCell<Vec<String>>,
 }
 
 impl Start for Foreign<'_> {
@@ -380,7 +405,9 @@ impl Start for Foreign<'_> {
             Err(foreign::CheckError::Start(error)) => return Verdict::from(error).into(),
             other => other.expect("a model is a valid system"),
         };
-        notes.extend(checked.to_string().lines().skip(1).map(str::to_owned));
+        let own_notes = Vec::from_iter(checked.to_string().lines().skip(1).map(str::to_owned));
+        notes.extend_from_slice(&own_notes);
+        self.first_notes.get_or_init(|| own_notes);
         checked.results
     }
 }

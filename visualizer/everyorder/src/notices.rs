@@ -2,10 +2,11 @@
 
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Once};
+use std::sync::{Arc, Mutex, Once, PoisonError};
 
 use search::ProgressCallback;
 use trace::numbers::{bytes, counted, seconds};
+use trace::titles::with_titles;
 
 /// The prefix that packaging gives to the names of the inner crates.
 pub(crate) const PACKAGE_PREFIX: &str = "everyorder-";
@@ -45,13 +46,13 @@ pub(crate) fn warn_if_unoptimized() {
 }
 
 /// Says what a passing check has established, in one write, since tests run side by side.
-pub(crate) fn passed(name: &str, lines: &[String]) {
-    let text = format!("{name}: {}\n", lines.join("\n  "));
+pub(crate) fn passed(name: &str, report: &str) {
+    let text = format!("{name}: {}\n", report.replace('\n', "\n  "));
     let _closed = io::stderr().write_all(text.as_bytes());
 }
 
-/// Prints whole lines with the test's name, since tests run side by side.
-pub(crate) fn progress(name: String) -> ProgressCallback {
+/// Prints whole lines with the test's name, since tests run side by side. `running` describes the present search.
+pub(crate) fn progress(name: String, running: Arc<Mutex<String>>) -> ProgressCallback {
     let last = AtomicU64::new(0);
     Arc::new(move |progress| {
         let interval = progress.elapsed.as_secs() / INTERVAL;
@@ -64,7 +65,8 @@ pub(crate) fn progress(name: String) -> ProgressCallback {
                 Some(seconds(progress.elapsed)),
             ];
             let line = facts.into_iter().flatten().collect::<Vec<_>>().join(", ");
-            let _closed = writeln!(io::stderr(), "{name}: {line}");
+            let search = with_titles(&running.lock().unwrap_or_else(PoisonError::into_inner));
+            let _closed = writeln!(io::stderr(), "{name}: {search}: {line}");
         }
     })
 }

@@ -11,7 +11,7 @@ use shell::{Console, ExitCode, Workspace, on_terminal};
 use trace::TraceFile;
 
 use crate::launch::{self, Program};
-use crate::{cluster, coverage, debug, help, locate, supervise};
+use crate::{cluster, coverage, debug, help, locate, overview, supervise};
 
 /// Runs a command of the viewer; the first argument is its name.
 pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
@@ -80,6 +80,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         [word, rest @ ..] if word == "profile" => {
             return run(&[&["doctor".into()], rest].concat(), viewer, console);
         }
+        [word, rest @ ..] if word == "test" => return point_to_tests(rest, console),
         // The arguments after the name of the lab belong to its driver, which knows all options.
         [word, lab, rest @ ..] if word == "search" || word == "doctor" => {
             if let Some(lab) = lab.to_str().filter(|lab| !lab.starts_with('-')) {
@@ -114,15 +115,32 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
             console.written(written, ExitCode::Success)
         }
         Some(("list", _)) => list(console),
-        _ => {
-            console
-                .error("name the lab first: `cargo lab search <lab> [options]`; `cargo lab list` lists them");
-            ExitCode::Usage
-        }
+        other => point_to_labs(other.map_or("search", |(verb, _)| verb), console),
     }
 }
 
-fn definition() -> Command {
+/// Answers `cargo lab test`.
+fn point_to_tests(args: &[OsString], console: &mut Console<'_>) -> ExitCode {
+    let named = args.first().map(|word| word.to_string_lossy());
+    let tests =
+        Workspace::find(&console.here).map(|workspace| workspace.root.join("tests")).unwrap_or_default();
+    let suite = named.filter(|suite| tests.join(format!("{suite}.rs")).is_file());
+    let suite = suite.as_deref().unwrap_or("<SUITE>");
+    console.error(format_args!(
+        "cargo itself runs the tests: `cargo test --test {suite}`; the suites are the files in `tests/`"
+    ));
+    ExitCode::Usage
+}
+
+/// Answers a command that lacks its lab.
+fn point_to_labs(verb: &str, console: &mut Console<'_>) -> ExitCode {
+    let labs = Workspace::find(&console.here).map(|workspace| workspace.labs()).unwrap_or_default();
+    let known = if labs.is_empty() { String::new() } else { format!("\nthe labs are: {}", labs.join(", ")) };
+    console.error(format_args!("name the lab first: `cargo lab {verb} <LAB> [OPTIONS]`{known}"));
+    ExitCode::Usage
+}
+
+pub(crate) fn definition() -> Command {
     let of_lab = |name: &'static str, about: &'static str| {
         Command::new(name)
             .about(about)
@@ -131,26 +149,20 @@ fn definition() -> Command {
                 "The options are those of `cargo lab {name} <lab> --help`: each lab adds its own.\n\n{}",
                 ExitCode::table()
             ))
-            .arg(
-                Arg::new("lab").value_name("LAB").required(true).help("The lab; `cargo lab list` lists them"),
-            )
+            .arg(Arg::new("lab").value_name("LAB").help("The lab; `cargo lab list` lists them"))
     };
     let of_viewer = |name: &'static str| Command::new(name).about(about(name));
     let path = Arg::new("trace").long("trace").value_name("FILE").value_parser(value_parser!(PathBuf));
-    Command::new("lab")
+    let command = Command::new("lab")
         .bin_name("cargo lab")
         .version(env!("CARGO_PKG_VERSION"))
         .no_binary_name(true)
         .about("Model-check, debug and run the labs of this workspace")
         .max_term_width(100)
-        .after_help(ExitCode::table())
         .subcommand_required(true)
         .arg_required_else_help(true)
         .subcommand(of_lab("search", "Search the states of a lab's system for violations"))
-        .subcommand(of_lab(
-            "doctor",
-            "Find nondeterminism, unbounded growth and the causes of state explosion",
-        ))
+        .subcommand(of_lab("doctor", "Find nondeterminism, unbounded growth and state explosion"))
         .subcommand(of_viewer("watch"))
         .subcommand(
             Command::new("demo")
@@ -163,7 +175,8 @@ fn definition() -> Command {
         .subcommand(Command::new(BENCH.0).about(BENCH.1))
         .subcommand(Command::new("schema").about("Print the JSON Schema of trace files"))
         .subcommand(Command::new("list").about("List the labs"))
-        .subcommands(["submit", "update", "choose"].map(of_viewer))
+        .subcommands(["submit", "update", "choose"].map(of_viewer));
+    overview::grouped(command)
 }
 
 /// Runs the driver of the demo, which is an example of the package `child`.

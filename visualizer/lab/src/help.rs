@@ -35,6 +35,9 @@ pub(crate) fn of_driver(lab: &str, args: &[OsString], console: &mut Console<'_>)
             launch::become_program(&driver, args, console)
         }
         Some(driver) => supervise::run(&driver, args, console),
+        None if verb == "search" && args.iter().any(|arg| arg == "-h") => {
+            from_manual("search -h", Some(lab), console)
+        }
         None => from_manual(&verb, Some(lab), console),
     }
 }
@@ -85,18 +88,21 @@ fn excerpt(page: &str, verb: &str, lab: Option<&str>) -> Option<String> {
         Some(rest.split_once("\n```")?.0.to_owned())
     };
     let Some(lab) = lab.filter(|lab| *lab != REFERENCE_LAB) else { return section(verb) };
-    section(&format!("{verb} {lab}")).or_else(|| {
-        let text = section(verb)?.replace(&format!("{verb} {REFERENCE_LAB}"), &format!("{verb} {lab}"));
-        // The first paragraph describes the lab, and a lab's own options all take a `<VALUE>`.
-        let common: Vec<&str> =
-            text.split("\n\n").skip(1).filter(|part| !part.starts_with("Bounds:")).collect();
-        Some(
-            common
-                .join("\n\n")
-                .lines()
-                .filter(|line| !line.contains("<VALUE>"))
-                .collect::<Vec<_>>()
-                .join("\n"),
-        )
-    })
+    if let Some(own) = section(&format!("{verb} {lab}")) {
+        return Some(own);
+    }
+
+    // The first paragraph describes the lab, and a lab's own options have headings of their own.
+    let text = section(verb)?.replace(&format!(" {REFERENCE_LAB} "), &format!(" {lab} "));
+    let mut lines = Vec::new();
+    let mut is_of_lab = false;
+    for line in text.split_once("\n\n")?.1.lines() {
+        if !line.is_empty() && !line.starts_with(' ') {
+            is_of_lab = ["This lab:", "Bounds:"].contains(&line);
+        }
+        if !is_of_lab && !line.contains("--part ") {
+            lines.push(line);
+        }
+    }
+    Some(lines.join("\n"))
 }

@@ -21,6 +21,7 @@ mod help;
 mod launch;
 mod locate;
 mod origin;
+mod overview;
 mod progress;
 mod supervise;
 

@@ -2,7 +2,7 @@
 #![allow(unused)] // Remove this line when you start.
 
 use clientserver::{AmoApplication, KvStore};
-use framework::{Address, Durable, Node};
+use framework::{Address, Application, Durable, Node};
 use serde::{Deserialize, Serialize};
 
 use crate::Context;
@@ -24,7 +24,7 @@ pub struct RaftServer {
     pub(crate) options: Options,
     /// The store, with the data that is needed to execute every command once.
     pub(crate) application: AmoApplication<KvStore>,
-    // Your fields: Figure 2, State.
+    // Your fields: Figure 2, State. `Role` cannot be one of them: define an enum of your own, and derive `Serialize` and `Deserialize`.
 }
 
 impl RaftServer {

@@ -7,7 +7,9 @@ pub mod amount;
 mod generated;
 pub mod options;
 mod run;
+mod scope;
 pub mod set_up;
+mod summary;
 mod switches;
 
 use framework::Address;
@@ -19,6 +21,7 @@ pub use self::generated::Generated;
 pub use self::options::SearchOption;
 pub use self::run::{Answer, Finding, Generator, JobError};
 pub use self::set_up::{NoScenario, Setup};
+pub use self::summary::Summary;
 pub use self::switches::NodeSwitch;
 use self::switches::Switches;
 
@@ -40,6 +43,8 @@ pub struct Job {
     /// The only nodes that may crash, if the user has listed them.
     pub crashing: Option<Vec<Address>>,
     switches: Switches,
+    /// Whether its summary ends with all facts of the report.
+    is_verbose: bool,
     /// The names of the options that were set.
     given: Vec<&'static str>,
     /// The options that the lab chose, if it has generated this system.
@@ -62,6 +67,7 @@ impl Job {
             bounds: Vec::new(),
             crashing: None,
             switches: Switches::default(),
+            is_verbose: false,
             given: Vec::new(),
             generated: Vec::new(),
         }

@@ -26,6 +26,9 @@ pub const SEARCH: &str = "Search";
 const NETWORK: &str = "Network and timers";
 const CRASHES: &str = "Crashes";
 
+const STRATEGIES: &str = "`bfs`, the default, is an exhaustive breadth-first search. `random` takes random walks, and `guided` takes walks that \
+    look for deep safety and liveness bugs. `auto` takes turns between guided walks and exhaustive searches of many systems";
+
 /// A fact about an option that a front end acts on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trait {
@@ -89,9 +92,9 @@ macro_rules! options {
 }
 
 options! { |job|
-    /// Exhaustive breadth-first search, random walks, guided walks for deep safety and liveness bugs, or `auto` for walks and exhaustive searches of many systems
+    /// `bfs` is exhaustive; the others find deep bugs
     "strategy" => Strategy(strategy: Strategy = one_of(Strategy::ALL, Strategy::name)) {
-        arg: valued(SEARCH, "STRATEGY").default_value("bfs"),
+        arg: valued(SEARCH, "NAME").long_help(STRATEGIES),
         effect: {
             job.query.strategy = strategy;
             job.query.falls_back = false;
@@ -214,6 +217,12 @@ options! { |job|
         traits: [NotForDoctor],
         effect: job.query.accept_bound = true,
     }
+    /// Add all statistics and properties to the report
+    "verbose" => Verbose {
+        arg: flag(SEARCH).short('v'),
+        traits: [NotForDoctor, Unrecorded],
+        effect: job.is_verbose = true,
+    }
 
     /// Deliver no messages between nodes
     "no-network" => NoNetwork {
@@ -268,7 +277,7 @@ options! { |job|
         effect: job.setup.scenario.system.set_drift(drift),
     }
 
-    /// Maximum number of crashes; persisted data survives them
+    /// Maximum number of crashes
     "crashes" => Crashes(crashes: u16 = value_parser!(u16)) {
         arg: valued(CRASHES, "N").default_value("0"),
         traits: [CanBeGenerated],

@@ -21,7 +21,8 @@ impl Generator for Systems<'_> {
     fn generate(&self, turn: Turn) -> Result<Job, Unsearched<NoScenario>> {
         let _noted = self.job.query.settings.supervision.note_text(Activity::SetUp, "the set-up of the lab");
         let is_given = |name: &str| self.request.arguments.iter().any(|argument| argument.name == name);
-        let generated = Generated::new(self.lab, &self.request.lab, &is_given, turn.system, turn.round)?;
+        let given = self.request.before_preset.as_ref().unwrap_or(&self.request.lab);
+        let generated = Generated::new(self.lab, given, &is_given, turn.system, turn.round)?;
 
         let mut job = self.job.for_system(generated)?;
         check_system(&job).map_err(Unsearched::Refused)?;

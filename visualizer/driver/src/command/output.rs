@@ -3,18 +3,19 @@
 use std::path::PathBuf;
 use std::{io, mem};
 
-use child::job::{Answer, Finding, Job};
+use child::job::{Answer, Finding, Job, Summary};
 use explainer::Found;
-use search::{Conclusion, Report, Results, Verdict};
+use search::{Results, Verdict};
 use serde::Serialize;
 use shell::{Console, ExitCode, Workspace};
 use trace::numbers::counted;
 use trace::text::{self, Layout, one_line};
+use trace::titles::with_titles;
 use trace::{TraceFile, TraceFileError};
 
 use crate::ending::{conclusion_code, exit_code};
 use crate::options::Request;
-use crate::{bounds, finish, json, missed};
+use crate::{finish, json, missed};
 
 /// The intended number of lines for the way to the state nearest to a goal.
 const WAY_LINES: usize = 16;
@@ -24,6 +25,7 @@ pub(super) struct Output<'a> {
     pub(super) request: &'a Request,
     pub(super) job: &'a Job,
     pub(super) answer: &'a Answer,
+    pub(super) summary: &'a Summary,
 }
 
 impl<'a> Output<'a> {
@@ -45,8 +47,11 @@ impl<'a> Output<'a> {
         let trace = found.or(way);
 
         let mut report = self.answer.report.clone();
+        let mut summary = self.summary.clone();
         if trace.is_none() && request.trace.is_some() {
-            report.notes.push("no trace saved: the search found nothing".to_owned());
+            let note = "no trace saved: the search found nothing";
+            report.notes.push(note.to_owned());
+            summary.notes.push(note.to_owned());
         }
         let saved =
             trace.map(|trace| self.save(trace, console)).transpose().map_err(|error| console.error(error));
@@ -66,7 +71,7 @@ impl<'a> Output<'a> {
             };
             print_json(&json, console)
         } else {
-            let mut lines = self.summary(&report);
+            let mut lines = summary.lines(&report, console.width);
             lines.extend(self.missed_lines(way, console.width));
             lines.extend(found.iter().flat_map(|trace| events(trace, console.width)));
             if let Some(trace) = found.or(way.filter(|way| way.wrong_step().is_some())) {
@@ -94,7 +99,8 @@ impl<'a> Output<'a> {
         for (number, failure) in (1..).zip(&failures) {
             let trace = findings[number - 1].trace.clone();
             let path = trace.as_ref().and_then(|trace| self.save_numbered(trace, number, console));
-            lines.push(one_line(&format!("failure {number} of {}: {}", failures.len(), failure.verdict)));
+            let verdict = with_titles(&failure.verdict.to_string());
+            lines.push(one_line(&format!("failure {number} of {}: {verdict}", failures.len())));
             if let Some(trace) = trace.filter(|_| !self.request.json) {
                 lines.extend(events(&trace, console.width));
                 unexplained.push(Found { report: mem::take(&mut lines), trace, saved: path.clone() });
@@ -115,22 +121,10 @@ impl<'a> Output<'a> {
             print_json(&json::Report { failures: all, rest: Some(rest), ..failure(0) }, console)
         } else {
             lines.push(format!("Found {}. The search for more:", counted(failures.len() as u64, "failure")));
-            lines.extend(self.summary(report));
+            lines.extend(self.summary.lines(report, console.width));
             console.print(&lines)
         };
         console.written(written, code)
-    }
-
-    fn summary(&self, report: &Report) -> Vec<String> {
-        let Job { setup, bounds, .. } = self.job;
-        let is_exhausted =
-            report.conclusion == Conclusion::Passed && report.headline() == Verdict::Exhausted.to_string();
-        let headline = if is_exhausted && (report.is_reduced() || !bounds.is_empty()) {
-            bounds::exhausted(&setup.scenario.system, bounds, &report.omissions, &self.answer.query.settings)
-        } else {
-            report.headline()
-        };
-        std::iter::once(headline).chain(report.facts()).collect()
     }
 
     /// Describes one search: that of a finding, or else the user's own.
@@ -153,7 +147,8 @@ impl<'a> Output<'a> {
     /// Describes a missed goal. `way` leads to the nearest state or into a trap.
     fn missed_lines(&self, way: Option<&TraceFile>, width: usize) -> Vec<String> {
         let Some(missed) = &self.answer.report.missed else { return Vec::new() };
-        let mut lines = [vec![String::new()], missed.lines()].concat();
+        let mut lines = vec![String::new()];
+        lines.extend(missed.lines().iter().map(|line| with_titles(line)));
         if let Some(way) = way.filter(|way| !missed.goals.is_empty() && way.events().next().is_some()) {
             let end = if way.wrong_step().is_some() { "a wrong step" } else { "that state" };
             lines.push(format!("The path to {end}:"));

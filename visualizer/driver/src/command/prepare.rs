@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use child::Process;
 use child::job::options::{Trait, definitions};
-use child::job::{Job, NoScenario, Setup};
+use child::job::{Job, NoScenario, SearchOption, Setup};
 use framework::testing::Lab;
-use search::{Feature, Peers};
+use search::{Feature, Peers, Strategy};
 use supervisor::Supervision;
 
 use crate::options::Request;
+
+/// The steps of `auto` for a preset: about as many as a graded test takes.
+const PRESET_STEPS: u64 = 200_000;
 
 pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Result<Job, NoScenario> {
     let mut job = Job::of(lab, request.lab.clone(), Setup::of(lab, &request.lab)?);
@@ -21,9 +24,13 @@ pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Re
         job.set(option.clone());
     }
 
+    job.query.peers = placeholder_peers(request);
+    if request.before_preset.is_some() && request.verb == "search" {
+        search_as_preset(request, &mut job);
+    }
+
     let query = &mut job.query;
     query.seed = request.lab.seed;
-    query.peers = placeholder_peers(request);
     query.settings.cancel = process.cancel.clone();
     query.settings.supervision = process.supervision;
     // After a death, the search is slower and has fewer reductions, so a limit may end it before it gets back to the cause.
@@ -31,6 +38,26 @@ pub(super) fn prepare(lab: &dyn Lab, request: &Request, process: &Process) -> Re
 
     validate(request, &job).map_err(NoScenario::Refused)?;
     Ok(job)
+}
+
+/// Makes the search of a preset look for bugs as a graded test does, unless the user has asked for another kind of search.
+fn search_as_preset(request: &Request, job: &mut Job) {
+    let chooses_search = ["strategy", "max-depth", "until-goal"].iter().any(|name| job.is_given(name));
+    let mut with_auto = job.clone();
+    with_auto.set(SearchOption::Strategy(Strategy::Auto));
+    if !chooses_search && validate(request, &with_auto).is_ok() {
+        *job = with_auto;
+    }
+
+    if job.query.strategy == Strategy::Auto {
+        job.set(SearchOption::AcceptBound);
+        if !job.is_given("max-states") && !job.is_given("max-time") {
+            job.set(SearchOption::MaxStates(PRESET_STEPS));
+        }
+    } else if let Some(crashes) = request.preset_crashes {
+        // Generated systems have their own crashes.
+        job.set(SearchOption::Crashes(crashes));
+    }
 }
 
 /// Returns whether some code has killed the process that began the search. This one finds out which code it was.

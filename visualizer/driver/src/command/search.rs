@@ -47,24 +47,26 @@ pub(super) fn run(
         Err(JobError::System(problem)) => return without_system(&problem, lab, Verb::Search, console),
     };
 
-    // The report of a single finding is about its system alone.
-    let finding = answer.findings.first().filter(|_| answer.report.earlier.is_empty());
-    let mut notes = finding.map_or(&job, |finding| &finding.job).assumptions();
-    if is_shared && is_repeated {
-        notes.push("repeated in one process, because some code ends the process".to_owned());
-    } else if is_shared {
-        notes.extend(together::lines(&answer.report.details.shares));
-    }
-    answer.report.notes.splice(..0, notes);
-
     // A repeated search accepts no bound, so that must not be suggested.
     let mut advised = answer.query.clone();
     advised.accept_bound |= is_repeated;
     advised.peers = placeholder_peers(request);
+    let mut summary = job.summary(&answer, &advised, Syntax::Flags);
+
+    // The JSON and the details have all notes.
+    let mut notes = job.of_finding(&answer).assumptions();
+    if is_shared && is_repeated {
+        let note = "repeated in one process, because some code ends the process";
+        notes.push(note.to_owned());
+        summary.notes.push(note.to_owned());
+    } else if is_shared {
+        notes.extend(together::lines(&answer.report.details.shares));
+    }
+    answer.report.notes.splice(..0, notes);
     answer.report.notes.extend(advised.next_steps(&answer.report, Syntax::Flags));
 
     let _noted = supervision.note_text(Activity::Report, "the report");
-    Output { request, job: &job, answer: &answer }.write(console, found)
+    Output { request, job: &job, answer: &answer, summary: &summary }.write(console, found)
 }
 
 fn search(

@@ -96,7 +96,8 @@ fn a_message_to_an_unknown_address_is_named() {
 fn a_pass_names_its_states_and_links() {
     for &links in Links::ALL {
         let report = Query::default().run(die().links(links).system()).unwrap();
-        assert_eq!(report.pass_lines()[0], format!("passed: 4 states on {links} links"));
+        let summary = Check::new(die().links(links)).run().to_string();
+        assert!(summary.contains(&format!(" 4 states of 1 server on {links} links")), "{summary}");
         assert_eq!(report.omissions.contains(&Omission::Links(links)), links != Links::Duplicating);
         assert!(report.to_string().contains(links.name()), "{report}");
     }

@@ -1,0 +1,41 @@
+//! The options that `--part` stands for.
+
+use framework::testing::LabOptions;
+
+/// Returns the part whose search is wanted, if there is one. Older traces and clusters lack the option.
+pub(crate) fn part(options: &LabOptions) -> Result<Option<u8>, String> {
+    let Some(text) = options.own.get("part").filter(|text| !text.is_empty()) else { return Ok(None) };
+    match text.trim_start_matches("part").parse() {
+        Ok(part @ 2..=9) => Ok(Some(part)),
+        _ => Err(format!("`--part {text}` has no search; give a number from 2 to 9")),
+    }
+}
+
+/// Returns the options of a small system that uses the feature of the given part.
+pub(crate) fn preset(given: &LabOptions) -> Vec<(&'static str, String)> {
+    let Ok(Some(part)) = part(given) else { return Vec::new() };
+    let members = given.servers.unwrap_or(3);
+    let spare = members.saturating_add(1);
+    let option = |name, value: &str| (name, value.to_owned());
+
+    let mut preset = vec![option("steps", "true"), ("durable", (part >= 4).to_string())];
+    preset.extend(match part {
+        2 => vec![option("clients", "0")],
+        3 => Vec::new(),
+        4 => vec![option("crashes", "1")],
+        5 => vec![option("snapshot-every", "2"), option("crashes", "1")],
+        6 => vec![option("read-index", "true")],
+        7 => vec![
+            option("pre-vote", "true"),
+            option("check-quorum", "true"),
+            ("admin", format!("TRANSFER:{members}")),
+        ],
+        8 => {
+            // The spare server replaces server1.
+            let voters = Vec::from_iter((2..=spare).map(|server| server.to_string())).join(",");
+            vec![option("spare", "1"), ("admin", format!("LEARN:{spare};CHANGE:{voters}"))]
+        }
+        _ => vec![option("lease", "true")],
+    });
+    preset
+}

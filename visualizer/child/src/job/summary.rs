@@ -1,0 +1,181 @@
+//! The report of a job for people: its verdict, its scope, the next step, and the warnings that the user can act on.
+
+use search::{Conclusion, FinishAnswer, Omission, Query, Reduction, Report, Syntax, Verdict};
+use trace::numbers::{counted, seconds};
+use trace::text::{one_line, wrapped};
+use trace::titles::with_titles;
+
+use super::scope::{Scope, listed_briefly};
+use super::{Answer, Job};
+
+/// The number of next steps that the command suggests. `--verbose` has all.
+const STEPS_MAX: usize = 2;
+
+/// The indentation of a line that continues another.
+const INDENT: &str = "  ";
+
+/// The parts of a report, without its traces. Each string is one line.
+#[derive(Clone, Debug)]
+pub struct Summary {
+    /// The outcome.
+    pub verdict: String,
+    /// What was checked, and what was not.
+    scope: Vec<String>,
+    next_steps: Vec<String>,
+    warnings: Vec<String>,
+    /// Further facts on which the verdict rests.
+    pub notes: Vec<String>,
+    /// The way into each trap, or the reason why traps were not ruled out.
+    traps: Vec<String>,
+    is_verbose: bool,
+}
+
+impl Job {
+    /// Summarizes an answer. The next steps are those for the query `advised`.
+    pub fn summary(&self, answer: &Answer, advised: &Query, syntax: Syntax) -> Summary {
+        let report = &answer.report;
+        let mut summary = Summary {
+            verdict: report.headline(),
+            scope: vec![searched(report)],
+            next_steps: self.next_steps(report, advised, syntax),
+            warnings: self.warnings(report),
+            notes: Vec::new(),
+            traps: Vec::new(),
+            is_verbose: self.is_verbose,
+        };
+
+        let has_found_nothing = matches!(report.conclusion, Conclusion::Passed | Conclusion::Undecided)
+            && !matches!(report.results.verdict, Verdict::GoalFound { .. });
+        if has_found_nothing {
+            let scope = Scope::new(self, report);
+            summary.verdict = scope.verdict();
+            summary.scope = scope.lines();
+            summary.notes.extend(self.switches.note_on_lone_nodes(&self.nodes()));
+        } else {
+            summary.notes = self.of_finding(answer).assumptions();
+            summary.notes.extend_from_slice(&report.notes);
+            // A larger budget for an action might reach a missed goal.
+            let budgets =
+                Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
+            if !budgets.is_empty() {
+                summary.scope.push(format!("not checked: {}", budgets.join("; ")));
+            }
+        }
+
+        if report.can_finish.iter().any(|(_, found)| !matches!(found.answer, FinishAnswer::Always { .. })) {
+            summary.traps = report.finish_lines();
+        }
+        summary
+    }
+
+    /// Returns the job whose system a report is about: that of its only finding, or else this one.
+    pub fn of_finding<'a>(&'a self, answer: &'a Answer) -> &'a Self {
+        let finding = answer.findings.first().filter(|_| answer.report.earlier.is_empty());
+        finding.map_or(self, |finding| &finding.job)
+    }
+
+    fn next_steps(&self, report: &Report, advised: &Query, syntax: Syntax) -> Vec<String> {
+        let mut steps = match (report.conclusion, &report.results.verdict, syntax) {
+            // A test that passes needs no advice.
+            (Conclusion::Passed, _, Syntax::Methods) => Vec::new(),
+            (Conclusion::Passed, Verdict::Exhausted, _) => vec![self.step_after_proof(report)],
+            (Conclusion::Passed, ..) => advised.ways_further(report, syntax),
+            _ => advised.next_steps(report, syntax),
+        };
+
+        if syntax == Syntax::Flags {
+            steps.truncate(STEPS_MAX);
+        }
+        steps
+    }
+
+    fn step_after_proof(&self, report: &Report) -> String {
+        if let Some((bound, max)) = self.bounds.first() {
+            format!("to search further, use `--{} {}`", bound.name, max.saturating_add(1))
+        } else if report.omissions.contains(&Omission::Crashes(0)) && !self.is_given("crashes") {
+            "if the nodes must survive crashes, check that with `--crashes 1`".to_owned()
+        } else {
+            "to search further, use a larger system".to_owned()
+        }
+    }
+
+    fn warnings(&self, report: &Report) -> Vec<String> {
+        let coverage = &report.results.coverage;
+        let mut warnings = report.warnings.clone();
+
+        // A search that a limit has cut short may just not have got that far.
+        let mut vacuous = Vec::new();
+        for omission in &report.omissions {
+            if let (Omission::Vacuous(name), Conclusion::Passed) = (omission, report.conclusion) {
+                vacuous.push(format!("`{name}`"));
+            }
+        }
+        if !vacuous.is_empty() && !matches!(report.results.verdict, Verdict::GoalFound { .. }) {
+            warnings.push(format!("nothing in this search puts {} to the test", listed_briefly(&vacuous)));
+        }
+
+        if let Some(Reduction::Off { reason, .. }) = &report.details.reduction
+            && self.query.reduce
+        {
+            warnings.push(format!("the search ran without the reduction: {reason}"));
+        }
+        for part in &coverage.growth {
+            warnings.push(format!("a part of the state keeps growing: {part}"));
+        }
+        for handler in &coverage.passed_over {
+            warnings.push(format!("skipped as a no-op: {handler}"));
+        }
+        warnings
+    }
+}
+
+/// Describes the size of a search that has found something.
+fn searched(report: &Report) -> String {
+    let search::Results { verdict, stats, .. } = &report.results;
+    match stats.states {
+        0 if verdict.is_failure() && !matches!(verdict, Verdict::Refused { .. }) => {
+            "the nodes could not be started, so no state was visited".to_owned()
+        }
+        0 => "no state was visited".to_owned(),
+        states => format!("searched {} in {}", counted(states, "state"), seconds(stats.elapsed)),
+    }
+}
+
+impl Summary {
+    /// Returns all lines, wrapped at `width` columns.
+    pub fn lines(&self, report: &Report, width: usize) -> Vec<String> {
+        [wrap(&self.verdict, width), self.lines_after_verdict(report, width)].concat()
+    }
+
+    /// Returns the lines after the verdict. In a verbose job, they end with all facts of the report.
+    pub fn lines_after_verdict(&self, report: &Report, width: usize) -> Vec<String> {
+        let mut lines = self.scope.clone();
+        for (number, step) in self.next_steps.iter().enumerate() {
+            lines.push(format!("{} {step}", if number == 0 { "next:" } else { "or:" }));
+        }
+        lines.extend(self.warnings.iter().map(|warning| format!("warning: {warning}")));
+        let mut lines = Vec::from_iter(lines.iter().flat_map(|line| wrap(line, width)));
+
+        // These may contain commands and events, which must stay in one piece.
+        lines.extend(self.notes.iter().map(|note| with_titles(&format!("note: {note}"))));
+        lines.extend(self.traps.iter().map(|line| with_titles(line)));
+        if self.is_verbose {
+            lines.push("details:".to_owned());
+            lines.extend(report.facts().iter().map(|fact| format!("{INDENT}{}", with_titles(fact))));
+        }
+        lines
+    }
+}
+
+fn wrap(line: &str, width: usize) -> Vec<String> {
+    let line = one_line(&with_titles(line));
+    if line.chars().count() <= width {
+        return vec![line];
+    }
+
+    let mut lines = wrapped(&line, width - INDENT.len());
+    for later in &mut lines[1..] {
+        later.insert_str(0, INDENT);
+    }
+    lines
+}
