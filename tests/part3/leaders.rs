@@ -170,7 +170,7 @@ pub(crate) fn duplicate_requests<D: Design + Default>(search: &mut SearchTest) -
     let mut script = Script::<D::Server>::new(search);
     let first = script.elect("server1 is leader", S1, &THREE, &start)?;
     let both = has_command::<D::Server>(S2, C1, 1).and(&committed_somewhere::<D::Server>(C1, 1).not());
-    // Shown as "server2 has the command, which is still uncommitted".
+    // Shown as "server2 has the command, and no server has marked it as committed".
     let both = both.named("server2 has the command, and no server knows it to be committed");
     let net = only(&[S1, S2, C1], &[S1, C1]);
     let both = script.reach("the first leader replicates x", net, both, &first)?;

@@ -24,10 +24,18 @@ pub fn means(given: &str, name: &str) -> bool {
     given == name || given == title(name)
 }
 
-/// Returns a sentence with titles for the names in it: those in backticks, and those between colons, as in `violated: NAME: reason`.
+/// Returns a sentence with titles for the names in it: those in backticks, between colons as in `violated: NAME: reason`, and in formulas.
 pub fn with_titles(sentence: &str) -> String {
-    let of_clauses = |part: &str| Vec::from_iter(part.split(": ").map(title)).join(": ");
-    Vec::from_iter(sentence.split('`').map(of_clauses)).join("`")
+    between(&["`", ": ", "(", ")", " ∧ ", " ∨ ", " → "], sentence)
+}
+
+fn between(separators: &[&str], text: &str) -> String {
+    match separators.split_first() {
+        Some((first, others)) => {
+            Vec::from_iter(text.split(first).map(|part| between(others, part))).join(first)
+        }
+        None => title(text).into_owned(),
+    }
 }
 
 fn look_up<'n>(table: &[(&str, &'static str)], name: &'n str) -> Cow<'n, str> {
@@ -71,6 +79,7 @@ mod tests {
             with_titles("violated: one vote a term: not one vote a term, see `learners stay`"),
             "violated: at most one vote per term: not one vote a term, see `changing the voters keeps the learners`"
         );
+        assert_eq!(with_titles("(done ∧ ¬(server3 has all))"), "(done ∧ ¬(server3 has all entries))");
     }
 
     #[test]

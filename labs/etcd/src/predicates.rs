@@ -52,7 +52,7 @@ pub fn stores_agree<R: Replica>() -> Predicate {
 
 /// The keys of a lease are those that say so: none is left when a lease has ended, and none ends before.
 pub fn keys_and_leases<R: Replica>() -> Predicate {
-    // Shown as "a lease's keys are deleted when it ends".
+    // Shown as "a lease's keys exist exactly as long as the lease".
     Predicate::for_each("a lease and its keys end together", |server: Address, node: &EtcdServer<R>| {
         let store = node.store();
         let all = KeyRange { key: vec![0].into(), end: vec![0].into() };

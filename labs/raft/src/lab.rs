@@ -244,7 +244,7 @@ fn scenario<D: Reconfigurable + Default>(design: &D, options: &LabOptions) -> Re
         commands: commands(&admin).map(|text| AdminParser.command(text)).collect::<Result<_, _>>()?,
         is_thorough: options.own("steps")?,
         is_durable: options.own("durable")?,
-        is_command: part.is_none(),
+        is_command: true,
         part,
     };
     let group: Group<D::Server> = Group::of(&system).with_members((1..=members).map(Address::server));

@@ -8,6 +8,7 @@ use std::time::Duration;
 use framework::testing::guard;
 use supervisor::{CancelToken, Capture, Child, Supervision};
 use trace::question::{Job, RERUN, Reply, Setup};
+use trace::titles::stage_title;
 
 use crate::audit::audit;
 use crate::channel;
@@ -82,8 +83,10 @@ pub(crate) fn answer(part: &Part, job: Job, child: Option<Child>) -> ! {
         replay::reply(&context, &Ok(Reply::Nothing(message.unwrap_or_default())));
     }
     let silence = Mutex::new(cancel.is_none().then(Capture::start).and_then(Result::ok));
-    let place =
-        origin.stage.as_ref().map_or(format!("run {}", origin.number), |name| format!("the stage `{name}`"));
+    let place = origin
+        .stage
+        .as_ref()
+        .map_or(format!("run {}", origin.number), |name| format!("the stage `{}`", stage_title(name)));
     let name = origin.name.clone();
     let replay = Arc::new(Replay { job, origin, cancel, silence });
     context.replay = Some(Arc::clone(&replay));

@@ -231,8 +231,12 @@ impl Session {
             let test = tests[number];
             // The first failure with each cause gets a short trace.
             if is_new_cause(&finished, &mut shown_causes) && finished.is_unshortened {
-                finished = self.run_test(test, false, &CancelToken::default());
-                is_new_cause(&finished, &mut shown_causes);
+                let again = self.run_test(test, false, &CancelToken::default());
+                // Code that is not deterministic may pass this time.
+                if again.record.verdict == finished.record.verdict {
+                    is_new_cause(&again, &mut shown_causes);
+                    finished = again;
+                }
             }
             let Finished { record, diagnosis, warnings, output, .. } = finished;
 

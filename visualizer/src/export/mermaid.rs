@@ -85,7 +85,7 @@ fn write_after(model: &Model, step: usize, names: &[String], out: &mut Output) -
         writeln!(out, "    {}--x{}: lost {label}", names[from], names[to.unwrap_or(from)])?;
     }
     let (Some(name), Some(first), Some(last)) =
-        (model.chapter_after(step), model.lanes().first(), model.lanes().last())
+        (model.title_after(step), model.lanes().first(), model.lanes().last())
     else {
         return Ok(());
     };

@@ -51,7 +51,7 @@ pub(super) fn write(model: &Model, out: &mut Output) -> Result<(), ExportError> 
         let broken =
             if model.fails_at(step) { format!(" ({})", super::svg::verdict(model)) } else { String::new() };
         // Without the word in front, a sentence that begins with a brace would be parsed as a clock.
-        let stage = model.chapter_after(step - 1).map(|name| format!(" (stage: {name})")).unwrap_or_default();
+        let stage = model.title_after(step - 1).map(|name| format!(" (stage: {name})")).unwrap_or_default();
         writeln!(out, "step {}: {sentence}{}", model.number(step), harmless(&(stage + &broken)))?;
         write!(out, "{} ", names[node])?;
         out.json(&Object(clock.iter().map(|(node, time)| (&names[*node], time)).collect()))?;

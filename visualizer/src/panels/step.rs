@@ -40,7 +40,7 @@ fn wrapped(line: &Line, target: Option<Target>, style: RowStyle) -> Vec<Row> {
 pub(crate) fn origin(model: &Model, step: usize, style: RowStyle) -> Vec<Row> {
     let wrong = model.file().wrong_step().filter(|wrong| step > 0 && wrong.event == model.number(step));
     let wrong = wrong.map(|wrong| Line::of(Role::Bad, format!("first wrong step: {}", wrong.reason)));
-    let stage = model.chapter_of(step).map(|name| Line::of(Role::Dim, format!("stage: {name}")));
+    let stage = model.title_of(step).map(|name| Line::of(Role::Dim, format!("stage: {name}")));
     let mut rows: Vec<Row> = wrong.iter().chain(&stage).flat_map(|line| wrapped(line, None, style)).collect();
     rows.extend(source(model, step, style));
     rows.extend(model.time(step).map(|time| Row::text(Line::plain(format!("happens at {time}")))));

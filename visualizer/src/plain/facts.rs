@@ -81,7 +81,7 @@ pub(super) fn trace(session: &Session) -> Vec<String> {
 
 /// The heading of the stage that begins after a step.
 pub(super) fn chapter(model: &Model, step: usize) -> Option<String> {
-    model.chapter_after(step).map(|name| format!("stage: {name}"))
+    model.title_after(step).map(|name| format!("stage: {name}"))
 }
 
 fn cause(model: &Model, step: usize) -> String {

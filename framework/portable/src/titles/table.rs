@@ -101,7 +101,7 @@ pub const PROPERTIES: &[(&str, &str)] = &[
         "starting a membership change does not make the leader fail check-quorum",
     ),
     ("a new read needs new confirmations", "leadership is confirmed after each read arrives"),
-    ("snapshots never get older", "the snapshot index never decreases"),
+    ("snapshots never get older", "the snapshot index and the first log index never decrease"),
     ("finished writes are in the logs of a majority", "acknowledged writes are stored on a majority"),
     (
         "finished changes are in the logs of a majority",
@@ -119,7 +119,7 @@ pub const PROPERTIES: &[(&str, &str)] = &[
     ("two servers choose nothing", "a minority cannot choose a command"),
     ("two acceptors of four choose nothing", "two of four acceptors cannot choose a value"),
     ("no lease ends before its time", "no lease expires early"),
-    ("a lease and its keys end together", "a lease's keys are deleted when it ends"),
+    ("a lease and its keys end together", "a lease's keys exist exactly as long as the lease"),
     ("groups answer clients and finish moves", "groups answer clients and complete shard transfers"),
     // Goals.
     ("a server takes a command for chosen", "a server considers a command chosen"),
@@ -127,7 +127,7 @@ pub const PROPERTIES: &[(&str, &str)] = &[
     ("some server knows it to be committed", "some server has committed the configuration"),
     (
         "server2 has the command, and no server knows it to be committed",
-        "server2 has the command, which is still uncommitted",
+        "server2 has the command, and no server has marked it as committed",
     ),
     ("client3's command is in place of the others", "client3's command has overwritten the others"),
     ("client2's command is in place of the other", "client2's command has overwritten the other"),

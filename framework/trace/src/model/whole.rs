@@ -5,6 +5,7 @@ use std::sync::OnceLock;
 
 use super::Model;
 use crate::file::{Earlier, Mark, MessageId, Note, Stage, Start, TraceFile};
+use crate::titles::stage_title;
 
 impl Model {
     /// The model of a file from the initial state on, if the file has the [effects of its history](TraceFile::earlier); otherwise as
@@ -90,15 +91,21 @@ impl Model {
         Self { staged: Some(Box::new(Self::new(file))), ..self }
     }
 
-    /// The named stages, with their names as people see them.
+    /// The named stages.
     pub fn stages(&self) -> &[Stage] {
-        self.stages.get_or_init(|| {
-            let mut stages = self.file.stages();
-            for stage in &mut stages {
-                stage.name = crate::titles::stage_title(&stage.name).into_owned();
-            }
-            stages
-        })
+        self.stages.get_or_init(|| self.file.stages())
+    }
+
+    /// [`chapter_after`](Self::chapter_after) as people see it.
+    #[doc(hidden)]
+    pub fn title_after(&self, step: usize) -> Option<String> {
+        Some(stage_title(self.chapter_after(step)?).into_owned())
+    }
+
+    /// [`chapter_of`](Self::chapter_of) as people see it.
+    #[doc(hidden)]
+    pub fn title_of(&self, step: usize) -> Option<String> {
+        Some(stage_title(self.chapter_of(step)?).into_owned())
     }
 
     /// The name of the stage that begins after a step.

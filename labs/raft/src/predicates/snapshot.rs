@@ -174,7 +174,7 @@ fn compacted<N: Node + Inspect>(snapshot_every: u64, applies: fn(&N) -> bool) ->
 /// While a server is up, a snapshot is never replaced by an older one, and discarded entries do not come back.
 pub fn snapshots_never_get_older<N: Node + Inspect>() -> StepPredicate {
     let end = |node: &N| node.snapshot().map_or(0, |snapshot| snapshot.last_included_index);
-    // Shown as "the snapshot index never decreases".
+    // Shown as "the snapshot index and the first log index never decrease".
     StepPredicate::for_each("snapshots never get older", move |server, before: &N, after: &N, _| {
         let (old, new) = (end(before), end(after));
         if new < old {

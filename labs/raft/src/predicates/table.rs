@@ -79,8 +79,9 @@ impl Scope {
     /// The properties of states. Within a topic, those that show a mistake earliest come first.
     fn state_rows<N: Node + Inspect>(&self, group: &Group<N>) -> Vec<Row<Predicate>> {
         let changes: Vec<_> = self.commands.iter().filter(|command| !is_transfer(command)).cloned().collect();
-        // A test knows all commands, and part 7 can be solved without part 8.
-        let members_change = if self.is_command { self.is_administered } else { !changes.is_empty() };
+        // The search of a part knows all commands, and part 7 can be solved without part 8.
+        let knows_commands = !self.is_command || self.part.is_some();
+        let members_change = if knows_commands { !changes.is_empty() } else { self.is_administered };
 
         // A pipelining leader saves entries late, and does part of its work after the handler.
         let saves_at_once = self.is_durable && !(self.is_command && self.features.pipelining);

@@ -10,6 +10,9 @@ use super::Job;
 /// The largest number of names that are listed in place of their number.
 const NAMES_MAX: usize = 2;
 
+/// The words for [`Omission::IdleClients`].
+pub(super) const THINK_TIME: &str = "client think time";
+
 /// The executions in which handlers and invariants were checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Extent {
@@ -49,7 +52,7 @@ impl<'a> Scope<'a> {
 
     /// Returns the first line, such as `inconclusive: no violation in any execution of up to 9 events`.
     pub(super) fn verdict(&self) -> String {
-        let Report { conclusion, results, omissions, .. } = self.report;
+        let Report { conclusion, results, omissions, undecided, .. } = self.report;
         let is_passed = *conclusion == Conclusion::Passed;
         let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_));
         let lacks_liveness = omissions.iter().any(|omission| matches!(omission, Omission::Unchecked(_)));
@@ -65,6 +68,7 @@ impl<'a> Scope<'a> {
         }
 
         let finding = match self.extent {
+            Extent::All if !undecided.is_empty() => format!("no invariant is violated, but {}", undecided[0]),
             Extent::All if !is_passed || is_limited || lacks_liveness => {
                 "no invariant is violated, but a part of the check is open".to_owned()
             }
@@ -132,7 +136,8 @@ impl<'a> Scope<'a> {
         if !unchecked.is_empty() {
             lines.push(format!("not checked: {}", unchecked.join("; ")));
         }
-        lines.extend(undecided.iter().map(|reason| format!("not decided: {reason}")));
+        let in_verdict = usize::from(self.extent == Extent::All);
+        lines.extend(undecided.iter().skip(in_verdict).map(|reason| format!("not decided: {reason}")));
         if !results.coverage.symmetry.is_empty() {
             lines.push(format!("symmetry: {}", results.coverage.symmetry));
         }
@@ -151,6 +156,7 @@ impl<'a> Scope<'a> {
         match (obligation.kind, &obligation.status) {
             (_, Status::Open | Status::LeftOut | Status::Undecided { .. }) => false,
             (Kind::Invariant | Kind::Healing, _) => true,
+            _ if self.report.omissions.contains(&Omission::SkipsNode(obligation.name.clone())) => false,
             (Kind::Deadlock, _) if self.extent != Extent::All => true,
             // A run that begins within a limit may violate the others only beyond it.
             _ => at_each_pace.all(|it| matches!(it.status, Status::Exhausted | Status::LeftOut)),
@@ -168,10 +174,18 @@ impl<'a> Scope<'a> {
 
         let others = self.own().filter(|it| !it.vacuous && self.is_established(it));
         for obligation in others {
-            let is_sampled = obligation.status == Status::Sampled && self.extent != Extent::Sample;
-            checked.extend(
-                claim(obligation).map(|claim| if is_sampled { format!("{claim} (sampled)") } else { claim }),
-            );
+            let Some(claim) = claim(obligation) else { continue };
+            // A deadlock shows only when a state is expanded, so that check lags behind the invariants.
+            checked.push(match obligation.status {
+                Status::UpToDepth { depth, .. } => {
+                    format!("{claim} after up to {}", counted(depth.into(), "event"))
+                }
+                Status::UpToStates { states, .. } => {
+                    format!("{claim} in the first {}", counted(states, "state"))
+                }
+                Status::Sampled if self.extent != Extent::Sample => format!("{claim} (sampled)"),
+                _ => claim,
+            });
         }
         checked
     }
@@ -192,7 +206,7 @@ impl<'a> Scope<'a> {
                     None => others.push(omission),
                 },
                 Omission::IdleClients if self.extent != Extent::AllWithoutPauses => {
-                    unchecked.push("client think time".to_owned());
+                    unchecked.push(THINK_TIME.to_owned());
                 }
                 Omission::Healing(_) => unchecked.push("liveness after faults".to_owned()),
                 // The extent, an obligation or a warning stands for these.

@@ -5,7 +5,7 @@ use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 use trace::titles::with_titles;
 
-use super::scope::{Scope, listed_briefly};
+use super::scope::{Scope, THINK_TIME, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -18,7 +18,7 @@ const INDENT: &str = "  ";
 #[derive(Clone, Debug)]
 pub struct Summary {
     /// The outcome.
-    pub verdict: String,
+    verdict: String,
     /// What was checked, and what was not.
     scope: Vec<String>,
     next_steps: Vec<String>,
@@ -54,12 +54,7 @@ impl Job {
         } else {
             summary.notes = self.of_finding(answer).assumptions();
             summary.notes.extend_from_slice(&report.notes);
-            // A larger budget for an action might reach a missed goal.
-            let budgets =
-                Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
-            if !budgets.is_empty() {
-                summary.scope.push(format!("not checked: {}", budgets.join("; ")));
-            }
+            summary.scope.extend(beyond_missed_goal(report));
         }
 
         if report.can_finish.iter().any(|(_, found)| !matches!(found.answer, FinishAnswer::Always { .. })) {
@@ -129,6 +124,20 @@ impl Job {
     }
 }
 
+/// Returns the bounds beyond which a missed goal may lie, apart from those that the verdict names.
+fn beyond_missed_goal(report: &Report) -> Option<String> {
+    if !matches!(report.conclusion, Conclusion::GoalNotFound | Conclusion::Trapped) {
+        return None;
+    }
+
+    let mut bounds =
+        Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
+    if report.omissions.contains(&Omission::IdleClients) {
+        bounds.push(THINK_TIME.to_owned());
+    }
+    (!bounds.is_empty()).then(|| format!("not checked: {}", bounds.join("; ")))
+}
+
 /// Describes the size of a search that has found something.
 fn searched(report: &Report) -> String {
     let search::Results { verdict, stats, .. } = &report.results;
@@ -142,9 +151,9 @@ fn searched(report: &Report) -> String {
 }
 
 impl Summary {
-    /// Returns all lines, wrapped at `width` columns.
+    /// Returns all lines. The verdict stays in one piece, and the other sentences are wrapped at `width` columns.
     pub fn lines(&self, report: &Report, width: usize) -> Vec<String> {
-        [wrap(&self.verdict, width), self.lines_after_verdict(report, width)].concat()
+        [vec![one_line(&with_titles(&self.verdict))], self.lines_after_verdict(report, width)].concat()
     }
 
     /// Returns the lines after the verdict. In a verbose job, they end with all facts of the report.

@@ -87,7 +87,7 @@ fn a_finding_names_the_budget_that_is_spent() {
         )
     };
     assert!(check(one()).deadlock().run().results.verdict.to_string().ends_with(spent));
-    assert!(check(one()).run().to_string().contains("left out: `1` beyond 1 at server1"));
+    assert!(check(one()).run().to_string().contains("not checked: `1` beyond 1 at server1"));
     let never = model(one().at([FIRST]).budget(1)).eventually_always(at(2));
     assert!(Check::new(never).run().results.verdict.to_string().ends_with(spent));
     let guarded = check(one().when(|it: &Sum| it.0 == 0)).deadlock().run();

@@ -56,7 +56,14 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
         Check::new(model()).deadlock(),
     ] {
         assert_eq!(advice(check.clone()), [false, true]);
-        assert!(check.max_states(100).reduce().run().to_string().contains("reduction: off"));
+        assert!(
+            check
+                .max_states(100)
+                .reduce()
+                .run()
+                .to_string()
+                .contains("warning: the search ran without the reduction")
+        );
     }
 }
 

@@ -47,7 +47,7 @@ fn auto(model: Model, budget: u64) -> Check {
 
 #[test]
 fn a_system_is_exhausted_although_its_abstract_states_stop_growing() {
-    let report = auto(dial(10_000).goal(number("open", |it| it == 4711)), 1_000_000).run();
+    let report = auto(dial(10_000).goal(number("open", |it| it == 4711)), 1_000_000).verbose().run();
     assert!(report.is_ok(), "{report}");
     assert_eq!((&report.results.verdict, report.results.stats.states), (&Verdict::Exhausted, 10_000));
     assert_eq!(report.left_out(), [Omission::Crashes(0)]);
@@ -219,7 +219,7 @@ fn each_failure_has_the_trace_of_its_drawn_system() {
 #[test]
 fn given_options_stay_fixed() {
     let size = Options { own: [("size".to_owned(), "10".to_owned())].into(), ..Options::default() };
-    let report = Check::of(&Dials(&["30"]), size).strategy(Strategy::Auto, 0).crashes(0).run();
+    let report = Check::of(&Dials(&["30"]), size).strategy(Strategy::Auto, 0).crashes(0).verbose().run();
     assert!(report.is_ok() && report.to_string().contains("searched 1 system in"), "{report}");
 }
 
@@ -233,7 +233,7 @@ fn changed_properties_apply_to_drawn_systems() {
 
 #[test]
 fn the_report_covers_all_systems() {
-    let report = dials(&["10", "many", "20"]).run();
+    let report = dials(&["10", "many", "20"]).verbose().run();
     let text = report.to_string();
     assert!(report.is_ok() && text.contains("and exhausted 3"), "{text}");
     assert!(text.contains("skipped 1 drawn system; the first: `--size many` is not a u32"), "{text}");
@@ -296,7 +296,7 @@ fn a_check_takes_every_generated_option_that_the_command_takes() {
         ("max-depth", "1", &Omission::Depth(1)),
     ] {
         let report = Check::of(&Varied(name, value), Options::default()).auto().accept_bound().run();
-        assert!(report.is_ok() && report.to_string().contains("searched 2 systems"), "{name}: {report}");
+        assert!(report.is_ok() && report.to_string().contains(" states of 2 systems"), "{name}: {report}");
         assert!(report.left_out().contains(omission), "{name}: {report}");
     }
     for (name, value) in
@@ -310,8 +310,10 @@ fn a_check_takes_every_generated_option_that_the_command_takes() {
 #[test]
 fn a_generated_partition_does_not_replace_configured_links() {
     let check = Check::of(&Varied("partition", "server1,server2"), Options::default()).auto();
-    let report =
-        check.configure(|it| _ = it.delivery.link(Address::server(1), Address::server(2), false)).run();
+    let report = check
+        .configure(|it| _ = it.delivery.link(Address::server(1), Address::server(2), false))
+        .verbose()
+        .run();
     assert!(report.is_ok() && report.to_string().contains("searched 1 system in"), "{report}");
 }
 

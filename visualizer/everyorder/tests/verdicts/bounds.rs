@@ -172,12 +172,19 @@ fn a_check_of_progress_claims_only_the_states_that_it_has_expanded() {
     let check = Check::new(twice.goal(at(1))).accept_bound().deadlock();
     check.clone().max_depth(3).assert_violates("no deadlock");
     for check in [check.clone(), check.clone().lose(0)] {
-        let report = check.max_depth(2).run();
+        let report = check.max_depth(2).verbose().run();
         let text = report.to_string();
+        assert!(text.contains("freedom from deadlock after up to 1 event,"), "{report}");
         assert!(report.is_ok() && text.contains("checked up to depth 1: no deadlock"), "{report}");
         assert!(text.contains("left out: states beyond depth 1; crashes;"), "{report}");
     }
-    let endless = Check::new(counter().goal(at(0))).can_finish().max_depth(4).accept_bound().run();
+    let endless = Check::new(counter().goal(at(0))).can_finish().max_depth(4).accept_bound().verbose().run();
+    assert!(
+        endless
+            .to_string()
+            .lines()
+            .any(|it| it.starts_with("not checked: ") && it.contains("stays reachable"))
+    );
     assert!(endless.to_string().contains("not refuted up to depth 3: no trap before `at 0`"), "{endless}");
     assert!(check.prune(at(2)).run().left_out().contains(&Omission::PrunedDeadlocks));
 }

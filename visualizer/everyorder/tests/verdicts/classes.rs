@@ -118,7 +118,7 @@ fn visit(pings: u8, patience: u8, ticks: u8) -> Check {
 /// The reduction must stay on, or its final check would hide a fault of the refinement.
 #[track_caller]
 fn assert_violated_while_reduced(check: Check) {
-    let report = check.run();
+    let report = check.verbose().run();
     assert_eq!(report.results.verdict.word(), "violated", "{report}");
     assert!(report.to_string().contains("dominated states were dropped"), "{report}");
 }

@@ -197,7 +197,9 @@ fn skipping_is_named_even_if_an_immediate_restart_would_keep_the_goal() {
     let model = Model::new().node(FIRST, replica(false)).node(SECOND, replica(true)).goal(agree);
     let check = Check::new(model).crashes(1).crashing([FIRST]).livelock();
     assert_names(check.clone(), &Omission::SkipsNode("agree".to_owned()));
-    assert!(!check.run().to_string().contains("every fair run"));
+    let text = check.verbose().run().to_string();
+    let mut claims = text.lines().filter(|line| line.contains("every fair run"));
+    assert!(claims.all(|line| line.starts_with("not checked: ")), "{text}");
 }
 
 #[test]

@@ -44,7 +44,7 @@ fn a_goal_waits_until_every_init_has_chosen() {
         assert!(check(&started).is_ok(), "{strategy}");
     }
     assert!(!Check::new(voters().goal(decided)).livelock().run().is_ok());
-    let report = Check::new(voters().goal(started)).livelock().run();
+    let report = Check::new(voters().goal(started)).livelock().verbose().run();
     assert!(report.to_string().contains("first at depth 2"), "{report}");
 }
 

@@ -122,7 +122,7 @@ fn list(report: &Report) -> Vec<String> {
     let text = report.to_string();
     let is_listed =
         |line: &&str| ["checked", "open", "reached", "left out"].iter().any(|it| line.starts_with(it));
-    text.lines().filter(is_listed).map(str::to_owned).collect()
+    text.lines().filter_map(|line| line.strip_prefix("  ")).filter(is_listed).map(str::to_owned).collect()
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn a_pass_lists_every_obligation() {
         "reached: goal `all clients are done`",
         "left out: crashes; lost messages, for liveness",
     ];
-    assert_eq!(list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().run()), expected);
+    assert_eq!(list(&monitored(Bug::None, 1).deadlock().livelock().can_finish().verbose().run()), expected);
 }
 
 #[test]
@@ -168,7 +168,9 @@ fn a_limit_that_only_the_lazy_search_reaches_is_no_pass() {
         assert_eq!(report.is_ok(), verdict != "budget-memory", "{report}");
         assert!(!report.is_ok() || report.left_out().contains(&Omission::IdleClients), "{report}");
     }
-    let limited = list(&check().max_states(100).accept_bound().run());
+    let report = check().max_states(100).accept_bound().verbose().run();
+    assert!(report.to_string().contains("not checked: some executions with client think time"), "{report}");
+    let limited = list(&report);
     assert_eq!(limited[1], "checked in the first 100 states, with lazy clients: the same");
 }
 
@@ -236,7 +238,7 @@ fn healing_is_only_ever_sampled() {
             Omission::Links(Links::ReliableFifo)
         ]
     );
-    assert!(report.to_string().lines().next().unwrap().contains("only sampled"), "{report}");
+    assert!(report.to_string().contains("liveness after faults (sampled)"), "{report}");
 
     let walks = check.clone().max_states(500).accept_bound();
     let stopped = walks.clone().guided(0).configure(|it| _ = it.delivery.timers(false));

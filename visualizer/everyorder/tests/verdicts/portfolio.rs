@@ -72,7 +72,7 @@ fn the_reduction_keeps_messages_that_only_a_history_sees() {
     for number in [7, TICK + 8] {
         let skips = arrivals(number).invariant("no gap", |counts, _| (*counts != [0, 2].into()).into());
         let check = Check::new(chatty(30, 2).monitor(skips)).reduce();
-        assert!(check.clone().run().to_string().contains("dominated states were dropped"));
+        assert!(check.clone().verbose().run().to_string().contains("dominated states were dropped"));
         check.assert_violates("no gap");
 
         let any = arrivals(number).invariant("any", |_, _| true.into());
@@ -164,7 +164,7 @@ fn a_history_may_panic_on_a_step_that_no_state_takes() {
     let first = correct.clone().checkpoint(folder.path()).max_states(100).run();
     assert!(first.conclusion() == Conclusion::Undecided && HAS_PANICKED.load(Ordering::Relaxed), "{first}");
     for check in [correct.clone().checkpoint(folder.path()), correct] {
-        let report = check.run();
+        let report = check.verbose().run();
         assert!(report.is_ok() && report.to_string().contains("dominated states were dropped"), "{report}");
     }
     assert_eq!(check(FIRST).run().results.verdict.word(), "predicate-panicked");
@@ -174,7 +174,7 @@ fn a_history_may_panic_on_a_step_that_no_state_takes() {
 fn auto_reduces_once_that_pays() {
     // Walks end at depth 1,000.
     Check::new(chatty(40, 1_500).invariant(below(1_500))).auto().assert_violates("below");
-    let report = Check::new(chatty(40, 1_500).goal(below(1_500).not())).auto().run();
+    let report = Check::new(chatty(40, 1_500).goal(below(1_500).not())).auto().verbose().run();
     assert!(
         report.is_ok() && report.to_string().contains("a reduced search visited 1,501 states"),
         "{report}"
@@ -191,7 +191,7 @@ fn walks_look_for_a_goal_that_turns_the_reduction_off() {
     };
     let check = |top| Check::new(chatty(30, 8).goal(of_network(top))).max_states(30_000);
     let report = check(8).auto().run();
-    assert!(report.is_ok() && report.to_string().starts_with("exhausted"), "{report}");
+    assert!(report.is_ok() && report.to_string().starts_with("passed: "), "{report}");
     for check in [check(8).reduce(), check(9).auto()] {
         let report = check.accept_bound().run().to_string();
         assert!(
@@ -277,8 +277,8 @@ fn healing_runs_go_on_after_a_reduced_search() {
     let healing =
         Healing::new("counts").until(|view, _| view.nodes::<Chatty>().all(|(_, it)| it.count <= 3).into());
     let model = chatty(30, 3).guidance(Guidance::default().with_healing(healing));
-    let report = Check::new(model).auto().max_states(100_000).run().to_string();
-    assert!(report.starts_with("exhausted") && report.contains("in 100,000 steps"), "{report}");
+    let report = Check::new(model).auto().max_states(100_000).verbose().run().to_string();
+    assert!(report.starts_with("passed: ") && report.contains("in 100,000 steps"), "{report}");
 }
 
 #[test]
@@ -411,7 +411,7 @@ fn the_search_with_lazy_clients_is_reduced_too() {
     let has_counted = |view: &everyorder::View<'_>| view.nodes::<Idler>().any(|(_, it)| it.idle.count == 40);
     let goal = Predicate::holds("counted", has_counted);
 
-    let report = Check::new(model.clone().goal(goal.clone())).auto().max_states(100_000).run();
+    let report = Check::new(model.clone().goal(goal.clone())).auto().max_states(100_000).verbose().run();
     assert!(report.is_ok() && report.to_string().contains("a reduced search with lazy clients"), "{report}");
     Check::new(model.clone().goal(goal)).assert_ok();
 

@@ -35,7 +35,7 @@ pub(super) fn of(model: &Model) -> Lecture {
         })
         .collect();
     file.notes.iter().for_each(|note| steps[note.step][2] += &harmless(&format!("{} ", note.text)));
-    let names = (0..=model.len()).filter_map(|step| Some((step, model.chapter_of(step)?)));
+    let names = (0..=model.len()).filter_map(|step| Some((step, model.title_of(step)?)));
     let mut chapters: Vec<(usize, &str)> = names.collect();
     chapters.dedup_by_key(|(_, name)| *name);
     let explanation = Explanation::of(model).filter(|it| it.rule.is_some());

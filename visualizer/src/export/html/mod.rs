@@ -164,7 +164,7 @@ fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output)
             write!(out, "<span class=\"{}\">{}</span>", data::role(span.role), Escaped(&span.text))?;
         }
         writeln!(out, "</a></li>")?;
-        if let Some(name) = model.chapter_after(step) {
+        if let Some(name) = model.title_after(step) {
             writeln!(out, "<li class=\"chapter\"><span>{}</span></li>", Escaped(name))?;
         }
     }

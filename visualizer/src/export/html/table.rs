@@ -37,7 +37,7 @@ pub(super) fn write(
     )?;
     for (step, effects) in effects.iter().enumerate() {
         row(model, step, effects, out)?;
-        if let Some(name) = model.chapter_after(step) {
+        if let Some(name) = model.title_after(step) {
             writeln!(out, "<tr class=\"chapter\"><th colspan=\"5\">{}</th></tr>", Escaped(name))?;
         }
     }

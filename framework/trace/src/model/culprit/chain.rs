@@ -340,7 +340,7 @@ mod tests {
         (file.search.strategy, file.verdict.kind, file.verdict.round) =
             ("bfs".to_owned(), "stuck".to_owned(), 0);
         let said = Explanation::of(&Model::whole(file)).unwrap().remarks.join("\n");
-        assert!(said.contains("in event 3, which is lost or has no effect: Request"), "{said}");
+        assert!(said.contains("in event 3, and which is lost or has no effect: Request"), "{said}");
     }
 
     #[test]

@@ -157,7 +157,7 @@ impl<'a> Diagram<'a> {
             line.with(Role::Removed, format!(" {text}"))
         });
         let rule = if layout.ascii { "-" } else { "─" };
-        let chapter = self.model.chapter_after(step).map(|name| {
+        let chapter = self.model.title_after(step).map(|name| {
             let name = Line::of(Role::Dim, rule.repeat(2)).with(Role::Strong, format!(" {name} "));
             let rest = rule.repeat(width.saturating_sub(name.width()));
             name.with(Role::Dim, rest)
