@@ -191,8 +191,8 @@ fn ctrl_c_ends_with_a_report() {
     let Output { status, stdout, .. } = child.wait_with_output().expect("it ends");
     let out = String::from_utf8_lossy(&stdout);
     assert_eq!(status.code(), Some(22), "{out}");
-    assert!(out.starts_with("canceled\n"), "{out}");
-    assert!(out.contains("was visited and checked"), "{out}");
+    assert!(out.starts_with("canceled: no violation so far\n"), "{out}");
+    assert!(out.contains("\nnot checked: the remaining states"), "{out}");
     assert!(is_gone(&searcher));
 }
 

@@ -1,5 +1,7 @@
 //! Situations of a guided search: how they are counted and reported.
 
+use std::time::Duration;
+
 use framework::testing::{Guidance, Observation, System};
 use framework::{Address, Context, Node};
 use search::{Budget, Query, Report, Settings, State, Strategy, Verdict};

@@ -89,7 +89,7 @@ fn write_after(model: &Model, step: usize, names: &[String], out: &mut Output) -
     else {
         return Ok(());
     };
-    writeln!(out, "    Note over {},{}: stage {}", names[*first], names[*last], text(name, REASON_MAX))
+    writeln!(out, "    Note over {},{}: stage {}", names[*first], names[*last], text(&name, REASON_MAX))
 }
 
 fn write_step(model: &Model, step: usize, names: &[String], out: &mut Output) -> fmt::Result {

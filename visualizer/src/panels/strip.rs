@@ -24,7 +24,7 @@ pub fn title(session: &Session, style: RowStyle) -> Line {
     let end = format!("  step {}/{}", model.number(session.step()), model.number(model.len()));
     let lab = &model.file().origin.lab;
     let system = format!("{lab}{}{} nodes", if lab.is_empty() { "" } else { ", " }, model.nodes());
-    line.push(Role::Dim, format!("  {}", model.title_of(session.step()).unwrap_or(&system)));
+    line.push(Role::Dim, format!("  {}", model.title_of(session.step()).as_ref().unwrap_or(&system)));
     let broken = model.broken(session.step());
     let is_wrong = session.wrong_step() == Some(session.step());
     let (right, role) = match broken.first() {

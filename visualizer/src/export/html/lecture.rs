@@ -36,8 +36,8 @@ pub(super) fn of(model: &Model) -> Lecture {
         .collect();
     file.notes.iter().for_each(|note| steps[note.step][2] += &harmless(&format!("{} ", note.text)));
     let names = (0..=model.len()).filter_map(|step| Some((step, model.title_of(step)?)));
-    let mut chapters: Vec<(usize, &str)> = names.collect();
-    chapters.dedup_by_key(|(_, name)| *name);
+    let mut chapters: Vec<(usize, String)> = names.collect();
+    chapters.dedup_by(|later, first| later.1 == first.1);
     let explanation = Explanation::of(model).filter(|it| it.rule.is_some());
     let wrong = explanation.and_then(|it| Some((model.step_called(it.event?), it.sentence)));
     let shown_at = if file.verdict.round > 0 { None } else { model.failing_step() };
@@ -54,7 +54,7 @@ pub(super) fn of(model: &Model) -> Lecture {
         wrong.into_iter().chain(verdict).map(|(step, text)| (step, harmless(&fit(&text, FINDING_MAX))));
     Lecture {
         steps,
-        chapters: chapters.into_iter().map(|(step, name)| (step, harmless(name))).collect(),
+        chapters: chapters.into_iter().map(|(step, name)| (step, harmless(&name))).collect(),
         findings: findings.collect(),
     }
 }

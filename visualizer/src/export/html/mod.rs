@@ -165,7 +165,7 @@ fn drawing(model: &Model, marks: &Marks, wrong: Option<usize>, out: &mut Output)
         }
         writeln!(out, "</a></li>")?;
         if let Some(name) = model.title_after(step) {
-            writeln!(out, "<li class=\"chapter\"><span>{}</span></li>", Escaped(name))?;
+            writeln!(out, "<li class=\"chapter\"><span>{}</span></li>", Escaped(&name))?;
         }
     }
     Ok(out.write_str("</ol>")?)

@@ -38,7 +38,7 @@ pub(super) fn write(
     for (step, effects) in effects.iter().enumerate() {
         row(model, step, effects, out)?;
         if let Some(name) = model.title_after(step) {
-            writeln!(out, "<tr class=\"chapter\"><th colspan=\"5\">{}</th></tr>", Escaped(name))?;
+            writeln!(out, "<tr class=\"chapter\"><th colspan=\"5\">{}</th></tr>", Escaped(&name))?;
         }
     }
     writeln!(out, "</tbody>\n</table>\n<h2>States at step {}</h2>", model.number(0))?;
