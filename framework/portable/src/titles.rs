@@ -6,17 +6,21 @@
 mod table;
 
 use std::borrow::Cow;
+use std::collections::HashMap;
+use std::sync::LazyLock;
 
 pub use table::{PROPERTIES, STAGES};
 
 /// Returns the title of a property, a goal or a rule.
 pub fn title(name: &str) -> Cow<'_, str> {
-    look_up(PROPERTIES, name)
+    static INDEX: LazyLock<Index> = LazyLock::new(|| Index::of(PROPERTIES));
+    INDEX.title(name)
 }
 
 /// Returns the title of a stage or of a suite's section.
 pub fn stage_title(name: &str) -> Cow<'_, str> {
-    look_up(STAGES, name)
+    static INDEX: LazyLock<Index> = LazyLock::new(|| Index::of(STAGES));
+    INDEX.title(name)
 }
 
 /// Returns whether a user means the property with this name, by that name or by its title.
@@ -38,20 +42,44 @@ fn between(separators: &[&str], text: &str) -> String {
     }
 }
 
-fn look_up<'n>(table: &[(&str, &'static str)], name: &'n str) -> Cow<'n, str> {
-    for (pattern, title) in table {
-        let Some((start, end)) = pattern.split_once("{}") else {
-            if *pattern == name {
-                return Cow::Borrowed(title);
-            }
-            continue;
-        };
+/// A table, prepared for the many look-ups of a viewer.
+#[derive(Default)]
+struct Index {
+    exact: HashMap<&'static str, &'static str>,
+    patterns: Vec<Pattern>,
+}
 
-        if let Some(rest) = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end)) {
-            return Cow::Owned(title.replace("{}", rest));
+/// A row whose name has a `{}` between `start` and `end`.
+struct Pattern {
+    start: &'static str,
+    end: &'static str,
+    title: &'static str,
+}
+
+impl Index {
+    fn of(table: &[(&'static str, &'static str)]) -> Self {
+        let mut index = Self::default();
+        for &(name, title) in table {
+            match name.split_once("{}") {
+                Some((start, end)) => index.patterns.push(Pattern { start, end, title }),
+                None => _ = index.exact.insert(name, title),
+            }
         }
+        index
     }
-    Cow::Borrowed(name)
+
+    fn title<'n>(&self, name: &'n str) -> Cow<'n, str> {
+        if let Some(title) = self.exact.get(name) {
+            return Cow::Borrowed(title);
+        }
+
+        for Pattern { start, end, title } in &self.patterns {
+            if let Some(rest) = name.strip_prefix(start).and_then(|rest| rest.strip_suffix(end)) {
+                return Cow::Owned(title.replace("{}", rest));
+            }
+        }
+        Cow::Borrowed(name)
+    }
 }
 
 #[cfg(test)]

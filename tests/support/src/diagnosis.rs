@@ -125,7 +125,7 @@ impl Diagnoser<'_> {
         let cause = cause(&failure, &explained);
         let stage = stage(record, &failure);
 
-        let mut facts = failure.lines;
+        let mut facts = Vec::from_iter(failure.lines.iter().map(|line| with_titles(line)));
         if failure.trace.is_none() && !output.is_empty() {
             facts.push("The end of its output:".to_owned());
             let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
@@ -133,7 +133,7 @@ impl Diagnoser<'_> {
             facts.extend(last.iter().map(|line| fit(&format!("  | {line}"), self.width.min(OUTPUT_MAX))));
         }
         let fold = |lines: Vec<String>| {
-            lines.iter().flat_map(|line| folded(&with_titles(line), self.width)).collect()
+            lines.iter().flat_map(|line| folded(line, self.width)).collect()
         };
         Diagnosis {
             cause,

@@ -1,4 +1,4 @@
-//! The released names that are hard to read, each with its title. `{}` stands for any text, and the first row that fits counts.
+//! The released names that are hard to read, each with its title. `{}` stands for any text.
 //!
 //! A new property or stage gets a good name instead of a row.
 
