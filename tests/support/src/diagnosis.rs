@@ -132,9 +132,7 @@ impl Diagnoser<'_> {
             let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
             facts.extend(last.iter().map(|line| fit(&format!("  | {line}"), self.width.min(OUTPUT_MAX))));
         }
-        let fold = |lines: Vec<String>| {
-            lines.iter().flat_map(|line| folded(line, self.width)).collect()
-        };
+        let fold = |lines: Vec<String>| lines.iter().flat_map(|line| folded(line, self.width)).collect();
         Diagnosis {
             cause,
             is_named: explained.rule.is_some(),
