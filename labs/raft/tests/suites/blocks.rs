@@ -27,7 +27,7 @@ const MISTAKES: [(&str, &str, &str); 15] = [
 ];
 
 /// More of them, of which only the sentence of a rule is compared.
-const EXPLAINED: [(&str, &str, &str, &str); 9] = [
+const EXPLAINED: [(&str, &str, &str, &str); 10] = [
     // The refusal is not on the way to the state nearest to the goal.
     (
         "batching+NeedsLongerLog",
@@ -66,6 +66,7 @@ const EXPLAINED: [(&str, &str, &str, &str); 9] = [
         "set a wait of 225ms that ended before an earlier lease",
     ),
     ("naive+WaitsInVain", "part9", "t06_search_guided_clocks", "held; its own wait, set in event"),
+    ("batching+VoteBlocksPreVote", "part7", "t02_run_one_way_cut", "although it hears from no leader"),
 ];
 
 /// A case for each mistake.
@@ -84,10 +85,12 @@ pub(crate) fn cases() -> Vec<Case> {
     compared.into_iter().chain(explained).chain([screen.with(DESIGN, design)]).collect()
 }
 
-/// The README's bug fails several tests, and is explained once, at the end.
+/// The README's bug fails several tests, and is explained at the first of them and once at the end.
 fn takes_one_screen(_: &str, Ran { records, printed, .. }: &Ran) -> Result<(), Failed> {
     let rows = |text: &str| text.lines().map(|line| line.chars().count().div_ceil(100).max(1)).sum::<usize>();
-    let (_, explanation) = printed.split_once("\nerror: ").ok_or_else(|| printed.clone())?;
+    let (tests, summary) = printed.split_once("\npoints: ").ok_or_else(|| printed.clone())?;
+    let (_, explanation) = summary.split_once("\nerror: ").ok_or_else(|| printed.clone())?;
+    assert_eq!(tests.matches("\nerror: ").count(), 1, "{printed}");
     assert!(records.iter().filter(|record| record.trace.is_some()).count() > 1, "{printed}");
     assert!(
         !explanation.contains("\nerror: ") && rows(explanation) <= 50 && rows(printed) <= 130,

@@ -115,6 +115,53 @@ fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect
     }
 }
 
+/// Blames a pre-candidate that refuses a pre-vote without a reason. A design may break a tie in that way, so only a refusal that was
+/// mutual, or of a better log, is judged.
+pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
+    let Refusal { asker, voter, is_tie } = groundless_refusal(servers, number)?;
+    let from = voter.address;
+    let term = voter.state?.current_term();
+
+    let is_reverse = |other: Refusal<'_>| {
+        other.voter.address == asker && other.voter.state.is_some_and(|state| state.current_term() == term)
+    };
+    let mut received = servers.path.events_at(from, number).filter_map(|at| groundless_refusal(servers, at));
+    if is_tie && !received.any(is_reverse) {
+        return None;
+    }
+
+    let request = servers.sender(voter.number)?;
+    let reason = format!(
+        "{from} refused {asker} a pre-vote for term {}, although it hears from no leader, and its own log is not more up to date \
+         (dissertation §9.6)",
+        term + 1
+    );
+    false_request(servers, &request).or(Some(Breach::at(voter.number, reason)))
+}
+
+/// A refused pre-vote.
+struct Refusal<'a> {
+    asker: Address,
+    voter: Sender<'a>,
+    /// Whether both logs are equally up to date.
+    is_tie: bool,
+}
+
+/// The refusal that an event delivers, if it comes from a pre-candidate of the same term whose log is not ahead.
+fn groundless_refusal<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Refusal<'a>> {
+    let change = servers.change(number)?;
+    let answer = servers.sender(number)?;
+    let voter = answer.state.filter(|voter| voter.role() == Role::PreCandidate)?;
+    let asker = question(servers, &change, &answer)?;
+
+    let is_groundless = voter.current_term() == asker.current_term()
+        && is_voter(servers.configuration(voter), change.server)
+        && objection(servers, &answer, asker).is_none()
+        && answer.grants() == Some(false);
+    let is_tie = log_end(voter)? == log_end(asker)?;
+    is_groundless.then_some(Refusal { asker: change.server, voter: answer, is_tie })
+}
+
 pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
     let (change, last) = prompted(servers, number).filter(|(c, _)| c.before.role() == Role::PreCandidate)?;
     let Change { server, before, .. } = change;

@@ -220,6 +220,7 @@ impl<N: Node + Inspect> Group<N> {
             // Shown as "an election requires a majority of pre-votes".
             rule("a pre-vote was won", campaigns::pre_vote_was_won)
                 .about("current_term send: last_index role voters"),
+            rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given),
             rule("only votes are counted", elections::counts_only_votes).about("votes role: current_term"),
             // Shown as "a leader received a majority of votes".
             rule("a leader was elected", elections::leader_was_elected).about("role: len"),

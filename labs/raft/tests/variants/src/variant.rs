@@ -332,4 +332,6 @@ pub enum Flaw {
     CommitsAtRestart,
     /// Part 7: a request for a pre-vote has the next term as that of the last entry.
     OverstatesLog,
+    /// Part 7: a vote of the present term stands in the way of a pre-vote for the next.
+    VoteBlocksPreVote,
 }

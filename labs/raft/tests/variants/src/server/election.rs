@@ -142,7 +142,9 @@ impl VariantServer {
                 self.follow(term);
             }
             let good = good || self.has(Flaw::AsksForNothing);
-            let granted = term > self.saved.term && good && !self.hears_leader();
+            let is_bound =
+                self.has(Flaw::VoteBlocksPreVote) && self.saved.vote.is_some_and(|vote| vote != from);
+            let granted = term > self.saved.term && good && !self.hears_leader() && !is_bound;
             out.push((from, Message::VoteReply { term: self.saved.term, granted, about: Some(term) }));
             return;
         }
