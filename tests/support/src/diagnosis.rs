@@ -157,13 +157,20 @@ pub(crate) fn short_name(record: &TestRecord) -> &str {
 /// The broken rule, else the line that panicked, else the verdict without the numbers of nodes.
 fn cause(failure: &Failure, explained: &Explained) -> String {
     match (&explained.rule, &explained.panic) {
-        (Some(rule), _) => format!("rule {rule}"),
+        (Some(rule), _) => cause_of_rule(rule),
         (None, Some(site)) => format!("panic {site}"),
         (None, None) => {
-            let about = failure.detector.as_ref().unwrap_or(&failure.message);
-            format!("{} {}", failure.cause, about.replace(|c: char| c.is_ascii_digit(), ""))
+            cause_of_verdict(&failure.cause, failure.detector.as_ref().unwrap_or(&failure.message))
         }
     }
+}
+
+pub(crate) fn cause_of_rule(rule: &str) -> String {
+    format!("rule {rule}")
+}
+
+pub(crate) fn cause_of_verdict(word: &str, about: &str) -> String {
+    format!("{word} {}", about.replace(|c: char| c.is_ascii_digit(), ""))
 }
 
 /// `stage 2: an entry is committed`.

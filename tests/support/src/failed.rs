@@ -50,8 +50,8 @@ pub(crate) struct Failure {
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
     pub(crate) replayed: bool,
-    /// Whether it is a long run that was not shortened; see [`Request::skips_shortening`](crate::request::Request::skips_shortening).
-    pub(crate) is_unshortened: bool,
+    /// Whether the test has to run again for its trace; see [`Request::is_early`](crate::request::Request::is_early).
+    pub(crate) is_postponed: bool,
     /// The number of the stage, if the process died and left no records of stages.
     pub(crate) stage: Option<usize>,
 }
@@ -71,7 +71,7 @@ impl Failure {
             wrong: None,
             cluster: None,
             replayed: false,
-            is_unshortened: false,
+            is_postponed: false,
             stage: None,
         }
     }

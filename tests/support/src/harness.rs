@@ -6,6 +6,7 @@ use std::io::{self, IsTerminal};
 use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use format::{Header, Judgement, Line, TestRecord, VERSION};
@@ -18,6 +19,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 use crate::causes::clarity;
 use crate::channel::Channel;
 use crate::console::{self, Console};
+use crate::context::locked;
 use crate::failed::Failure;
 use crate::filters::Filters;
 use crate::lines::Locator;
@@ -221,23 +223,24 @@ impl Session {
         // Whoever has written a test needs to know what it covers.
         let shows_coverage = is_verbose || self.notes || TestOrigin::is_own(self.part.target);
         let shares_causes = self.channel.is_none() && !is_verbose && !self.filters.fail_fast;
-        let mut shown_causes = BTreeSet::new();
+        let reported = Mutex::new(Reported::default());
         let mut written = Ok(());
 
         let work = |number: usize, cancel: &CancelToken| {
-            self.run_test(tests[number], shares_causes && number > 0, cancel)
+            let explained =
+                if shares_causes { locked(&reported).causes_before(number) } else { Some(BTreeSet::new()) };
+            self.run_test(tests[number], explained, cancel)
         };
         let deliver = |number: usize, mut finished: Finished| {
             let test = tests[number];
-            // The first failure with each cause gets a short trace.
-            if is_new_cause(&finished, &mut shown_causes) && finished.is_unshortened {
-                let again = self.run_test(test, false, &CancelToken::default());
+            if finished.is_postponed {
+                let again = work(number, &CancelToken::default());
                 // Code that is not deterministic may pass this time.
                 if again.record.verdict == finished.record.verdict {
-                    is_new_cause(&again, &mut shown_causes);
                     finished = again;
                 }
             }
+            locked(&reported).add(&finished);
             let Finished { record, diagnosis, warnings, output, .. } = finished;
 
             if let Err(error) = self.keep(test, &record) {
@@ -294,7 +297,8 @@ impl Session {
             let session = std::sync::Arc::clone(&session);
             Trial::test(session.part.tests[i].name.clone(), move || {
                 let test = &session.part.tests[i];
-                let Finished { record, output, .. } = session.run_test(test, false, &CancelToken::default());
+                let Finished { record, output, .. } =
+                    session.run_test(test, Some(BTreeSet::new()), &CancelToken::default());
                 if shows_output {
                     console::show(&output);
                 }
@@ -320,7 +324,8 @@ impl Session {
         Some(self.places.failures.as_ref()?.join(format!("{}.json", test.name)))
     }
 
-    fn run_test(&self, test: &Test, skips_shortening: bool, cancel: &CancelToken) -> Finished {
+    /// Runs one test. `explained` has the causes of the earlier tests, unless some of them are still running.
+    fn run_test(&self, test: &Test, explained: Option<BTreeSet<String>>, cancel: &CancelToken) -> Finished {
         let live = live_file(&test.name);
         let request = Request {
             test: test.name.clone(),
@@ -337,7 +342,8 @@ impl Session {
             notes: self.notes,
             verdict_only: env::var_os("TESTKIT_TRACES").is_some_and(|word| word == "off"),
             graded: self.channel.is_some(),
-            skips_shortening,
+            is_early: explained.is_none(),
+            explained: explained.unwrap_or_default(),
             may_be_canceled: self.filters.fail_fast,
         };
         let outcome =
@@ -358,12 +364,25 @@ impl Session {
     }
 }
 
-/// Adds the cause of a failure with a trace to those that are shown, and returns whether it is new among them.
-fn is_new_cause(finished: &Finished, shown: &mut BTreeSet<String>) -> bool {
-    let diagnosis = finished.diagnosis.as_ref();
-    match diagnosis.filter(|_| finished.record.trace.is_some()) {
-        Some(diagnosis) => shown.insert(diagnosis.cause.clone()),
-        None => diagnosis.is_some(),
+/// The tests that have got their rows.
+#[derive(Default)]
+struct Reported {
+    count: usize,
+    /// The causes of their traces.
+    causes: BTreeSet<String>,
+}
+
+impl Reported {
+    fn add(&mut self, finished: &Finished) {
+        self.count += 1;
+        if let (Some(diagnosis), Some(_)) = (&finished.diagnosis, &finished.record.trace) {
+            self.causes.insert(diagnosis.cause.clone());
+        }
+    }
+
+    /// Returns the causes of all tests before the one in this place, once they are known.
+    fn causes_before(&self, place: usize) -> Option<BTreeSet<String>> {
+        (self.count == place).then(|| self.causes.clone())
     }
 }
 

@@ -11,11 +11,12 @@ use trace::Model;
 use trace::numbers::{counted, grouped};
 use trace::text::{self, fit};
 
+use crate::context::Context;
 use crate::failed::Failure;
 use crate::judge::events_of;
 use crate::run_test::RunTest;
 use crate::save_run::{JUDGED_MAX, awaited, last_note, repeatable, save_end, save_steps};
-use crate::shorten_run::{Shown, shortened};
+use crate::shorten_run::{Shown, must_wait, shortened};
 
 /// The number of events that are shown of a run without a violation.
 const EVENTS_SHOWN: usize = 16;
@@ -34,10 +35,14 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
         }
         _ => violation(kind),
     };
-    let shown =
-        verdict.filter(|_| !test.context.verdict_only).and_then(|verdict| shortened(test, run, verdict));
+
+    let verdict = verdict.filter(|_| !test.context.verdict_only);
+    let is_postponed = verdict.is_some() && must_wait(test, run);
+    let shown = verdict.filter(|_| !is_postponed).and_then(|verdict| shortened(test, run, verdict));
+
     let message = shown.as_ref().map_or_else(|| kind.to_string(), |shown| shown.verdict.to_string());
     let mut failure = Failure::fail(word(kind), message);
+    failure.is_postponed = is_postponed;
     failure.detector = detector(kind);
     failure.cluster = Some(format!("run/{}/{}", failure.cause, failure.detector.clone().unwrap_or_default()));
     describe(test, run, shown, failure)
@@ -60,15 +65,22 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     if test.context.verdict_only {
         return failure;
     }
+    if failure.is_postponed {
+        // The reader sees this only if the second run does not replace it.
+        failure.say("There is no trace: the test ran again to save one, and did not fail again. So it is not deterministic.");
+        failure.events = events_that_matter(run, test.context.width);
+        return failure;
+    }
+
     let settings = settings(test);
     match shown {
-        Some(Shown { verdict, trace, unshortened }) => {
-            let file = match unshortened {
+        Some(Shown { verdict, trace, repeated }) => {
+            let file = match repeated {
                 None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace), None),
-                Some(steps) => {
+                Some((rules, steps)) => {
                     failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
-                    failure.is_unshortened = true;
-                    save_steps(&mut failure, (&test.context, run.trace()), &settings, (verdict, trace), steps)
+                    let context = Context { rules, ..test.context.clone() };
+                    save_steps(&mut failure, (&context, run.trace()), &settings, (verdict, trace), steps)
                 }
             };
             failure.events.extend(file.iter().flat_map(|file| events_of(&test.context, file)));

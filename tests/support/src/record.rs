@@ -21,8 +21,8 @@ pub(crate) struct Finished {
     pub(crate) diagnosis: Option<Diagnosis>,
     /// The lines of a pass that even a quiet run prints.
     pub(crate) warnings: Vec<String>,
-    /// See [`Failure::is_unshortened`].
-    pub(crate) is_unshortened: bool,
+    /// See [`Failure::is_postponed`].
+    pub(crate) is_postponed: bool,
     /// The last lines that it printed.
     pub(crate) output: Vec<String>,
 }
@@ -65,7 +65,7 @@ impl Recorder<'_> {
             let notes = self.note_situations(test, &situations);
             record.block = [warnings.clone(), covered].concat();
             record.block.extend(notes.iter().map(|note| format!("  {note}")));
-            return Finished { record, diagnosis: None, warnings, is_unshortened: false, output };
+            return Finished { record, diagnosis: None, warnings, is_postponed: false, output };
         };
 
         record.verdict = failure.judgement;
@@ -84,7 +84,7 @@ impl Recorder<'_> {
         if failure.cause == "nondeterministic" {
             trace::code::hazards(&self.places.root, self.part.lab).iter().for_each(|hint| failure.say(hint));
         }
-        let is_unshortened = failure.is_unshortened;
+        let is_postponed = failure.is_postponed;
         let diagnoser = Diagnoser {
             places: self.places,
             target: self.part.target,
@@ -93,7 +93,7 @@ impl Recorder<'_> {
         };
         let diagnosis = diagnoser.diagnose(&record, failure, &output);
         record.block = diagnosis.block(record.trace.is_some());
-        Finished { record, diagnosis: Some(diagnosis), warnings: Vec::new(), is_unshortened, output }
+        Finished { record, diagnosis: Some(diagnosis), warnings: Vec::new(), is_postponed, output }
     }
 
     /// Returns sentences as the lines of a block.

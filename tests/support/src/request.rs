@@ -1,6 +1,6 @@
 //! The request of the harness to the process of a test, and the answer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use format::StageRecord;
@@ -35,8 +35,11 @@ pub(crate) struct Request {
     pub(crate) verdict_only: bool,
     /// Whether the outcome goes to a grader that does not trust the tested code.
     pub(crate) graded: bool,
-    /// Whether a failed run that is long stays as it is. Shortening it takes seconds, and another test may show the same cause.
-    pub(crate) skips_shortening: bool,
+    /// The causes for which an earlier test of this run has saved a trace.
+    pub(crate) explained: BTreeSet<String>,
+    /// Whether earlier tests are still running, and may add to `explained`. A long run then saves no trace: shortening it takes seconds,
+    /// which are wasted on a known cause.
+    pub(crate) is_early: bool,
     /// Whether the process ends as soon as its supervisor cancels it.
     pub(crate) may_be_canceled: bool,
 }

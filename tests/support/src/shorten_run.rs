@@ -3,13 +3,15 @@
 use std::thread;
 
 use framework::Address;
+use framework::testing::predicate::Rule;
 use framework::testing::{Event, guard};
-use runner::TimedEvent;
+use runner::{FailureKind, TimedEvent};
 use search::{Settings, State, Trace, Verdict};
 use supervisor::Stopwatch;
 
 use crate::context::Context;
-use crate::judge_run::settings;
+use crate::diagnosis::{cause_of_rule, cause_of_verdict};
+use crate::judge_run::{detector, settings, word};
 use crate::run_test::RunTest;
 use crate::save_run::{REPEATED_MAX, STEPS_MAX, STEPS_MIN, repeatable};
 
@@ -20,8 +22,14 @@ const SHORTEN_HANDLER_TIMES: u32 = 2;
 pub(crate) struct Shown {
     pub(crate) verdict: Verdict,
     pub(crate) trace: Trace,
-    /// If the run was left as long as it is, the number of last events that show the cause.
-    pub(crate) unshortened: Option<usize>,
+    /// If an earlier test has explained the cause: the rules that say so, and the number of last events that show it.
+    pub(crate) repeated: Option<(Vec<Rule>, usize)>,
+}
+
+/// Returns whether the trace of a violation may depend on causes that are not known yet; see [`repeated_cause`].
+pub(crate) fn must_wait(test: &RunTest, run: &runner::Failure) -> bool {
+    let is_early = test.context.traces.as_ref().is_some_and(|request| request.is_early);
+    is_early && run.trace().len() > STEPS_MAX && test.avoided.get().is_none()
 }
 
 /// The events of the run without those that the failure does not need, and the failure at their end. `None` for a run that is too long.
@@ -34,14 +42,14 @@ pub(crate) fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verd
     let mut trace = until_result.or_else(|| repeatable(test, run, STEPS_MAX))?;
     if test.avoided.get().is_some() {
         // Shortening would run the fatal handler.
-        return Some(Shown { verdict, trace, unshortened: None });
+        return Some(Shown { verdict, trace, repeated: None });
     }
     if let Some(end) = first_violation(&trace, &mut verdict, &settings) {
         trace.events.truncate(end);
     }
-    if let unshortened @ Some(_) = steps_without_shortening(&test.context, &trace) {
+    if let repeated @ Some(_) = repeated_cause(&test.context, run.kind(), &trace) {
         trace.found_len = trace.events.len();
-        return Some(Shown { verdict, trace, unshortened });
+        return Some(Shown { verdict, trace, repeated });
     }
     let cancel = settings.cancel.clone();
     let limit = SHORTEN_HANDLER_TIMES * test.context.handler_time;
@@ -55,7 +63,7 @@ pub(crate) fn shortened(test: &RunTest, run: &runner::Failure, mut verdict: Verd
         cancel.cancel();
     });
     let (verdict, trace) = search::shorten(verdict, trace, &settings);
-    Some(Shown { verdict, trace, unshortened: None })
+    Some(Shown { verdict, trace, repeated: None })
 }
 
 /// The events of a run up to the last result that a verdict blames, if the test has judged the results only afterwards.
@@ -92,14 +100,16 @@ fn until_wrong_result(
     None
 }
 
-/// Returns the number of last events to save of a trace that is not to be shortened; see [`Shown::unshortened`].
-fn steps_without_shortening(context: &Context, trace: &Trace) -> Option<usize> {
-    if !context.traces.as_ref()?.skips_shortening || trace.events.len() <= STEPS_MAX {
-        return None;
+/// Looks for a cause that is already explained in a trace so long that shortening it would take seconds; see [`Shown::repeated`].
+fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Option<(Vec<Rule>, usize)> {
+    let explained = &context.traces.as_ref().filter(|_| trace.events.len() > STEPS_MAX)?.explained;
+    let mut rules = context.rules.clone();
+    if detector(kind).is_some_and(|detector| explained.contains(&cause_of_verdict(word(kind), &detector))) {
+        return Some((rules, STEPS_MIN));
     }
-    let wrong =
-        replayer::first_wrong_step(trace.start.clone(), &trace.events, &context.rules, context.supervision);
-    Some(wrong.map_or(STEPS_MIN, |wrong| STEPS_MAX.min(trace.events.len() - wrong.event + STEPS_MIN)))
+    rules.retain(|rule| explained.contains(&cause_of_rule(rule.name())));
+    let wrong = replayer::first_wrong_step(trace.start.clone(), &trace.events, &rules, context.supervision)?;
+    Some((rules, STEPS_MAX.min(trace.events.len() - wrong.event + STEPS_MIN)))
 }
 
 /// The number of an event that breaks the invariant, by bisection. A run may check only now and then, and continue for a while.
