@@ -6,7 +6,7 @@
 mod table;
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 pub use table::{PROPERTIES, STAGES};
@@ -45,7 +45,7 @@ fn between(separators: &[&str], text: &str) -> String {
 /// A table, prepared for the many look-ups of a viewer.
 #[derive(Default)]
 struct Index {
-    exact: HashMap<&'static str, &'static str>,
+    exact: BTreeMap<&'static str, &'static str>,
     patterns: Vec<Pattern>,
 }
 

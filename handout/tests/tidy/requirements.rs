@@ -115,7 +115,10 @@ fn each_listed_check_exists_and_finds_its_bug() {
         }
         let path = root().join(format!("handout/bugs/{}/{}.patch", section.lab, row.bug));
         let patch = fs::read_to_string(path).unwrap_or_default();
-        let is_kill = |line: &str| line.starts_with(&format!("# kill: {test}_")) && line.ends_with(property);
+        let is_kill = |line: &str| {
+            let name = line.rsplit(" | ").next().unwrap();
+            line.starts_with(&format!("# kill: {test}_")) && portable::titles::title(name).ends_with(property)
+        };
         patch.contains(&format!("# part: {suite}\n")) && patch.lines().any(is_kill)
     };
     let rows = sections.iter().flat_map(|section| section.rows.iter().map(move |row| (section, row)));

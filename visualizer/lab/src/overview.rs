@@ -17,6 +17,10 @@ const EXAMPLES: &str = "Examples:
   cargo lab search raft --part 3               # look for bugs
   cargo lab show target/traces/part3-t19.json  # step through a failure";
 
+const OPTIONS: &str = "Options:
+  -h, --help     Print help; `COMMAND -h` describes one command
+  -V, --version  Print version";
+
 /// Replaces the list of a command's subcommands.
 pub(crate) fn grouped(command: Command) -> Command {
     let described = |(title, names): &(&str, &[&str])| {
@@ -35,10 +39,7 @@ pub(crate) fn grouped(command: Command) -> Command {
         described(&GROUPS[0])
     );
     let all = Vec::from_iter(GROUPS.iter().map(described)).join("\n");
-    let long = format!(
-        "{all}\n{EXAMPLES}\n\n`COMMAND -h` describes one command, and `-V` prints the version.\n\n{}",
-        ExitCode::table()
-    );
+    let long = format!("{all}\n{EXAMPLES}\n\n{OPTIONS}\n\n{}", ExitCode::table());
 
     command
         .help_template("{about}\n\n{usage-heading} {usage}{after-help}")

@@ -209,6 +209,7 @@ impl<'a> Scope<'a> {
                     unchecked.push(THINK_TIME.to_owned());
                 }
                 Omission::Healing(_) => unchecked.push("liveness after faults".to_owned()),
+                Omission::LostMessages(name) => unchecked.push(format!("`{name}` after message loss")),
                 // The extent, an obligation or a warning stands for these.
                 Omission::Sampled
                 | Omission::States(_)
