@@ -14,22 +14,18 @@ use transfers::{backup_has_state, backup_keeps_values, state_stays};
 /// Returns the rules that name the first wrong step of a counterexample. Of those that one step breaks, the first is reported.
 pub fn rules<V: Node + InspectViewServer, S: Node + InspectServer>() -> Vec<Rule> {
     vec![
-        Rule::of_steps(views_follow_each_other::<V>()).about("view: view"),
-        Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>)
-            .about("is_acknowledged view: is_acknowledged view"),
+        Rule::of_steps(views_follow_each_other::<V>()),
+        Rule::new("a view ends after it is acknowledged", view_was_acknowledged::<V, S>),
         // Shown as "view numbers never decrease".
-        Rule::new("views never go back", view_never_goes_back::<S>).about("view: number"),
-        Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>)
-            .about("store: number primary"),
+        Rule::new("views never go back", view_never_goes_back::<S>),
+        Rule::new("a backup follows the primary of its view", backup_follows_its_view::<S>),
         // Shown as "the primary replies only after the backup has the command".
-        Rule::new("the backup has what the primary answers", backup_has_answer::<S>)
-            .about("Reply store: backup"),
+        Rule::new("the backup has what the primary answers", backup_has_answer::<S>),
         // Shown as "a view is acknowledged only after the state transfer".
-        Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>)
-            .about("send: store backup"),
-        Rule::new("a backup keeps its values", backup_keeps_values::<S>).about("store: view"),
+        Rule::new("an acknowledged backup has the state", backup_has_state::<V, S>),
+        Rule::new("a backup keeps its values", backup_keeps_values::<S>),
         // Shown as "acknowledged appends are never lost".
-        Rule::new("finished appends stay", state_stays::<V, S>).about("store persist: view"),
+        Rule::new("finished appends stay", state_stays::<V, S>).about("persist"),
     ]
 }
 

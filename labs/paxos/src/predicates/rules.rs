@@ -19,21 +19,18 @@ impl<N: Node + Inspect> Group<N> {
             Rule::new(name, move |path, number| check(&group, path, number))
         };
         vec![
-            Rule::of_states(p::markers_in_order::<N>())
-                .about("first_non_cleared last_non_empty: first_non_cleared last_executed"),
-            Rule::of_steps(p::chosen_commands_never_change::<N>()).about("command: status"),
-            Rule::of_steps(p::slots_are_never_emptied::<N>()).about("command: status"),
+            Rule::of_states(p::markers_in_order::<N>()),
+            Rule::of_steps(p::chosen_commands_never_change::<N>()),
+            Rule::of_steps(p::slots_are_never_emptied::<N>()),
             // Shown as "a leader has promises from a majority".
-            rule("a leader has promises", Self::leader_has_promises).about("leads: len"),
-            rule("a leader proposes what is chosen", Self::proposes_what_is_chosen)
-                .about("command leads: ballot_number"),
+            rule("a leader has promises", Self::leader_has_promises),
+            rule("a leader proposes what is chosen", Self::proposes_what_is_chosen),
             // Shown as "a chosen command never changes".
-            rule("a chosen command stays", Self::keeps_chosen).about("command: ballot_number"),
+            rule("a chosen command stays", Self::keeps_chosen),
             // Shown as "a command is chosen only when a majority has accepted it".
-            rule("a majority chooses", Self::majority_chooses).about("status: len ballot_number"),
-            rule("slots are executed in order", Self::executes_in_order).about("last_executed store: status"),
-            rule("accepted commands survive a restart", Self::crash_loses_nothing)
-                .about("persist recover command:"),
+            rule("a majority chooses", Self::majority_chooses),
+            rule("slots are executed in order", Self::executes_in_order),
+            rule("accepted commands survive a restart", Self::crash_loses_nothing).about("persist recover"),
         ]
     }
 

@@ -32,16 +32,16 @@ pub fn rules<D: Design>() -> Vec<Rule> {
     };
     vec![
         // Shown as "each proposal number is used for one value".
-        rule("a number has one proposal", number_is_unique).about("send: ballot_number"),
-        rule("a promise is kept", promise_is_kept).about("accepted send:"),
+        rule("a number has one proposal", number_is_unique),
+        rule("a promise is kept", promise_is_kept),
         // Shown as "an acceptor records each proposal that it accepts".
-        rule("an acceptor has what it accepted", acceptor_has_its_proposal).about("accepted: accepted"),
+        rule("an acceptor has what it accepted", acceptor_has_its_proposal),
         // Shown as "a promise reports the accepted proposal".
-        rule("a promise is true", promise_is_true).about("send: accepted"),
+        rule("a promise is true", promise_is_true),
         // Shown as "a proposal follows promises from a majority".
-        rule("a proposal has promises", proposal_has_promises).about("send: len ballot_number"),
-        rule("a chosen value is the only one proposed", chosen_value_stays).about("send:"),
-        rule("a decided value is chosen", decision_is_chosen).about("decision: len ballot_number"),
+        rule("a proposal has promises", proposal_has_promises),
+        rule("a chosen value is the only one proposed", chosen_value_stays),
+        rule("a decided value is chosen", decision_is_chosen),
     ]
 }
 

@@ -138,11 +138,7 @@ pub fn lease_rules<D: Design + Default>(group: &Group<D::Server>) -> Vec<Rule> {
             Step { before: path.after(number - 1), event: path.event(number), after: path.after(number) };
         (!is_current.check(&step).is_ok()).then(|| overlap::explain(path, number, reads_alone::<D>))?
     });
-    rules.extend([
-        is_timed.about("set_timer:"),
-        knows_commits.about("Reply: commit_index"),
-        excludes.about("set_timer commit_index voted_for:"),
-    ]);
+    rules.extend([is_timed, knows_commits, excludes]);
     rules
 }
 

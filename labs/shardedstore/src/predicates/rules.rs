@@ -15,16 +15,13 @@ use crate::inspect::Inspect;
 pub fn rules<S: Node + Inspect>() -> Vec<Rule> {
     vec![
         // Shown as "configuration numbers never decrease".
-        Rule::new("configurations never go back", configuration_never_goes_back::<S>)
-            .about("configuration: configuration"),
-        Rule::new("a shard is served in one place", shard_is_in_one_place::<S>)
-            .about("serves: configuration"),
+        Rule::new("configurations never go back", configuration_never_goes_back::<S>),
+        Rule::new("a shard is served in one place", shard_is_in_one_place::<S>),
         // Shown as "a shard contains every acknowledged append".
-        Rule::new("a shard has its finished appends", shard_has_its_appends::<S>)
-            .about("value serves: configuration"),
+        Rule::new("a shard has its finished appends", shard_has_its_appends::<S>),
         // Shown as "applied appends are never lost".
-        Rule::new("appends stay", appends_stay::<S>).about("value serves: configuration"),
-        Rule::new("a reply answers its request", reply_is_fresh).about("Reply response: sequence"),
+        Rule::new("appends stay", appends_stay::<S>),
+        Rule::new("a reply answers its request", reply_is_fresh),
     ]
 }
 

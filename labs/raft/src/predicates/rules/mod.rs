@@ -191,119 +191,98 @@ impl<N: Node + Inspect> Group<N> {
         };
         let (steps, states) = (Rule::of_steps, Rule::of_states);
         vec![
-            steps(p::terms_never_decrease::<N>()).about("current_term: current_term"),
-            steps(p::pre_votes_keep_the_term::<N>()).about("current_term: current_term"),
+            steps(p::terms_never_decrease::<N>()),
+            steps(p::pre_votes_keep_the_term::<N>()),
             // Shown as "a term increases only by an election or a message with a higher term".
-            rule("a term has a cause", terms::term_has_cause).about("current_term: current_term"),
+            rule("a term has a cause", terms::term_has_cause),
             // Shown as "the vote is cleared when the term increases".
-            rule("a vote belongs to a term", terms::vote_ends_with_term)
-                .about("voted_for current_term: voted_for current_term"),
-            rule("later terms are adopted", terms::later_terms_win).about("current_term role: current_term"),
-            rule("stale leaders change nothing", terms::stale_leaders_are_ignored)
-                .about("role: current_term"),
-            steps(p::one_vote_a_term::<N>()).about("voted_for: voted_for"),
+            rule("a vote belongs to a term", terms::vote_ends_with_term),
+            rule("later terms are adopted", terms::later_terms_win),
+            rule("stale leaders change nothing", terms::stale_leaders_are_ignored),
+            steps(p::one_vote_a_term::<N>()),
             // Shown as "votes go only to candidates in the voter's term".
-            rule("a vote is for a candidate of its term", elections::vote_is_of_term)
-                .about("voted_for votes: current_term"),
-            rule("election restriction", elections::vote_is_up_to_date).about("voted_for: last_index"),
+            rule("a vote is for a candidate of its term", elections::vote_is_of_term),
+            rule("election restriction", elections::vote_is_up_to_date),
             // Shown as "a server that has not voted grants its vote to an up-to-date candidate".
-            rule("a free vote is given", elections::vote_is_given).about("voted_for: last_index"),
-            steps(p::leaders_were_candidates(self)).about("role: role current_term"),
-            rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves)
-                .about("role current_term: voted_for"),
-            rule("a pre-vote comes first", campaigns::pre_vote_comes_first).about("current_term: pre_vote"),
+            rule("a free vote is given", elections::vote_is_given),
+            steps(p::leaders_were_candidates(self)),
+            rule("candidates vote for themselves", campaigns::candidates_vote_for_themselves),
+            rule("a pre-vote comes first", campaigns::pre_vote_comes_first),
             // Shown as "an election starts only after a timeout, a won pre-vote or a transfer".
-            rule("an election has a cause", campaigns::election_has_cause)
-                .about("current_term: current_term role"),
+            rule("an election has a cause", campaigns::election_has_cause),
             // Shown as "the transfer target has caught up".
-            rule("a successor has the log", campaigns::successor_has_the_log).about("send: last_index match"),
+            rule("a successor has the log", campaigns::successor_has_the_log),
             // Shown as "an election requires a majority of pre-votes".
-            rule("a pre-vote was won", campaigns::pre_vote_was_won)
-                .about("current_term send: last_index role voters"),
+            rule("a pre-vote was won", campaigns::pre_vote_was_won),
             rule("an up-to-date server gets a pre-vote", campaigns::pre_vote_is_given),
-            rule("only votes are counted", elections::counts_only_votes).about("votes role: current_term"),
+            rule("only votes are counted", elections::counts_only_votes),
             // Shown as "a leader received a majority of votes".
-            rule("a leader was elected", elections::leader_was_elected).about("role: len"),
-            restarts::persists_before_sending(self).about("persist send:"),
-            restarts::crash_loses_nothing(self).about("persist recover last_index voted_for current_term:"),
-            rule("entries come from the leader", logs::entries_are_current).about("last_index: current_term"),
-            rule("only conflicts are removed", logs::removes_only_conflicts).about("last_index: entry"),
+            rule("a leader was elected", elections::leader_was_elected),
+            restarts::persists_before_sending(self).about("persist"),
+            restarts::crash_loses_nothing(self).about("persist recover"),
+            rule("entries come from the leader", logs::entries_are_current),
+            rule("only conflicts are removed", logs::removes_only_conflicts),
             // Shown as "a follower's log matches the leader's".
-            rule("a log follows the leader's", logs::follows_leader).about("last_index: entry"),
-            rule("a conflicting tail is removed", snapshots::conflicting_tail_goes)
-                .about("last_index snapshot: entry"),
-            steps(p::leader_append_only::<N>()).about("last_index: role"),
-            steps(p::entries_are_made_by_leaders::<N>()).about("last_index: role current_term"),
-            steps(p::commit_index_never_decreases::<N>()).about("commit_index: commit_index"),
-            steps(p::committed_entries_never_change::<N>()).about("last_index: entry"),
-            steps(p::only_own_term_is_counted::<N>()).about("commit_index: current_term last_index"),
-            rule("matchIndex was acknowledged", commits::match_index_is_known)
-                .about("match send: last_index current_term"),
+            rule("a log follows the leader's", logs::follows_leader),
+            rule("a conflicting tail is removed", snapshots::conflicting_tail_goes),
+            steps(p::leader_append_only::<N>()),
+            steps(p::entries_are_made_by_leaders::<N>()),
+            steps(p::commit_index_never_decreases::<N>()),
+            steps(p::committed_entries_never_change::<N>()),
+            steps(p::only_own_term_is_counted::<N>()),
+            rule("matchIndex was acknowledged", commits::match_index_is_known),
             // Shown as "only acknowledgments from the current term are counted".
-            rule("acknowledgments are of the term", commits::counts_own_term)
-                .about("match commit_index: current_term"),
+            rule("acknowledgments are of the term", commits::counts_own_term),
             // Shown as "a follower acknowledges only entries that it has".
-            rule("acknowledgments are true", commits::acknowledges_what_it_has).about("send: last_index"),
-            rule("a commit has a majority", commits::commit_has_majority).about("commit_index: len"),
+            rule("acknowledgments are true", commits::acknowledges_what_it_has),
+            rule("a commit has a majority", commits::commit_has_majority),
             // Shown as "a follower commits only what a leader has committed".
-            rule("followers commit what leaders did", commits::follower_commits)
-                .about("commit_index send: commit_index"),
-            rule("a restart commits nothing", commits::restart_commits_nothing)
-                .about("recover commit_index:"),
-            states(p::indexes_in_order::<N>()).about("commit_index last_applied: commit_index last_applied"),
-            steps(p::last_applied_never_decreases::<N>()).about("last_applied: last_applied commit_index"),
-            steps(p::snapshots_never_get_older::<N>()).about("snapshot: snapshot commit_index"),
-            states(p::snapshot_in_order::<N>()).about("snapshot: last_applied commit_index"),
+            rule("followers commit what leaders did", commits::follower_commits),
+            rule("a restart commits nothing", commits::restart_commits_nothing).about("recover"),
+            states(p::indexes_in_order::<N>()),
+            steps(p::last_applied_never_decreases::<N>()),
+            steps(p::snapshots_never_get_older::<N>()),
+            states(p::snapshot_in_order::<N>()),
             // Shown as "a snapshot's metadata matches the entries that it replaces".
-            rule("a snapshot describes its entries", snapshots::describes_its_entries)
-                .about("snapshot: configuration current_term last_applied"),
-            states(p::terms_grow_along_a_log::<N>()).about("snapshot last_index: current_term"),
-            rule("sessions are kept", snapshots::sessions_stay).about("store snapshot: store"),
-            states(p::store_matches_log::<N>()).about("store last_applied: store last_applied"),
+            rule("a snapshot describes its entries", snapshots::describes_its_entries),
+            states(p::terms_grow_along_a_log::<N>()),
+            rule("sessions are kept", snapshots::sessions_stay),
+            states(p::store_matches_log::<N>()),
             // Shown as "the store matches the applied log entries".
-            rule("a store is the result of its entries", snapshots::store_matches_entries)
-                .about("store last_applied: store last_applied"),
-            states(p::stores_agree::<N>()).about("store last_applied: store last_applied"),
-            states(p::newest_configuration_is_used::<N>()).about("configuration: configuration"),
-            rule("one change at a time", membership::one_change_at_a_time)
-                .about("last_index: commit_index outgoing"),
-            states(p::configurations_are_well_formed(self)).about("last_index: voters outgoing learners"),
-            states(p::earlier_configurations_are_committed(self)).about("last_index: commit_index outgoing"),
+            rule("a store is the result of its entries", snapshots::store_matches_entries),
+            states(p::stores_agree::<N>()),
+            states(p::newest_configuration_is_used::<N>()),
+            rule("one change at a time", membership::one_change_at_a_time),
+            states(p::configurations_are_well_formed(self)),
+            states(p::earlier_configurations_are_committed(self)),
             // Shown as "changing the voters keeps the learners".
-            rule("learners stay", membership::learners_stay).about("learners last_index: learners"),
-            steps(p::new_voters_have_caught_up(self)).about("last_index: match"),
+            rule("learners stay", membership::learners_stay),
+            steps(p::new_voters_have_caught_up(self)),
             // Shown as "a removed leader steps down only after C_new commits".
-            rule("a leader leaves last", membership::leader_leaves_last).about("role: voters commit_index"),
-            states(p::only_voters_campaign(self)).about("role: voters"),
+            rule("a leader leaves last", membership::leader_leaves_last),
+            states(p::only_voters_campaign(self)),
             // Shown as "a membership change is acknowledged only after it commits".
-            rule("administrators are answered when committed", membership::answers_are_committed)
-                .about("AdminReply: commit_index sequence"),
-            rule("a reply answers its request", clients::reply_is_fresh).about("Reply response: sequence"),
-            rule("writes are answered when committed", clients::write_is_committed)
-                .about("Reply: commit_index"),
-            rule("reads see earlier commits", clients::read_is_current)
-                .about("Reply: commit_index current_term sequence"),
+            rule("administrators are answered when committed", membership::answers_are_committed),
+            rule("a reply answers its request", clients::reply_is_fresh),
+            rule("writes are answered when committed", clients::write_is_committed),
+            rule("reads see earlier commits", clients::read_is_current),
             // Shown as "a stale leader gets a reply with the higher term".
-            rule("stale leaders are told", terms::stale_leaders_are_told).about("send: current_term"),
+            rule("stale leaders are told", terms::stale_leaders_are_told),
             // Shown as "a candidate with a majority of votes becomes leader".
-            rule("a majority elects", progress::majority_elects).about("role: len"),
+            rule("a majority elects", progress::majority_elects),
             // Shown as "a current-term entry on a majority is committed".
-            rule("a majority commits", progress::majority_commits).about("commit_index: len match"),
-            rule("commits are applied", progress::commits_are_applied).about("last_applied: commit_index"),
+            rule("a majority commits", progress::majority_commits),
+            rule("commits are applied", progress::commits_are_applied),
             // Shown as "every voter keeps an election timer".
-            rule("voters time out", progress::voters_time_out).about("set_timer role:"),
-            rule("leaders reach all members", progress::leaders_reach_members)
-                .about("send set_timer: servers voters learners"),
+            rule("voters time out", progress::voters_time_out),
+            rule("leaders reach all members", progress::leaders_reach_members),
             // Shown as "a leader appends client commands".
-            rule("leaders take commands", requests::leaders_take_commands).about("last_index:"),
+            rule("leaders take commands", requests::leaders_take_commands),
             // Shown as "a leader that loses its quorum steps down".
-            rule("a leader without answers steps down", progress::lonely_leaders_step_down)
-                .about("role set_timer: len"),
-            rule("changes are finished", progress::changes_are_finished)
-                .about("last_index role: commit_index outgoing"),
-            Rule::of_verdict("term, vote and log are persisted")
-                .about("persist recover last_index voted_for current_term:"),
-            Rule::of_verdict("snapshots are persisted").about("snapshot recover persist:"),
+            rule("a leader without answers steps down", progress::lonely_leaders_step_down),
+            rule("changes are finished", progress::changes_are_finished),
+            Rule::of_verdict("term, vote and log are persisted").about("persist recover"),
+            Rule::of_verdict("snapshots are persisted").about("persist recover"),
             Rule::of_verdict("reads make no entries"),
             Rule::of_verdict("who hears from a leader stays in its term"),
         ]
