@@ -106,6 +106,7 @@ pub(crate) fn lease_returns<D: Reconfigurable + Default>(test: &mut RunTest) -> 
     lease_is_kept(&mut talk, &[Address::server(kept), all[3]], "after a membership change")?;
     talk.expect(2, "a")?;
 
+    // Stored traces know a run by its number, so a new one comes last.
     grown_group::<D>(test)
 }
 

@@ -241,7 +241,8 @@ pub(crate) fn options(given: &LabOptions, number: usize, below: Below<'_>) -> Ve
     let families: &[Family] = match part(given).unwrap_or_default() {
         Some(9) => &leases,
         _ if given.own("lease") == Ok(true) => &leases,
-        Some(8) => &[Family::Changes, Family::Part(8)],
+        // The other family of part 8 needs parts 5 to 7.
+        Some(8) => &[Family::Changes],
         Some(part) => &[Family::Part(part)],
         None => &FAMILIES,
     };

@@ -42,7 +42,11 @@ impl Lab for Raft {
 
     fn options(&self) -> Vec<LabOption> {
         vec![
-            LabOption { name: "part", help: "Use the features and properties of this part", default: "" },
+            LabOption {
+                name: "part",
+                help: "Use the features and properties of one part, 2 to 9",
+                default: "",
+            },
             LabOption { name: "steps", help: "Also check step invariants (slower)", default: "false" },
             LabOption {
                 name: "durable",
@@ -437,6 +441,20 @@ mod tests {
             assert!(has(first, name) && !has(first - 1, name), "{name}");
         }
         assert!(Raft.scenario(&of_part(10)).unwrap_err().contains("from 2 to 9"));
+    }
+
+    #[test]
+    fn an_option_of_the_user_turns_off_the_properties_that_it_contradicts() {
+        for (part, option, value, property) in [
+            (5, "pipelining", "true", "logs are compacted"),
+            (6, "read-index", "false", "reads make no entries"),
+        ] {
+            let mut options = of_part(part);
+            for (name, value) in Raft.preset(&options).into_iter().chain([(option, value.to_owned())]) {
+                options.own.insert(name.to_owned(), value);
+            }
+            assert!(!names(&Raft.scenario(&options).unwrap()).0.contains(&property), "{property}");
+        }
     }
 
     #[test]

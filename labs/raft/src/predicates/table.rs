@@ -162,7 +162,8 @@ impl Scope {
     ) -> Vec<Predicate> {
         let Options { snapshot_every, read_index, pipelining, .. } = self.features;
         let confirms_reads = read_index && !pipelining && !self.has_leases;
-        let must_compact = self.part == Some(5) && snapshot_every.is_some();
+        let must_compact = self.part == Some(5) && snapshot_every.is_some() && !pipelining;
+        let reads_skip_log = matches!(self.part, Some(6 | 9)) && (read_index || self.has_leases);
 
         let mut rows = self.state_rows(group);
         rows.extend([
@@ -172,7 +173,7 @@ impl Scope {
                 must_compact,
                 p::logs_are_compacted::<D::Server>(snapshot_every.unwrap_or_default()),
             ),
-            row(Thorough, matches!(self.part, Some(6 | 9)), p::reads_make_no_entries::<D::Server>()),
+            row(Thorough, reads_skip_log, p::reads_make_no_entries::<D::Server>()),
         ]);
         select(&rows, topics)
     }

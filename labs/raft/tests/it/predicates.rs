@@ -428,9 +428,9 @@ fn durable_state_is_current() {
     let check = |durable| fails(&predicate, &World::new(std::slice::from_ref(&node)).persisted(1, durable));
     holds(&predicate, &World::new(std::slice::from_ref(&node)));
     holds(&predicate, &World::new(&[fake(0, "")]).persisted(1, None));
-    insta::assert_snapshot!(check(None), @"server1 is in term 2, but after a crash and a restart now it would be in term 0 [server1.current_term]");
-    insta::assert_snapshot!(check(Some(fake(2, "1a"))), @"server1 voted for server1 in term 2, but after a crash and a restart now it would have voted for no server [server1.voted_for]");
-    insta::assert_snapshot!(check(Some(fake(2, "1a 1b").votes(1))), @"server1 has no entry at index 2, but after a crash and a restart now it would have client1's command 2 of term 1 at index 2 [server1.log]");
+    insta::assert_snapshot!(check(None), @"server1 is in term 2, but if it crashed and restarted here, it would be in term 0 [server1.current_term]");
+    insta::assert_snapshot!(check(Some(fake(2, "1a"))), @"server1 voted for server1 in term 2, but if it crashed and restarted here, it would have voted for no server [server1.voted_for]");
+    insta::assert_snapshot!(check(Some(fake(2, "1a 1b").votes(1))), @"server1 has no entry at index 2, but if it crashed and restarted here, it would have client1's command 2 of term 1 at index 2 [server1.log]");
 }
 
 #[test]
@@ -647,10 +647,10 @@ fn snapshot_is_persisted() {
     holds(&predicate, &World::new(std::slice::from_ref(&node)));
     // It may be saved later, as long as the entries are still in the log.
     holds(&predicate, &World::new(std::slice::from_ref(&node)).persisted(1, Some(fake(2, "1a 1b"))));
-    insta::assert_snapshot!(check(Some(fake(2, ""))), @"server1 has discarded index 1; after a crash and a restart now its snapshot would end at index 0, and its log would not have that entry [server1.snapshot]");
-    insta::assert_snapshot!(check(Some(Fake { discarded: 1, ..fake(2, "1b") })), @"after a crash and a restart now: the log of server1 begins at index 2, but no snapshot contains the entries before [server1.snapshot]");
+    insta::assert_snapshot!(check(Some(fake(2, ""))), @"server1 has discarded index 1; if server1 crashed here, then after `recover` its snapshot would end at index 0, and its log would not have that entry [server1.snapshot]");
+    insta::assert_snapshot!(check(Some(Fake { discarded: 1, ..fake(2, "1b") })), @"if server1 crashed here, then after `recover` the log of server1 begins at index 2, but no snapshot contains the entries before [server1.snapshot]");
     let store = fake(2, "1a").applies(&[1]).store;
-    insta::assert_snapshot!(check(Some(Fake { store, ..node.clone() })), @"server1 has applied its log up to index 1; after a crash and a restart now it would say the same, but have another store [server1.snapshot, server1.application]");
+    insta::assert_snapshot!(check(Some(Fake { store, ..node.clone() })), @"server1 has applied its log up to index 1; if server1 crashed here, then after `recover` it would claim the same, but have another store [server1.snapshot, server1.application]");
 }
 
 /// The properties of logs when the beginning of a log is a snapshot.

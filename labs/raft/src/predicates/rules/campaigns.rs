@@ -118,48 +118,43 @@ fn objection(servers: &Servers<'_, '_>, answer: &Sender<'_>, asker: &dyn Inspect
 /// Blames a pre-candidate that refuses a pre-vote without a reason. A design may break a tie in that way, so only a refusal that was
 /// mutual, or of a better log, is judged.
 pub(super) fn pre_vote_is_given(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {
-    let Refusal { asker, voter, is_tie } = groundless_refusal(servers, number)?;
-    let from = voter.address;
-    let term = voter.state?.current_term();
+    let request = refused_without_reason(servers, number)?;
+    let Change { server, before, .. } = servers.change(number)?;
+    let asker = request.address;
+    let term = before.current_term();
 
-    let is_reverse = |other: Refusal<'_>| {
-        other.voter.address == asker && other.voter.state.is_some_and(|state| state.current_term() == term)
+    let is_reverse = |other: Sender<'_>| {
+        other.address == server && other.state.is_some_and(|it| it.current_term() == term)
     };
-    let mut received = servers.path.events_at(from, number).filter_map(|at| groundless_refusal(servers, at));
-    if is_tie && !received.any(is_reverse) {
+    let mut refused_by_asker =
+        servers.path.events_at(asker, number).filter_map(|at| refused_without_reason(servers, at));
+    if log_end(before) == log_end(request.state?) && !refused_by_asker.any(is_reverse) {
         return None;
     }
 
-    let request = servers.sender(voter.number)?;
     let reason = format!(
-        "{from} refused {asker} a pre-vote for term {}, although it hears from no leader, and its own log is not more up to date \
+        "{server} refused {asker} a pre-vote for term {}, although it hears from no leader, and its own log is not more up to date \
          (dissertation §9.6)",
         term + 1
     );
-    false_request(servers, &request).or(Some(Breach::at(voter.number, reason)))
+    false_request(servers, &request).or(Some(Breach::at(number, reason)))
 }
 
-/// A refused pre-vote.
-struct Refusal<'a> {
-    asker: Address,
-    voter: Sender<'a>,
-    /// Whether both logs are equally up to date.
-    is_tie: bool,
-}
+/// The request of an event, if one pre-candidate refuses it to another of its term whose log is not behind.
+fn refused_without_reason<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Sender<'a>> {
+    let request = servers.sender(number)?;
+    let asker = request.state.filter(|asker| asker.role() == Role::PreCandidate)?;
+    let view = servers.path.after(number - 1);
+    let voter =
+        (servers.look)(view, request.envelope.to).filter(|voter| voter.role() == Role::PreCandidate)?;
 
-/// The refusal that an event delivers, if it comes from a pre-candidate of the same term whose log is not ahead.
-fn groundless_refusal<'a>(servers: &Servers<'_, 'a>, number: usize) -> Option<Refusal<'a>> {
-    let change = servers.change(number)?;
-    let answer = servers.sender(number)?;
-    let voter = answer.state.filter(|voter| voter.role() == Role::PreCandidate)?;
-    let asker = question(servers, &change, &answer)?;
-
-    let is_groundless = voter.current_term() == asker.current_term()
-        && is_voter(servers.configuration(voter), change.server)
-        && objection(servers, &answer, asker).is_none()
-        && answer.grants() == Some(false);
-    let is_tie = log_end(voter)? == log_end(asker)?;
-    is_groundless.then_some(Refusal { asker: change.server, voter: answer, is_tie })
+    // With leases, a wait may stand for a promise to the last leader.
+    let must_grant = voter.current_term() == asker.current_term()
+        && log_end(voter)? <= log_end(asker)?
+        && is_voter(servers.configuration(voter), request.address)
+        && !view.timers(request.envelope.to).iter().any(|pending| pending.length.is_wait());
+    // An equal reply may be in the network already, so the step itself need not show it.
+    (must_grant && values::grants(&voter.reply(request.envelope)?) == Some(false)).then_some(request)
 }
 
 pub(super) fn pre_vote_was_won(servers: &Servers<'_, '_>, number: usize) -> Option<Breach> {

@@ -22,6 +22,9 @@ pub(super) trait Server: Inspect {
 
     /// Handles a message, or a timer if there is no sender. `None` if the payload is neither.
     fn handle(&mut self, own: Address, from: Option<Address>, input: &Payload) -> Option<Effects>;
+
+    /// Returns the fields of the first message with which it would answer one.
+    fn reply(&self, request: &Envelope) -> Option<Value>;
 }
 
 impl<N: Node + Inspect> Server for N {
@@ -54,6 +57,18 @@ impl<N: Node + Inspect> Server for N {
             }
         }
         Some((receivers, timers))
+    }
+
+    fn reply(&self, request: &Envelope) -> Option<Value> {
+        let ctx = with_first_options(|| {
+            let mut ctx = Context::new(request.to);
+            self.clone().on_message(request.from, request.message.to().ok()?, &mut ctx);
+            Some(ctx)
+        })?;
+        ctx.into_effects().into_iter().find_map(|effect| match effect {
+            Effect::Send { to, message } if to == request.from => Some(Value::of(&message)),
+            _ => None,
+        })
     }
 }
 
