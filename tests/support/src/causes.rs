@@ -37,11 +37,10 @@ pub(crate) fn lines(failing: &[Failing<'_>], has_events: bool, width: usize) -> 
     }
     if let [(first, diagnosis), _, ..] = best[..] {
         let (count, name) = (best.len(), short_name(first));
-        let text = format!(
-            "{count} errors, which one bug may share. Begin with the first, in {name}: {}",
-            diagnosis.again
-        );
-        lines.push(Line::plain(text));
+        lines.push(Line::plain(format!(
+            "{count} errors; one bug may cause them all. Begin with the first, in {name}:"
+        )));
+        lines.push(Line::plain(format!("  {}", diagnosis.again)));
     }
     lines
 }
@@ -74,7 +73,13 @@ pub(crate) fn explained(
     if let Some(trace) = &diagnosis.trace {
         lines.push(command("  next: ", &format!("cargo lab show {trace}")));
         if diagnosis.locatable.is_some() {
-            lines.push(command("  all lines that ran: ", &format!("cargo lab locate {trace}")));
+            // Without a build, the locations above are only the event's sends, timers and calls of `persist`.
+            let name = if diagnosis.explained.is_located {
+                "  all lines that ran: "
+            } else {
+                "  to find the faulty line: "
+            };
+            lines.push(command(name, &format!("cargo lab locate {trace}")));
         }
         if has_events {
             lines.push(command("  debug: ", &format!("cargo lab debug {trace}")));

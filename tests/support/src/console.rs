@@ -180,7 +180,13 @@ impl Console {
     }
 
     /// Prints the points, and what they mean.
-    pub(crate) fn totals(&mut self, part: &Part, records: &[TestRecord], is_stopped: bool) {
+    pub(crate) fn totals(
+        &mut self,
+        part: &Part,
+        records: &[TestRecord],
+        is_stopped: bool,
+        shows_coverage: bool,
+    ) {
         let mut lines = Vec::new();
         if records.len() > 1 && records.iter().any(|record| todo_of(record).is_none()) {
             lines.extend(wrapped(&points(records), self.width));
@@ -195,8 +201,12 @@ impl Console {
 
         let has_passed = records.iter().all(|record| record.verdict == Judgement::Pass);
         if has_passed && records.iter().any(|record| !record.stages.is_empty()) {
-            let bounded = "Searches are bounded, so a pass is not a proof; add `-- --show-output` to see what each covered.";
-            lines.extend(wrapped(bounded, self.width));
+            let advice =
+                if shows_coverage { "" } else { "; add `-- --show-output` to see what each covered" };
+            lines.extend(wrapped(
+                &format!("Searches are bounded, so a pass is not a proof{advice}."),
+                self.width,
+            ));
         }
 
         if !self.is_explanation_last {

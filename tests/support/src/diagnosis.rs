@@ -125,14 +125,16 @@ impl Diagnoser<'_> {
         let cause = cause(&failure, &explained);
         let stage = stage(record, &failure);
 
-        let mut facts = Vec::from_iter(failure.lines.iter().map(|line| with_titles(line)));
+        let mut facts = Vec::from_iter(
+            failure.lines.iter().flat_map(|line| folded(&with_titles(line), explainable.width)),
+        );
         if failure.trace.is_none() && !output.is_empty() {
             facts.push("The end of its output:".to_owned());
             let said: Vec<&String> = output.iter().filter(|line| !line.trim().is_empty()).collect();
             let last = &said[said.len().saturating_sub(OUTPUT_LINES)..];
             facts.extend(last.iter().map(|line| fit(&format!("  | {line}"), self.width.min(OUTPUT_MAX))));
         }
-        let fold = |lines: Vec<String>| lines.iter().flat_map(|line| folded(line, self.width)).collect();
+
         Diagnosis {
             cause,
             is_named: explained.rule.is_some(),
@@ -140,8 +142,8 @@ impl Diagnoser<'_> {
             locatable: has_suspect.then_some(explainable),
             claim: format!("{}.", record.claim.trim_end_matches('.')),
             stage,
-            facts: fold(facts),
-            events: fold(failure.events),
+            facts,
+            events: failure.events.iter().flat_map(|line| folded(line, self.width)).collect(),
             // Outside of the workspace are the files of a grader, which the reader does not have.
             trace: trace.filter(|trace| Path::new(trace).is_relative()),
             again: command(self.target, short_name(record), self.seed),

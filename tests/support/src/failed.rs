@@ -6,8 +6,6 @@ use format::Judgement;
 use search::StepError;
 use serde::{Deserialize, Serialize};
 use trace::file::WrongStep;
-use trace::text::folded;
-use trace::titles::with_titles;
 
 /// The columns after which a sentence continues on the next line.
 pub(crate) const WIDTH: usize = 98;
@@ -80,9 +78,9 @@ impl Failure {
         Self::new(Judgement::Fail, cause, message)
     }
 
-    /// Adds a sentence below the summary, on as many lines as it needs.
+    /// Adds a sentence below the summary.
     pub(crate) fn say(&mut self, sentence: impl AsRef<str>) {
-        self.lines.extend(folded(&with_titles(sentence.as_ref()), WIDTH));
+        self.lines.push(sentence.as_ref().to_owned());
     }
 
     /// Adds the trace and the lines of another report of the same failure.

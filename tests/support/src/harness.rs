@@ -66,7 +66,7 @@ const INTERNAL: u8 = 70;
 ///
 /// # Files
 ///
-/// `results.jsonl` ([`Header`], then a [`TestRecord`] when each test ends), and the files made from it: `results.json`
+/// `results.jsonl` ([`Header`], then a [`TestRecord`] with each row), and the files made from it: `results.json`
 /// (Gradescope), `results.csv`, `junit.xml`.
 pub fn main(part: Part) -> ExitCode {
     if let Some(job) = replayer::debug_job() {
@@ -188,7 +188,7 @@ impl Session {
         self.status.clear();
 
         records.sort_by_key(|record| record.number);
-        console.totals(&self.part, &records, records.len() < wanted);
+        console.totals(&self.part, &records, records.len() < wanted, self.shows_coverage(args));
         if locator.as_ref().is_some_and(Locator::has_work) {
             console.waits_for_lines();
         }
@@ -220,8 +220,6 @@ impl Session {
         tests.sort_by_key(|test| failed_before.get(test.name.as_str()).copied().unwrap_or(usize::MAX));
 
         let is_verbose = args.show_output || args.nocapture;
-        // Whoever has written a test needs to know what it covers.
-        let shows_coverage = is_verbose || self.notes || TestOrigin::is_own(self.part.target);
         let shares_causes = self.channel.is_none() && !is_verbose && !self.filters.fail_fast;
         let reported = Mutex::new(Reported::default());
         let mut written = Ok(());
@@ -259,7 +257,7 @@ impl Session {
             if args.nocapture {
                 console::show(&output);
             }
-            let remarks = if shows_coverage { &record.block } else { &warnings };
+            let remarks = if self.shows_coverage(args) { &record.block } else { &warnings };
             console.test_ends(&record, failed_before.contains_key(test.name.as_str()), remarks, diagnosis);
             if let Some(next) = tests.get(number + 1) {
                 self.status.await_test(next);
@@ -275,6 +273,11 @@ impl Session {
         }
         schedule::in_order(tests.len(), self.jobs(args, &tests), work, deliver);
         written
+    }
+
+    /// Returns whether a pass prints what it has covered. Whoever has written a test needs to know that.
+    fn shows_coverage(&self, args: &Arguments) -> bool {
+        args.show_output || args.nocapture || self.notes || TestOrigin::is_own(self.part.target)
     }
 
     /// Returns the number of tests that run at a time.
