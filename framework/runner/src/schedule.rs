@@ -176,7 +176,9 @@ impl fmt::Display for Action {
             Self::Restart(node) => write!(f, "restart {node}"),
             Self::Pause(node) => write!(f, "pause {node}"),
             Self::Resume(node) => write!(f, "resume {node}"),
-            Self::ClockRate { node, rate } => write!(f, "the clock of {node} runs at {rate}"),
+            Self::ClockRate { node, rate } => {
+                write!(f, "the clock of {node} runs at {rate} times the normal speed")
+            }
             Self::DeliverRate { scope, rate } => write!(f, "{scope} arrive at a rate of {rate}"),
             Self::DuplicateRate { scope, rate } => write!(f, "{scope} arrive twice at a rate of {rate}"),
             Self::HoldBack { scope, rate, at_most } => {

@@ -104,7 +104,7 @@ impl Query {
         let Verdict::BudgetSpent(budget) = report.results.verdict else { return Vec::new() };
 
         let mut steps = Vec::new();
-        let mut suggest = |purpose: &str, options: &[Option<Suggested>]| {
+        let suggest = |purpose: &str, options: &[Option<Suggested>]| {
             let options = options.iter().copied().flatten();
             let call = match syntax {
                 Syntax::Methods => String::from_iter(options.map(Suggested::method)),
@@ -113,7 +113,7 @@ impl Query {
                 }
                 Syntax::Flags => Vec::from_iter(options.map(Suggested::flag)).join(" "),
             };
-            steps.push(format!("to {purpose}, use `{call}`"));
+            format!("to {purpose}, use `{call}`")
         };
 
         // A limit of the user's own switches the fallback off, and with it the walks that find deep bugs.
@@ -121,18 +121,30 @@ impl Query {
             self.strategy == Strategy::Bfs && self.accepts(|query| query.strategy = Strategy::Auto);
         let auto = (allows_auto && budget != Budget::Depth).then_some(Suggested::Auto);
 
+        // More walks do not help if the goal lies beyond their depth.
+        if report.conclusion == Conclusion::GoalNotFound
+            && budget != Budget::Depth
+            && let Some(depth) = self.settings.max_depth
+        {
+            steps.push(suggest(
+                "look for the goal in longer executions",
+                &[Some(Suggested::Depth(depth.max(1).saturating_mul(4)))],
+            ));
+        }
         if let Some(limit) = self.raised(budget) {
-            suggest("search further", &[auto, Some(limit)]);
+            steps.push(suggest("search further", &[auto, Some(limit)]));
         }
         if allows_auto && budget == Budget::Depth {
-            suggest("look for deep bugs instead of limiting the depth", &[Some(Suggested::Auto)]);
+            steps.push(
+                suggest("look for deep bugs", &[Some(Suggested::Auto)]) + " and remove the depth limit",
+            );
         }
         if report.advice.contains(&Feature::Checkpoint) {
-            suggest("spill states to disk", &[Some(Suggested::Checkpoint)]);
+            steps.push(suggest("spill states to disk", &[Some(Suggested::Checkpoint)]));
         }
         // A checkpoint of a plain search cannot be resumed with the reduction.
         if report.advice.contains(&Feature::Reduce) && self.disk.is_none() {
-            suggest("try a proof with fewer states", &[Some(Suggested::Reduce)]);
+            steps.push(suggest("try a proof with fewer states", &[Some(Suggested::Reduce)]));
         }
 
         // A strict query rejects a deferred property that reaches its limit, and `auto` would defer it.
@@ -147,9 +159,10 @@ impl Query {
         };
         if budget == Budget::Memory {
             let fitting = Suggested::States((report.results.stats.states / 2).max(1));
-            suggest(pass, &[auto, Some(fitting), Some(Suggested::AcceptBound)]);
+            steps.push(suggest(pass, &[auto, Some(fitting), Some(Suggested::AcceptBound)]));
         } else if !self.accept_bound {
-            suggest(pass, &[auto.filter(|_| !self.may_fall_back()), Some(Suggested::AcceptBound)]);
+            steps
+                .push(suggest(pass, &[auto.filter(|_| !self.may_fall_back()), Some(Suggested::AcceptBound)]));
         }
         steps
     }

@@ -190,6 +190,18 @@ mod tests {
     }
 
     #[test]
+    fn the_next_step_of_a_missed_goal_is_about_the_option_that_hides_it() {
+        for (options, step) in [
+            ("--strategy guided --max-states 500 --accept-bound --max-depth 1", "`--max-depth 4`"),
+            ("--partition server1", "into a group of the partition"),
+        ] {
+            let (code, out, _) = run(&format!("search {options}"));
+            let next = out.lines().find(|line| line.starts_with("next: "));
+            assert!(code == 12 && next.is_some_and(|line| line.ends_with(step)), "{out}");
+        }
+    }
+
+    #[test]
     fn verbose_adds_the_details_and_changes_no_json() {
         let out = run("search -v").1;
         assert!(

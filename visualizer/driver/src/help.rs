@@ -9,7 +9,8 @@ use framework::testing::Lab;
 pub(crate) const PART: &str = "part";
 
 /// The options that `-h` shows.
-const COMMON: [&str; 7] = [PART, "servers", "clients", "strategy", "max-depth", "crashes", "verbose"];
+const COMMON: [&str; 8] =
+    [PART, "servers", "clients", "strategy", "max-depth", "max-states", "crashes", "verbose"];
 
 /// Words that users try, each with the option that they mean.
 const SYNONYMS: [(&str, &str); 2] = [("deadlock", "stuck"), ("timeout", "max-time")];

@@ -19,7 +19,7 @@ pub type Viewer = fn(&[OsString], &mut Console<'_>) -> ExitCode;
 /// The commands of the viewer, and what they do.
 const OF_VIEWER: [(&str, &str); 8] = [
     ("watch", "Rerun a suite's tests on every save, starting with a failing one"),
-    ("show", "Step through a saved trace; needs no lab"),
+    ("show", "Step through a saved trace, even if your code does not compile"),
     ("export", "Export a saved trace as a web page, as a diagram, or for another tool"),
     ("explore", "Run a lab's system interactively, one event at a time"),
     ("replay", "Replay a saved trace on the current code, and continue from there"),

@@ -2,6 +2,7 @@
 
 use crate::file::Timer;
 use crate::model::Model;
+use crate::numbers::counted;
 
 /// The column of a picture that has a node's role, and two of its values.
 const ROLE: &str = "role";
@@ -24,6 +25,10 @@ fn without_leader(model: &Model) -> Option<String> {
 
     Some(match (0..model.len()).rfind(|step| some_node_is(&[LEADER], *step)) {
         Some(step) => format!("no server is leader from event {} on", model.number(step + 1)),
+        // The trace of a long run has no states of its earlier events.
+        None if model.number(0) > 0 => {
+            format!("no server is leader in the last {}", counted(model.len() as u64, "event"))
+        }
         None => "no server is leader at any point of the trace".to_owned(),
     })
 }

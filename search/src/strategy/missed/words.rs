@@ -50,7 +50,7 @@ impl NearMiss {
             let holds = if part.holds == 0 { "none".to_owned() } else { grouped(part.holds) };
             let elsewhere = match part.asked {
                 0 | 1 => String::new(),
-                states => format!(" ({holds} of {} had what the goal needs here)", counted(states, "state")),
+                states => format!(" (this part of the goal held in {holds} of {})", counted(states, "state")),
             };
             lines.push(format!("  {reason}{elsewhere}"));
         }

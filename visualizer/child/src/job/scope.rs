@@ -11,7 +11,7 @@ use super::Job;
 const NAMES_MAX: usize = 2;
 
 /// The words for [`Omission::IdleClients`].
-pub(super) const THINK_TIME: &str = "client think time";
+pub(super) const PAUSES: &str = "pauses between commands";
 
 /// The executions in which handlers and invariants were checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -71,6 +71,12 @@ impl<'a> Scope<'a> {
             Extent::All if !undecided.is_empty() => format!("no invariant is violated, but {}", undecided[0]),
             Extent::All if !is_passed || is_limited || lacks_liveness => {
                 "no invariant is violated, but a part of the check is open".to_owned()
+            }
+            Extent::All if omissions.contains(&Omission::Sampled) => {
+                format!(
+                    "no invariant is violated in any execution{}; liveness was only sampled",
+                    self.reservations()
+                )
             }
             Extent::All => format!("no violation in any execution, of any length{}", self.reservations()),
             Extent::AllWithoutPauses => {
@@ -197,7 +203,9 @@ impl<'a> Scope<'a> {
         for omission in &self.report.omissions {
             match omission {
                 Omission::Crashes(0) => unchecked.push("crashes".to_owned()),
-                Omission::Crashes(count) => unchecked.push(format!("more than {}", crashes(*count))),
+                Omission::Crashes(count) => {
+                    unchecked.push(format!("more than {}, or one inside `persist`", crashes(*count)))
+                }
                 Omission::Depth(depth) if self.extent == Extent::Sample => {
                     unchecked.push(format!("executions of more than {}", counted((*depth).into(), "event")));
                 }
@@ -206,7 +214,7 @@ impl<'a> Scope<'a> {
                     None => others.push(omission),
                 },
                 Omission::IdleClients if self.extent != Extent::AllWithoutPauses => {
-                    unchecked.push(THINK_TIME.to_owned());
+                    unchecked.push(PAUSES.to_owned());
                 }
                 Omission::Healing(_) => unchecked.push("liveness after faults".to_owned()),
                 Omission::LostMessages(name) => unchecked.push(format!("`{name}` after message loss")),
@@ -243,9 +251,9 @@ impl<'a> Scope<'a> {
     fn beyond_extent(&self) -> Option<&'static str> {
         Some(match (self.extent, &self.report.results.verdict) {
             (Extent::All, _) => return None,
-            (Extent::AllWithoutPauses, _) => "some executions with client think time",
+            (Extent::AllWithoutPauses, _) => "some executions with pauses between commands",
             (Extent::Depth(_), _) => "longer executions",
-            (Extent::Sample, _) => "all other executions",
+            (Extent::Sample, _) => "all other executions; invariants at some steps of the sample",
             (_, Verdict::BudgetSpent(Budget::Time)) => "states beyond the time limit",
             (_, Verdict::BudgetSpent(Budget::States)) => "states beyond the limit",
             _ => "the remaining states",

@@ -5,7 +5,7 @@ use trace::numbers::{counted, seconds};
 use trace::text::{one_line, wrapped};
 use trace::titles::with_titles;
 
-use super::scope::{Scope, THINK_TIME, listed_briefly};
+use super::scope::{PAUSES, Scope, listed_briefly};
 use super::{Answer, Job};
 
 /// The number of next steps that the command suggests. `--verbose` has all.
@@ -78,6 +78,16 @@ impl Job {
             _ => advised.next_steps(report, syntax),
         };
 
+        if report.conclusion == Conclusion::GoalNotFound
+            && self.switches.note_on_lone_nodes(&self.nodes()).is_some()
+        {
+            steps.insert(
+                0,
+                "put every node that the goal needs, such as a client, into a group of the partition"
+                    .to_owned(),
+            );
+        }
+
         if syntax == Syntax::Flags {
             steps.truncate(STEPS_MAX);
         }
@@ -133,7 +143,7 @@ fn beyond_missed_goal(report: &Report) -> Option<String> {
     let mut bounds =
         Omission::phrases(report.omissions.iter().filter(|it| matches!(it, Omission::Budget(_))));
     if report.omissions.contains(&Omission::IdleClients) {
-        bounds.push(THINK_TIME.to_owned());
+        bounds.push(PAUSES.to_owned());
     }
     (!bounds.is_empty()).then(|| format!("not checked: {}", bounds.join("; ")))
 }

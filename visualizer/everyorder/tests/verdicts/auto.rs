@@ -303,7 +303,7 @@ fn a_check_takes_every_generated_option_that_the_command_takes() {
         [("crash", "server1=off"), ("links", "Duplicating"), ("drift", "1%"), ("restarts", "0")]
     {
         let report = Check::of(&Varied(name, value), Options::default()).auto().crashes(1).run();
-        assert!(report.is_ok() && report.to_string().contains("searched 2 systems"), "{name}: {report}");
+        assert!(report.is_ok() && report.to_string().contains(" states of 2 systems"), "{name}: {report}");
     }
 }
 

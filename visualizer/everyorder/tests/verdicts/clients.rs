@@ -233,7 +233,7 @@ mod cache {
     fn a_missed_goal_says_that_clients_were_never_idle() {
         let model = model(Cache::default(), reads(2)).goal(clients_done().and(&clients_done().not()));
         let report = Check::new(model).run().to_string();
-        assert!(report.contains("goal not found") && report.contains("client think time"), "{report}");
+        assert!(report.contains("goal not found") && report.contains("pauses between commands"), "{report}");
     }
 
     #[test]

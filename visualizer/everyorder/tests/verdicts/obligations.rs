@@ -169,7 +169,10 @@ fn a_limit_that_only_the_lazy_search_reaches_is_no_pass() {
         assert!(!report.is_ok() || report.left_out().contains(&Omission::IdleClients), "{report}");
     }
     let report = check().max_states(100).accept_bound().verbose().run();
-    assert!(report.to_string().contains("not checked: some executions with client think time"), "{report}");
+    assert!(
+        report.to_string().contains("not checked: some executions with pauses between commands"),
+        "{report}"
+    );
     let limited = list(&report);
     assert_eq!(limited[1], "checked in the first 100 states, with lazy clients: the same");
 }
@@ -238,6 +241,7 @@ fn healing_is_only_ever_sampled() {
             Omission::Links(Links::ReliableFifo)
         ]
     );
+    assert!(report.to_string().lines().next().unwrap().contains("only sampled"), "{report}");
     assert!(report.to_string().contains("liveness after faults (sampled)"), "{report}");
 
     let walks = check.clone().max_states(500).accept_bound();

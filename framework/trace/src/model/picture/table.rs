@@ -11,7 +11,7 @@ const LABEL_MAX: usize = 20;
 const TEXT_MAX: usize = 32;
 const CELL_MAX: usize = 8;
 /// The columns that cells get even if texts are cut for them.
-const CELLS_MIN: usize = 20;
+const CELLS_MIN: usize = 16;
 
 /// The label of the line with the disk of the node above.
 pub(super) const DISK: &str = "  on disk";
