@@ -177,6 +177,12 @@ mod tests {
     }
 
     #[test]
+    fn of_equally_rare_lines_a_comparison_comes_first_and_a_call_last() {
+        assert_eq!(ranked(&[], &[5, 6]).0[0].0, 5);
+        assert_eq!(ranked(&[], &[2, 3]).0[0].0, 2);
+    }
+
+    #[test]
     fn a_command_that_was_rolled_back_leaves_no_lines() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("a.rs"), "fn send_command() {\n    choose();\n}\n").unwrap();

@@ -1,4 +1,5 @@
 //! Ranks the lines that a suspect event executed by their rarity: the fewer other events ran a line, the likelier it is the wrong one.
+//! A line that compares, computes or assigns counts more.
 
 use super::scan::Function;
 
@@ -6,6 +7,11 @@ use super::scan::Function;
 const RANKED_MAX: usize = 5;
 /// The distance up to which a reader sees a line beside a listed one.
 const NEAR: usize = 2;
+
+/// Operators, as in formatted code.
+const COMPARISONS: [&str; 6] = [" == ", " != ", " < ", " > ", " <= ", " >= "];
+const ARITHMETIC: [&str; 6] = [" + ", " - ", " * ", " / ", ".min(", ".max("];
+const ASSIGNMENTS: [&str; 3] = [" = ", " += ", " -= "];
 
 /// An executed line.
 pub(super) struct Line<'a> {
@@ -17,24 +23,40 @@ pub(super) struct Line<'a> {
 }
 
 impl Line<'_> {
+    fn code(&self) -> &str {
+        self.text.split("//").next().unwrap_or_default()
+    }
+
     /// Whether it only closes or opens a block.
     fn is_brace(&self) -> bool {
-        let code = self.text.split("//").next().unwrap_or_default();
-        !code.replace("else", "").contains(char::is_alphanumeric)
+        !self.code().replace("else", "").contains(char::is_alphanumeric)
     }
 
     fn is_near(&self, other: &Self) -> bool {
         std::ptr::eq(self.function, other.function) && self.number.abs_diff(other.number) <= NEAR
     }
 
-    fn rarity(&self) -> f64 {
-        (1.0 + 4.0 * self.share).powi(-2)
+    fn suspicion(&self) -> f64 {
+        let has = |signs: &[&str]| signs.iter().any(|sign| self.code().contains(sign));
+        // The factors are fitted to seeded bugs, and rounded.
+        let factors = [
+            (has(&COMPARISONS), 4.0),
+            (has(&ASSIGNMENTS) && !has(&["let "]), 2.5),
+            (has(&ARITHMETIC), 1.5),
+            (has(&["=>"]), 0.7),
+            (self.code().trim_start().starts_with("assert"), 0.1),
+        ];
+
+        let weight: f64 = factors.iter().filter(|(applies, _)| *applies).map(|(_, factor)| factor).product();
+        let rarity = (1.0 + 4.0 * self.share).powi(-2);
+        weight * rarity
     }
 
-    /// Its rarity with that of the lines around it, which the reader sees with it.
+    /// Its suspicion with that of the lines around it, which the reader sees with it.
     fn score(&self, open: &[&Self]) -> f64 {
-        let around: f64 = open.iter().filter(|other| self.is_near(other)).map(|other| other.rarity()).sum();
-        self.rarity() + around
+        let around: f64 =
+            open.iter().filter(|other| self.is_near(other)).map(|other| other.suspicion()).sum();
+        self.suspicion() + around
     }
 }
 
