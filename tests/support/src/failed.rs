@@ -48,7 +48,7 @@ pub(crate) struct Failure {
     pub(crate) cluster: Option<String>,
     /// Whether a trace of an earlier run found it again.
     pub(crate) replayed: bool,
-    /// Whether the test has to run again for its trace; see [`Request::is_early`](crate::request::Request::is_early).
+    /// Whether the test has to run again for a better trace; see [`Request::is_early`](crate::request::Request::is_early).
     pub(crate) is_postponed: bool,
     /// The number of the stage, if the process died and left no records of stages.
     pub(crate) stage: Option<usize>,

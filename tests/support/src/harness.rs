@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use format::{Header, Judgement, Line, Technique, TestRecord, VERSION};
+use format::{Header, Judgement, Line, TestRecord, VERSION};
 use libtest_mimic::{Arguments, FormatSetting, Trial};
 use supervisor::{CancelToken, Child};
 use trace::file::TestOrigin;
@@ -225,19 +225,16 @@ impl Session {
         let mut written = Ok(());
 
         let work = |number: usize, cancel: &CancelToken| {
-            let test = tests[number];
-            // A run in real time cannot be repeated for its trace.
-            let stands_alone = !shares_causes || Technique::of(&test.name) == Technique::RealTime;
             let explained =
-                if stands_alone { Some(BTreeSet::new()) } else { locked(&reported).causes_before(number) };
-            self.run_test(test, explained, cancel)
+                if shares_causes { locked(&reported).causes_before(number) } else { Some(BTreeSet::new()) };
+            self.run_test(tests[number], explained, cancel)
         };
         let deliver = |number: usize, mut finished: Finished| {
             let test = tests[number];
             if finished.is_postponed {
                 let again = work(number, &CancelToken::default());
                 // Code that is not deterministic may pass this time.
-                if again.record.verdict == finished.record.verdict {
+                if again.record.verdict == finished.record.verdict && again.record.trace.is_some() {
                     finished = again;
                 }
             }

@@ -16,7 +16,7 @@ use crate::failed::Failure;
 use crate::judge::events_of;
 use crate::run_test::RunTest;
 use crate::save_run::{JUDGED_MAX, awaited, last_note, repeatable, save_end, save_steps};
-use crate::shorten_run::{Shown, must_wait, shortened};
+use crate::shorten_run::{Shown, shortened};
 
 /// The number of events that are shown of a run without a violation.
 const EVENTS_SHOWN: usize = 16;
@@ -35,14 +35,10 @@ pub(crate) fn failure(test: &RunTest, run: &runner::Failure) -> Failure {
         }
         _ => violation(kind),
     };
-
-    let verdict = verdict.filter(|_| !test.context.verdict_only);
-    let is_postponed = verdict.is_some() && must_wait(test, run);
-    let shown = verdict.filter(|_| !is_postponed).and_then(|verdict| shortened(test, run, verdict));
-
+    let shown =
+        verdict.filter(|_| !test.context.verdict_only).and_then(|verdict| shortened(test, run, verdict));
     let message = shown.as_ref().map_or_else(|| kind.to_string(), |shown| shown.verdict.to_string());
     let mut failure = Failure::fail(word(kind), message);
-    failure.is_postponed = is_postponed;
     failure.detector = detector(kind);
     failure.cluster = Some(format!("run/{}/{}", failure.cause, failure.detector.clone().unwrap_or_default()));
     describe(test, run, shown, failure)
@@ -65,20 +61,20 @@ fn describe(test: &RunTest, run: &runner::Failure, shown: Option<Shown>, mut fai
     if test.context.verdict_only {
         return failure;
     }
-    if failure.is_postponed {
-        // The reader sees this only if the second run does not replace it.
-        failure.say("There is no trace: the test ran again to save one, and did not fail again. So it is not deterministic.");
-        failure.events = events_that_matter(run, test.context.width);
-        return failure;
-    }
-
     let settings = settings(test);
     match shown {
         Some(Shown { verdict, trace, repeated }) => {
             let file = match repeated {
                 None => save_end(&mut failure, (test, run.trace()), &settings, (verdict, trace), None),
                 Some((rules, steps)) => {
-                    failure.say("An earlier test failed in the same way. To have this trace shortened, run this test alone.");
+                    failure.is_postponed =
+                        test.context.traces.as_ref().is_some_and(|request| request.is_early);
+                    failure.say(if failure.is_postponed {
+                        // The reader sees this only if the second run does not replace it.
+                        "This trace is not shortened, because a second run of the test did not fail in the same way."
+                    } else {
+                        "An earlier test failed in the same way. To have this trace shortened, run this test alone."
+                    });
                     let context = Context { rules, ..test.context.clone() };
                     save_steps(&mut failure, (&context, run.trace()), &settings, (verdict, trace), steps)
                 }

@@ -37,8 +37,8 @@ pub(crate) struct Request {
     pub(crate) graded: bool,
     /// The causes for which an earlier test of this run has saved a trace.
     pub(crate) explained: BTreeSet<String>,
-    /// Whether earlier tests are still running, and may add to `explained`. A long run then saves no trace: shortening it takes seconds,
-    /// which are wasted on a known cause.
+    /// Whether earlier tests are still running, and may add to `explained`. A long run is then saved as it is: shortening and
+    /// explaining it takes seconds, which are wasted on a known cause.
     pub(crate) is_early: bool,
     /// Whether the process ends as soon as its supervisor cancels it.
     pub(crate) may_be_canceled: bool,

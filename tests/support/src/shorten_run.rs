@@ -12,6 +12,7 @@ use supervisor::Stopwatch;
 use crate::context::Context;
 use crate::diagnosis::{cause_of_rule, cause_of_verdict};
 use crate::judge_run::{detector, settings, word};
+use crate::request::Request;
 use crate::run_test::RunTest;
 use crate::save_run::{REPEATED_MAX, STEPS_MAX, STEPS_MIN, repeatable};
 
@@ -22,14 +23,8 @@ const SHORTEN_HANDLER_TIMES: u32 = 2;
 pub(crate) struct Shown {
     pub(crate) verdict: Verdict,
     pub(crate) trace: Trace,
-    /// If an earlier test has explained the cause: the rules that say so, and the number of last events that show it.
+    /// If an earlier test has explained the cause, or may still do so: the rules that say so, and the number of last events that show it.
     pub(crate) repeated: Option<(Vec<Rule>, usize)>,
-}
-
-/// Returns whether the trace of a violation may depend on causes that are not known yet; see [`repeated_cause`].
-pub(crate) fn must_wait(test: &RunTest, run: &runner::Failure) -> bool {
-    let is_early = test.context.traces.as_ref().is_some_and(|request| request.is_early);
-    is_early && run.trace().len() > STEPS_MAX && test.avoided.get().is_none()
 }
 
 /// The events of the run without those that the failure does not need, and the failure at their end. `None` for a run that is too long.
@@ -102,7 +97,12 @@ fn until_wrong_result(
 
 /// Looks for a cause that is already explained in a trace so long that shortening it would take seconds; see [`Shown::repeated`].
 fn repeated_cause(context: &Context, kind: &FailureKind, trace: &Trace) -> Option<(Vec<Rule>, usize)> {
-    let explained = &context.traces.as_ref().filter(|_| trace.events.len() > STEPS_MAX)?.explained;
+    let Request { explained, is_early, .. } =
+        context.traces.as_ref().filter(|_| trace.events.len() > STEPS_MAX)?;
+    if *is_early {
+        return Some((Vec::new(), STEPS_MIN));
+    }
+
     let mut rules = context.rules.clone();
     if detector(kind).is_some_and(|detector| explained.contains(&cause_of_verdict(word(kind), &detector))) {
         return Some((rules, STEPS_MIN));
