@@ -193,6 +193,8 @@ impl<'a> Scope<'a> {
                 _ => claim,
             });
         }
+        // Generated systems may have different healing properties.
+        checked.dedup();
         checked
     }
 

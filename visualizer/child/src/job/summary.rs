@@ -78,13 +78,13 @@ impl Job {
             _ => advised.next_steps(report, syntax),
         };
 
+        let clients = Vec::from_iter(self.nodes().into_iter().filter(|node| node.label() == "client"));
         if report.conclusion == Conclusion::GoalNotFound
-            && self.switches.note_on_lone_nodes(&self.nodes()).is_some()
+            && self.switches.note_on_lone_nodes(&clients).is_some()
         {
             steps.insert(
                 0,
-                "put every node that the goal needs, such as a client, into a group of the partition"
-                    .to_owned(),
+                "a client can reach no server, so put it into a group of the partition".to_owned(),
             );
         }
 
