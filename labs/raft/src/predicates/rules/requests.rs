@@ -88,7 +88,7 @@ pub(super) fn leaders_take_commands(servers: &Servers<'_, '_>, number: usize) ->
     };
     let reason = format!(
         "{server} has ignored new commands, such as that of {client} in event {arrived}, since the administrator's request of event \
-         {ordered}; a leadership transfer must end after a timeout, but neither this one nor a later one ends it (dissertation §3.10)"
+         {ordered}; a leadership transfer must end after a timeout, but neither this timeout nor a later one ends it (dissertation §3.10)"
     );
     Some(Breach::at(*reign.iter().rfind(is_timeout)?, reason))
 }
