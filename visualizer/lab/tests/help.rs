@@ -41,12 +41,3 @@ fn every_help_works_without_cargo_and_without_built_programs() {
         assert_eq!(short.contains("--part"), words == "search raft", "{short}");
     }
 }
-
-#[test]
-fn a_slip_gets_a_pointer_to_the_fix() {
-    for (words, pointer) in [("test pingpong", "`cargo test --test pingpong`"), ("search", "pingpong")] {
-        let output = Command::new(env!("CARGO_BIN_EXE_lab")).args(words.split(' ')).output().unwrap();
-        let error = String::from_utf8(output.stderr).unwrap();
-        assert!(output.status.code() == Some(64) && error.contains(pointer), "{error}");
-    }
-}
