@@ -94,7 +94,7 @@ fn a_newcomer_implements_lab_0() {
     assert!(!text.contains("warning"), "{text}");
     assert!(text.contains("0/10 points"), "{text}");
     assert!(
-        text.contains("5 tests stopped at a `todo!`. Begin there: labs/pingpong/src/client.rs:"),
+        text.contains("5 tests stopped at a `todo!`. Begin with that of t01: labs/pingpong/src/client.rs:"),
         "{text}"
     );
     let (code, text) = copy.cargo("lab submit");
