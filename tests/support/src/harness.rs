@@ -180,7 +180,7 @@ impl Session {
         console.print(&self.filters.misses(&self.part.tests));
 
         let began = Instant::now();
-        // Whoever stops at the first failure does not want to wait for a build.
+        // A run that stops at the first failure should not wait for a build.
         let may_locate = self.channel.is_none() && !self.filters.fail_fast;
         let mut locator = Locator::wanted(&self.places.root, self.part.lab).filter(|_| may_locate);
         let wanted = records.len() + chosen.len();
@@ -272,7 +272,7 @@ impl Session {
         written
     }
 
-    /// Returns whether a pass prints what it has covered. Whoever has written a test needs to know that.
+    /// Returns whether a pass prints what it has covered. The author of a test needs to know that.
     fn shows_coverage(&self, args: &Arguments) -> bool {
         args.show_output || args.nocapture || self.notes || TestOrigin::is_own(self.part.target)
     }

@@ -19,7 +19,7 @@ const INDENT: &str = "  ";
 pub struct Summary {
     /// The outcome.
     verdict: String,
-    /// What was checked, and what was not.
+    /// The lines on what was checked, and what was not.
     scope: Vec<String>,
     next_steps: Vec<String>,
     warnings: Vec<String>,
