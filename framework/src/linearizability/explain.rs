@@ -350,7 +350,7 @@ impl Conflict {
                 in_order.push((i, ends));
             }
         }
-        let mut residual = Residual::new(Object::<S>::INITIAL);
+        let mut residual = Residual::new();
         for (i, ends) in in_order {
             let (op, client) = (&self.ops[i], client(i));
             match (ends, op.response) {

@@ -76,6 +76,7 @@ mod residual;
 mod search;
 pub(crate) mod specification;
 mod worker_step;
+mod written;
 
 pub use check::{Consistency, STEPS_MAX, Verdict, check};
 pub use drawing::{COLUMNS, Style};

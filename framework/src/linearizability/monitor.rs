@@ -1,7 +1,6 @@
 //! The check of linearizability during a search: a residual beside each state, updated by the steps of clients.
 
 use std::any::TypeId;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
@@ -11,9 +10,10 @@ use crate::linearizability::check::Consistency;
 use crate::linearizability::explain::{Explanation, explain};
 use crate::linearizability::history::{History, HistoryError};
 use crate::linearizability::object::Object;
-use crate::linearizability::residual::{CONFIGURATIONS_MAX, Residual, ResidualError, Written};
+use crate::linearizability::residual::{CONFIGURATIONS_MAX, ResidualError};
 use crate::linearizability::specification::Specification;
 use crate::linearizability::worker_step::{Action, WorkerStep, command, response};
+use crate::linearizability::written::{self, Change, Changed, Parts};
 use crate::node::Data;
 use crate::testing::history::AnyHistory;
 use crate::testing::predicate::Outcome;
@@ -272,9 +272,6 @@ impl fmt::Debug for Monitor {
     }
 }
 
-/// The residual in its written form: the parts of the object that differ from their initial state.
-type Parts = BTreeMap<String, Written>;
-
 struct Linearizable<S>(S);
 
 impl<S: Specification> AnyMonitor for Linearizable<S> {
@@ -352,59 +349,41 @@ impl<S: Specification> Linearizable<S> {
         client: Address,
         acts: Vec<Act<'_, S>>,
     ) -> Result<MonitorStep, MonitorError> {
-        if acts.is_empty() {
-            return Ok(MonitorStep { residual: residual.to_owned(), outcome: Outcome::holds() });
-        }
-        let not_a_residual = || MonitorError::NotAResidual { monitor: name.to_owned(), len: residual.len() };
-        let mut parts: Parts = decode(residual).map_err(|_| not_a_residual())?;
-        if parts.values().any(Written::is_violated) {
-            let outcome = Outcome::fails("no order explains the results before this step");
-            return Ok(MonitorStep { residual: residual.to_owned(), outcome });
-        }
-        let mut outcome = Outcome::holds();
+        let len = residual.len();
+        let failed = |error| match error {
+            ResidualError::Encode(error) => MonitorError::Encode(error),
+            ResidualError::Foreign => MonitorError::NotAResidual { monitor: name.to_owned(), len },
+            ResidualError::TooMany { waiting } => {
+                MonitorError::TooMany { monitor: name.to_owned(), waiting, max: CONFIGURATIONS_MAX }
+            }
+        };
+
+        let mut residual = residual.to_owned();
         for (action, command, response) in acts {
+            let response = || response.expect("a return has its response");
             let part = self.0.partition(&command);
             let mut object = Object::new(&self.0)?;
-            let initial = Object::<S>::INITIAL;
-            let mut waiting = 0;
-            let mut go_on = || -> Result<(), ResidualError> {
-                let mut residual = match parts.get(&part) {
-                    Some(written) => Residual::read(written, &mut object)?,
-                    None => Residual::new(initial),
-                };
-                waiting = residual.waiting();
-                match action {
-                    Action::Invoke(_) => residual.invoke(client, object.number_command(&command)?),
-                    Action::Lose(_) => residual.lose(&mut object, client)?,
-                    Action::Return(i) => {
-                        let response = response.expect("a return has its response");
-                        let number = object.number_response(response)?;
-                        if let Some(possible) = residual.returned(&mut object, client, number)? {
-                            let possible = possible.iter().map(|r| format!("{:?}", object.response(*r)));
-                            let reason = reason(client, &command, response, possible.collect());
-                            outcome = Outcome::fails(reason).blaming(client, format!("results[{i}]"));
-                        }
-                    }
-                }
-                if residual.is_new(initial) {
-                    parts.remove(&part);
-                } else {
-                    parts.insert(part.clone(), residual.write(&object)?);
-                }
-                Ok(())
+            let (change, place) = match action {
+                Action::Invoke(place) => (Change::Invoke(object.number_command(&command)?), place),
+                Action::Return(place) => (Change::Return(object.number_response(response())?), place),
+                Action::Lose(place) => (Change::Lose, place),
             };
-            go_on().map_err(|error| match error {
-                ResidualError::Encode(error) => MonitorError::Encode(error),
-                ResidualError::Foreign => not_a_residual(),
-                ResidualError::TooMany => {
-                    MonitorError::TooMany { monitor: name.to_owned(), waiting, max: CONFIGURATIONS_MAX }
+
+            match written::change(&residual, &part, &mut object, client, change).map_err(failed)? {
+                Changed::Explained { bytes } => residual = bytes,
+                Changed::Violated { bytes, possible } => {
+                    let possible = possible.iter().map(|number| format!("{:?}", object.response(*number)));
+                    let reason = reason(client, &command, response(), possible.collect());
+                    let outcome = Outcome::fails(reason).blaming(client, format!("results[{place}]"));
+                    return Ok(MonitorStep { residual: bytes, outcome });
                 }
-            })?;
-            if !outcome.is_ok() {
-                break;
+                Changed::ViolatedBefore => {
+                    let outcome = Outcome::fails("no order explains the results before this step");
+                    return Ok(MonitorStep { residual, outcome });
+                }
             }
         }
-        Ok(MonitorStep { residual: encode(&parts)?, outcome })
+        Ok(MonitorStep { residual, outcome: Outcome::holds() })
     }
 }
 

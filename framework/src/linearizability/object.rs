@@ -7,6 +7,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::encoding::{EncodeError, encode};
 use crate::linearizability::specification::Specification;
 
+/// The number of an object's initial state.
+pub(crate) const INITIAL: usize = 0;
+
 /// Numbers for byte strings. The hash only speeds up comparisons: strings with equal hashes are compared in full.
 #[derive(Default)]
 pub(crate) struct Numbers(BTreeMap<(u64, Box<[u8]>), usize>);
@@ -36,9 +39,6 @@ pub(crate) struct Object<'s, S: Specification> {
 }
 
 impl<'s, S: Specification> Object<'s, S> {
-    /// The number of the initial state.
-    pub(crate) const INITIAL: usize = 0;
-
     pub(crate) fn new(specification: &'s S) -> Result<Self, EncodeError> {
         let mut object = Self {
             specification,

@@ -5,30 +5,52 @@
 
 use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
-
 use crate::address::Address;
 use crate::encoding::{DecodeError, EncodeError, decode, encode};
-use crate::linearizability::object::Object;
+use crate::linearizability::object::{INITIAL, Object};
 use crate::linearizability::specification::Specification;
 
-/// A part of the object in written form: numbers are replaced by the bytes they stand for.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Written {
-    /// The clients that wait, sorted; each with its command, unless that has taken effect in all configurations.
-    waiting: Vec<(Address, Option<Vec<u8>>)>,
-    configurations: BTreeSet<WrittenConfiguration>,
+/// The kinds of values that an object numbers.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    State,
+    Command,
+    Response,
 }
 
-impl Written {
-    /// Whether no order explains the history.
-    pub(crate) fn is_violated(&self) -> bool {
-        self.configurations.is_empty()
+/// An [`Object`] of any specification.
+pub(crate) trait AnyObject {
+    fn number(&mut self, kind: Kind, bytes: &[u8]) -> Result<usize, ResidualError>;
+    fn bytes(&self, kind: Kind, number: usize) -> Result<Vec<u8>, EncodeError>;
+    fn only_reads(&self, command: usize) -> bool;
+    fn apply(&mut self, state: usize, command: usize) -> Result<(usize, usize), EncodeError>;
+}
+
+impl<S: Specification> AnyObject for Object<'_, S> {
+    fn number(&mut self, kind: Kind, bytes: &[u8]) -> Result<usize, ResidualError> {
+        Ok(match kind {
+            Kind::State => self.number_state(decode(bytes)?)?,
+            Kind::Command => self.number_command(&decode(bytes)?)?,
+            Kind::Response => self.number_response(&decode(bytes)?)?,
+        })
+    }
+
+    fn bytes(&self, kind: Kind, number: usize) -> Result<Vec<u8>, EncodeError> {
+        match kind {
+            Kind::State => encode(self.state(number)),
+            Kind::Command => encode(self.command(number)),
+            Kind::Response => encode(self.response(number)),
+        }
+    }
+
+    fn only_reads(&self, command: usize) -> bool {
+        Object::only_reads(self, command)
+    }
+
+    fn apply(&mut self, state: usize, command: usize) -> Result<(usize, usize), EncodeError> {
+        Object::apply(self, state, command)
     }
 }
-
-/// A state, the responses of waiting operations that have taken effect, and commands of crashed clients that still may.
-type WrittenConfiguration = (Vec<u8>, Vec<Option<Vec<u8>>>, Vec<Vec<u8>>);
 
 /// The configurations of one part of the object.
 ///
@@ -37,18 +59,27 @@ type WrittenConfiguration = (Vec<u8>, Vec<Option<Vec<u8>>>, Vec<Vec<u8>>);
 /// only if they have the same possible configurations.
 #[derive(Debug)]
 pub(crate) struct Residual {
-    waiting: Vec<(Address, Option<usize>)>,
-    earliest: BTreeSet<Configuration>,
+    pub(crate) waiting: Vec<(Address, Option<usize>)>,
+    pub(crate) earliest: BTreeSet<Configuration>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Configuration {
-    state: usize,
+pub(crate) struct Configuration {
+    pub(crate) state: usize,
     /// For each client that waits, the response if its command has taken effect.
-    responses: Vec<Option<usize>>,
+    pub(crate) responses: Vec<Option<usize>>,
     /// The commands of crashed clients that may still take effect, sorted. Their responses will never be seen, so a
     /// command that has taken effect is forgotten, and its client does not matter.
-    lost: Vec<usize>,
+    pub(crate) lost: Vec<usize>,
+}
+
+impl Configuration {
+    /// Whether further effects might turn it into another one. They never change a response.
+    fn may_lead_to(&self, other: &Self) -> bool {
+        let mut responses = self.responses.iter().zip(&other.responses);
+        responses.all(|(own, its)| own.is_none() || own == its)
+            && (self.lost.len() > other.lost.len() || self.responses != other.responses)
+    }
 }
 
 /// The reason why a residual cannot be continued.
@@ -57,8 +88,10 @@ pub(crate) enum ResidualError {
     Encode(EncodeError),
     /// The monitor did not make it.
     Foreign,
-    /// There are more than [`CONFIGURATIONS_MAX`] configurations.
-    TooMany,
+    /// There are more than [`CONFIGURATIONS_MAX`] configurations while so many clients wait.
+    TooMany {
+        waiting: usize,
+    },
 }
 
 impl From<EncodeError> for ResidualError {
@@ -76,74 +109,14 @@ impl From<DecodeError> for ResidualError {
 /// The greatest number of configurations: about a second for one step.
 pub(crate) const CONFIGURATIONS_MAX: usize = 1 << 16;
 
+/// The number of configurations up to which it is faster to compare one with all of them than to compute its successors.
+const COMPARED_MAX: usize = 256;
+
 impl Residual {
     /// The residual of an empty history.
-    pub(crate) fn new(initial: usize) -> Self {
-        let configuration = Configuration { state: initial, responses: Vec::new(), lost: Vec::new() };
+    pub(crate) fn new() -> Self {
+        let configuration = Configuration { state: INITIAL, responses: Vec::new(), lost: Vec::new() };
         Self { waiting: Vec::new(), earliest: BTreeSet::from([configuration]) }
-    }
-
-    pub(crate) fn read<S: Specification>(
-        written: &Written,
-        object: &mut Object<'_, S>,
-    ) -> Result<Self, ResidualError> {
-        let mut waiting = Vec::with_capacity(written.waiting.len());
-        for (client, command) in &written.waiting {
-            let command = match command {
-                Some(bytes) => Some(object.number_command(&decode(bytes)?)?),
-                None => None,
-            };
-            waiting.push((*client, command));
-        }
-        let mut earliest = BTreeSet::new();
-        for (state, responses, lost) in &written.configurations {
-            let mut configuration = Configuration {
-                state: object.number_state(decode(state)?)?,
-                responses: Vec::with_capacity(responses.len()),
-                lost: Vec::with_capacity(lost.len()),
-            };
-            for response in responses {
-                configuration.responses.push(match response {
-                    Some(bytes) => Some(object.number_response(&decode(bytes)?)?),
-                    None => None,
-                });
-            }
-            for command in lost {
-                configuration.lost.push(object.number_command(&decode(command)?)?);
-            }
-            configuration.lost.sort_unstable();
-            earliest.insert(configuration);
-        }
-        Ok(Self { waiting, earliest })
-    }
-
-    pub(crate) fn write<S: Specification>(&self, object: &Object<'_, S>) -> Result<Written, EncodeError> {
-        let command = |number: usize| encode(object.command(number));
-        let waiting =
-            self.waiting.iter().map(|(client, number)| Ok((*client, number.map(command).transpose()?)));
-        let configurations = self.earliest.iter().map(|configuration| {
-            let responses = configuration.responses.iter();
-            let lost = configuration.lost.iter();
-            // Numbers depend on earlier steps, bytes do not.
-            let mut lost = lost.map(|number| command(*number)).collect::<Result<Vec<_>, _>>()?;
-            lost.sort_unstable();
-            Ok((
-                encode(object.state(configuration.state))?,
-                responses
-                    .map(|response| response.map(|number| encode(object.response(number))).transpose())
-                    .collect::<Result<_, _>>()?,
-                lost,
-            ))
-        });
-        Ok(Written {
-            waiting: waiting.collect::<Result<_, _>>()?,
-            configurations: configurations.collect::<Result<_, _>>()?,
-        })
-    }
-
-    /// The number of clients that wait.
-    pub(crate) fn waiting(&self) -> usize {
-        self.waiting.len()
     }
 
     /// Whether no order explains the history.
@@ -152,8 +125,8 @@ impl Residual {
     }
 
     /// Whether the object is in its initial state and no client waits.
-    pub(crate) fn is_new(&self, initial: usize) -> bool {
-        let only = self.earliest.iter().all(|c| c.state == initial && c.lost.is_empty());
+    pub(crate) fn is_new(&self) -> bool {
+        let only = self.earliest.iter().all(|c| c.state == INITIAL && c.lost.is_empty());
         self.waiting.is_empty() && self.earliest.len() == 1 && only
     }
 
@@ -178,9 +151,9 @@ impl Residual {
     }
 
     /// Records the response of a client. Returns the possible responses if this is not one of them.
-    pub(crate) fn returned<S: Specification>(
+    pub(crate) fn returned(
         &mut self,
-        object: &mut Object<'_, S>,
+        object: &mut dyn AnyObject,
         client: Address,
         response: usize,
     ) -> Result<Option<BTreeSet<usize>>, ResidualError> {
@@ -204,7 +177,7 @@ impl Residual {
                 }
             }
             if seen.len() > CONFIGURATIONS_MAX {
-                return Err(ResidualError::TooMany);
+                return Err(ResidualError::TooMany { waiting: self.waiting.len() });
             }
         }
         self.waiting.remove(place);
@@ -218,11 +191,7 @@ impl Residual {
     }
 
     /// Records that a client crashes while it waits.
-    pub(crate) fn lose<S: Specification>(
-        &mut self,
-        object: &mut Object<'_, S>,
-        client: Address,
-    ) -> Result<(), ResidualError> {
+    pub(crate) fn lose(&mut self, object: &mut dyn AnyObject, client: Address) -> Result<(), ResidualError> {
         let Ok(place) = self.place(client) else { return Ok(()) };
         let (_, command) = self.waiting.remove(place);
         // A lost read has no effect.
@@ -243,9 +212,9 @@ impl Residual {
     }
 
     /// The configurations that result when one more operation takes effect.
-    fn later<S: Specification>(
+    fn later(
         &self,
-        object: &mut Object<'_, S>,
+        object: &mut dyn AnyObject,
         configuration: &Configuration,
     ) -> Result<Vec<Configuration>, EncodeError> {
         let mut later = Vec::new();
@@ -272,11 +241,16 @@ impl Residual {
     }
 
     /// Keeps only the earliest configurations, and only the commands that may still take effect.
-    fn normalize<S: Specification>(&mut self, object: &mut Object<'_, S>) -> Result<(), ResidualError> {
+    fn normalize(&mut self, object: &mut dyn AnyObject) -> Result<(), ResidualError> {
         if self.earliest.len() > 1 {
             let mut seen = BTreeSet::new();
             let mut stack: Vec<Configuration> = self.earliest.iter().cloned().collect();
             while let Some(configuration) = stack.pop() {
+                if self.earliest.len() <= COMPARED_MAX
+                    && !self.earliest.iter().any(|other| configuration.may_lead_to(other))
+                {
+                    continue;
+                }
                 for next in self.later(object, &configuration)? {
                     // An effect cannot be undone, so of two configurations at most one results from the other: never
                     // are both removed.
@@ -286,7 +260,8 @@ impl Residual {
                     }
                 }
                 if seen.len() > CONFIGURATIONS_MAX {
-                    return Err(ResidualError::TooMany);
+                    // The client that has just returned or crashed counts too.
+                    return Err(ResidualError::TooMany { waiting: self.waiting.len() + 1 });
                 }
             }
         }

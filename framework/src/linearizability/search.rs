@@ -4,7 +4,7 @@
 //! (CCPE 2017), for remembering configurations.
 
 use crate::encoding::EncodeError;
-use crate::linearizability::object::{Numbers, Object};
+use crate::linearizability::object::{INITIAL, Numbers, Object};
 use crate::linearizability::specification::Specification;
 
 /// An operation in the form that the search uses.
@@ -114,7 +114,7 @@ impl Task {
         let mut configuration = Configuration::new(self);
         let mut visited = Visited::default();
         let mut order: Vec<usize> = Vec::new();
-        let first = Object::<S>::INITIAL;
+        let first = INITIAL;
         visited.insert(&configuration, first);
         let mut frames = vec![self.frame(object, &configuration, first)?];
         while let Some(frame) = frames.last_mut() {
