@@ -77,7 +77,7 @@ impl Knowledge {
 
 /// Returns a hash of a value that ignores addresses and the order of collections, so that symmetric states have equal residuals. A
 /// collision only lets a command begin earlier.
-fn shape(value: &Value) -> u64 {
+pub(crate) fn shape(value: &Value) -> u64 {
     let chain = |hash: u64, part: &Value| xxh3_64_with_seed(&shape(part).to_le_bytes(), hash);
     match value {
         Value::Address(_) => 0,

@@ -3,13 +3,15 @@
 use tracefile::numbers::counted;
 
 use crate::results::{Budget, Results, Verdict};
-use crate::strategy::exhaustive::Reduction;
+use crate::strategy::exhaustive::weaker::Weakening;
+use crate::strategy::exhaustive::{Reduction, Remarks};
 
 /// The coverage of one search for violations.
 #[derive(Clone, Debug)]
 pub(super) struct Covered {
     is_lazy: bool,
     pub(super) is_reduced: bool,
+    pub(super) weakening: Option<Weakening>,
     is_exhausted: bool,
     is_out_of_memory: bool,
     pub(super) states: u64,
@@ -18,10 +20,16 @@ pub(super) struct Covered {
 }
 
 impl Covered {
-    pub(super) fn of(results: &Results, reduction: Option<&Reduction>, is_lazy: bool) -> Self {
+    pub(super) fn of(
+        results: &Results,
+        reduction: Option<&Reduction>,
+        remarks: &Remarks,
+        is_lazy: bool,
+    ) -> Self {
         Self {
             is_lazy,
             is_reduced: matches!(reduction, Some(Reduction::On { .. })),
+            weakening: remarks.weakening,
             is_exhausted: results.verdict == Verdict::Exhausted,
             is_out_of_memory: results.verdict == Verdict::BudgetSpent(Budget::Memory),
             states: results.stats.states,
@@ -34,12 +42,13 @@ impl Covered {
     pub(super) fn text(&self) -> String {
         let kind = if self.is_reduced { "reduced" } else { "breadth-first" };
         let pace = if self.is_lazy { " with lazy clients" } else { "" };
+        let links = self.weakening.map_or(String::new(), |it| format!(" on links that {}", it.text()));
         let extent = match self.complete_depth {
             _ if self.is_exhausted => ", and was exhaustive".to_owned(),
             Some(depth) => format!(", among them all up to depth {depth}"),
             None => String::new(),
         };
         let memory = if self.is_out_of_memory { ", until its memory was full" } else { "" };
-        format!("a {kind} search{pace} visited {}{extent}{memory}", counted(self.states, "state"))
+        format!("a {kind} search{pace}{links} visited {}{extent}{memory}", counted(self.states, "state"))
     }
 }

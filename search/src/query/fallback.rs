@@ -9,7 +9,7 @@ use super::refusal::{Feature, QueryError};
 use super::report::Report;
 use super::run::Run;
 use super::start::Start;
-use super::{Query, Strategy};
+use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::strategy::work::Work;
 
@@ -37,7 +37,13 @@ impl Query {
             return Ok(first);
         }
         let remarks = &first.details.remarks;
-        let fallback = Fallback { work: remarks.work.max(WORK_MIN), reduces: remarks.would_reduce };
+        // A proof on links that consume messages may take several searches, so it gets limits of its own beside those of the walks.
+        let shares = if remarks.would_weaken { 2 } else { 1 };
+        let fallback = Fallback {
+            work: shares * remarks.work.max(WORK_MIN),
+            states: shares * DEFAULT_STATES,
+            reduces: remarks.would_reduce || remarks.would_weaken,
+        };
         // These searches replace the report only if they decide more than an accepted bound does.
         let safety = Self {
             liveness: Vec::new(),

@@ -133,6 +133,8 @@ pub struct Query {
     first_campaign: u64,
     /// Whether the reduction begins only once it pays.
     reduces_late: bool,
+    /// Whether a breadth-first search also tries the proof on weaker links.
+    weakens: bool,
     /// Whether a plain breadth-first search that stops at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
     /// about as long. Set it if the user has not chosen the strategy.
     pub falls_back: bool,

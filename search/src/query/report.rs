@@ -157,6 +157,13 @@ impl Report {
             self.missed = self.missed.or(self.misses.remove(&key.number));
         }
         self.warnings = self.ledger.warnings.of_report(&self.omissions, &self.missed_goals);
+        if let Some(pile) =
+            self.details.remarks.pile.as_ref().filter(|_| self.conclusion == Conclusion::Undecided)
+        {
+            self.warnings.push(format!(
+                "messages pile up, so the search may never end: {pile} were in flight; limit the retries, or use duplicating links"
+            ));
+        }
         for Obligation { status, .. } in &self.obligations {
             if let Status::Undecided { reason } = status {
                 self.undecided.push(reason.clone());

@@ -17,6 +17,7 @@ use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::strategy::engine::memory::Scope;
+use crate::strategy::exhaustive::weaker::Weakening;
 use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
 use crate::strategy::walk::{self, RandomDfs};
@@ -66,8 +67,14 @@ impl Query {
         let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
                 let Self { reduce, reduces_late, .. } = *self;
-                let search =
-                    Exhaustive { settings: config, reduce, reduces_late, max_handler_calls: self.calls() };
+                let weakenings = if self.weakens { &Weakening::ALL[..] } else { &[] };
+                let search = Exhaustive {
+                    settings: config,
+                    reduce,
+                    reduces_late,
+                    weakenings,
+                    max_handler_calls: self.calls(),
+                };
                 let Searched { results, reduction, shares, out_of_work, remarks } =
                     match (&self.peers, &self.disk, subfolder) {
                         (Some(peers), ..) => search.run_with(starts, peers)?,

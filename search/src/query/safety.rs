@@ -114,7 +114,7 @@ impl Run<'_> {
         failures.iter().for_each(|failure| self.fail(&failure.verdict, is_lazy));
         let skips_steps = self.query.ignored.as_ref().is_some_and(Ignored::has_panics);
         let has_failed = !failures.is_empty() || !self.report.earlier.is_empty() || skips_steps;
-        let safety = match seen.as_ref().filter(|_| !results.verdict.is_failure()) {
+        let mut safety = match seen.as_ref().filter(|_| !results.verdict.is_failure()) {
             // A search that ignores failures establishes nothing, but lazy clients may show further ones.
             Some(seen) if has_failed => self.repeats_lazily(seen).then(|| {
                 self.report.ledger.open_properties(self.query, true);
@@ -123,8 +123,21 @@ impl Run<'_> {
             }),
             seen => seen.and_then(|seen| self.settle_safety(&results, seen, is_lazy)),
         };
+        if let (Some(safety), Some(seen)) = (&mut safety, &mut seen)
+            && safety.repeats_lazily
+            && seen.details.remarks.covers_lazy
+            && !has_failed
+        {
+            safety.repeats_lazily = false;
+            seen.hasty.clear();
+            self.settle_safety(&results, seen, true);
+            notes.push(
+                "lazy clients needed no search, since nothing can happen between their commands".to_owned(),
+            );
+        }
+
         let mut details = seen.map(|seen| seen.details).unwrap_or_default();
-        details.paces.push(Covered::of(&results, details.reduction.as_ref(), is_lazy));
+        details.paces.push(Covered::of(&results, details.reduction.as_ref(), &details.remarks, is_lazy));
         if is_lazy {
             let is_limited = matches!(results.verdict, Verdict::BudgetSpent(_))
                 && self.report.results.verdict == Verdict::Exhausted;
@@ -136,6 +149,8 @@ impl Run<'_> {
             all.remarks.work += details.remarks.work;
             if is_limited {
                 (all.reduction, all.remarks.would_reduce) = (details.reduction, details.remarks.would_reduce);
+                all.remarks.would_weaken = details.remarks.would_weaken;
+                all.remarks.pile = details.remarks.pile;
             }
             self.report.earlier.extend(earlier);
             self.show_if_worse(results);

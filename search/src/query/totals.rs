@@ -48,6 +48,8 @@ struct Searched {
     visited: Vec<Covered>,
     /// The reduction of that search.
     reduction: Option<Reduction>,
+    /// The message that had piled up in it.
+    pile: Option<String>,
     /// The notes of that search, or else of the last walks.
     notes: Vec<String>,
 }
@@ -69,6 +71,7 @@ impl Totals {
         } else {
             searched.visited.clone_from(&details.paces);
             searched.reduction.clone_from(&details.reduction);
+            searched.pile.clone_from(&details.remarks.pile);
         }
         if details.reach.is_none() || searched.visited.is_empty() {
             searched.notes.clone_from(&report.notes);
@@ -105,6 +108,11 @@ impl Totals {
     /// Returns whether the last breadth-first search of a system was reduced at some pace.
     pub(super) fn is_reduced(&self, system: usize) -> bool {
         self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.is_reduced))
+    }
+
+    /// Returns whether it took weaker links to exhaust a system.
+    pub(super) fn is_weakened(&self, system: usize) -> bool {
+        self.systems.get(&system).is_some_and(|it| it.visited.iter().any(|pace| pace.weakening.is_some()))
     }
 
     /// Returns whether the longest walks of a system still reached new abstract states at their end.
@@ -160,13 +168,14 @@ impl Totals {
         let within = if is_cut { " up to the depth limit" } else { "" };
         report.notes.push(format!("searched {systems} in {steps}, and exhausted {complete}{within}"));
         let own = self.systems.get(&OWN);
-        if let Some(Searched { walked: (steps, depth), visited, reduction, .. }) =
+        if let Some(Searched { walked: (steps, depth), visited, reduction, pile, .. }) =
             own.filter(|_| self.systems.len() == 1)
         {
             let walks = format!("guided walks took {}, and reached depth {depth}", counted(*steps, "step"));
             report.details.parts = [walks].into_iter().chain(visited.iter().map(Covered::text)).collect();
             report.details.reduction.clone_from(reduction);
             report.details.paces.clone_from(visited);
+            report.details.remarks.pile.clone_from(pile);
             report.notes.extend_from_slice(&report.details.parts);
         }
         report.notes.extend(own.iter().flat_map(|own| own.notes.iter().cloned()));

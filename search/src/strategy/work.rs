@@ -16,6 +16,16 @@ pub(crate) const PLAIN_STEP: Work = 4;
 /// A step of a reduced search.
 pub(crate) const REDUCED_STEP: Work = 15;
 
+/// The same on lossy links, without the comparisons of networks.
+pub(crate) const LOSSY_STEP: Work = 10;
+
+/// The least for a step of a guided walk, however small its handler is.
+pub(crate) const GUIDED_STEP: Work = 120;
+
+/// The words of keys, and the messages in flight, that a reduced search on lossy links compares in one unit.
+pub(crate) const KEY_WORDS_PER_WORK: usize = 128;
+pub(crate) const ENTRIES_PER_WORK: usize = 8;
+
 /// The factor by which a history variable slows a step down.
 const HISTORY: Work = 3;
 

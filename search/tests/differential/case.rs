@@ -6,7 +6,7 @@ use search::{Query, State, Trace};
 use search_tests::dice::Dice;
 
 use super::claims::{Claim, Observable};
-use super::enumerator::{Event, Input, Semantics, World};
+use super::enumerator::{CAPACITY, Event, Input, Semantics, World, load};
 use super::generator::{Feature, Setup, features};
 use super::graph::Graph;
 use super::program::FIRST_CLIENT;
@@ -59,6 +59,25 @@ impl Case {
             setup.program.features |= 1 << History as u32;
             let graph = Graph::of(&setup, Semantics::Safety, usize::MAX).unwrap();
             return Self::new(seed, setup, graph, dice);
+        }
+    }
+
+    /// Draws a system that fills a link which consumes messages. Its graph has only the executions within the links' capacity.
+    pub(super) fn draw_retrying(seed: u64) -> Self {
+        use Feature::*;
+        let dice = &mut Dice::keyed(seed, b"retrying");
+        let is_full = |world: &World| world.network.iter().any(|it| load(&world.network, *it) == CAPACITY);
+        loop {
+            let features = features(dice, &[Duplicating, Clocks, TimedCommands]);
+            for _ in 0..3 {
+                let mut setup = Setup::draw(features, dice);
+                setup.program.retries = true;
+                let graph = Graph::of(&setup, Semantics::Safety, 600);
+                if let Some(graph) = graph.filter(|it| it.worlds.len() >= 20 && it.worlds.iter().any(is_full))
+                {
+                    return Self::new(seed, setup, graph, dice);
+                }
+            }
         }
     }
 

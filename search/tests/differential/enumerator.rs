@@ -134,6 +134,14 @@ pub(super) enum Semantics {
     Liveness { losses: Option<u8> },
 }
 
+/// The number of messages on a link in a system with endless retries. A lossy link loses the rest, and a reliable one delays their sender.
+pub(super) const CAPACITY: usize = 3;
+
+/// Returns the number of messages on the link of a message.
+pub(super) fn load(network: &[Message], message: Message) -> usize {
+    network.iter().filter(|other| (other.from, other.to) == (message.from, message.to)).count()
+}
+
 /// The timer rule.
 fn blocks(earlier: &Timer, later: &Timer) -> bool {
     match (earlier.kind, later.kind) {
@@ -226,6 +234,9 @@ impl<'a> Enumerator<'a> {
             }
         }
         let mut found = std::mem::take(&mut self.found);
+        if self.setup.program.retries {
+            found.retain(|(_, next)| next.network.iter().all(|it| load(&next.network, *it) <= CAPACITY));
+        }
         for (step, next) in &mut found {
             step.changes = next.nodes != world.nodes || next.network != world.network;
             self.elapse(next);
@@ -417,6 +428,7 @@ impl<'a> Enumerator<'a> {
         let Setup { links, program, .. } = self.setup;
         let is_void = match links {
             Links::Duplicating => network.contains(&message),
+            Links::AtMostOnce | Links::Fifo if program.retries && load(network, message) >= CAPACITY => true,
             _ => !program.nodes().any(|node| node == message.to),
         };
         network.extend((!is_void).then_some(message));

@@ -6,7 +6,7 @@
 //! | [`nodes`] | interprets the system for the engine |
 //! | [`enumerator`], [`clocks`], [`graph`] | interpret it without the engine |
 //! | [`safety`], [`liveness`] | judge its graph |
-//! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`] | compare the engine with them |
+//! | [`case`], [`searches`], [`runs`], [`steps`], [`analyses`], [`proofs`] | compare the engine with them |
 //! | [`laws`] | compares whole queries with each other |
 
 #![expect(
@@ -26,6 +26,7 @@ mod laws;
 mod liveness;
 mod nodes;
 mod program;
+mod proofs;
 mod runs;
 mod safety;
 mod searches;
@@ -178,6 +179,9 @@ fn every_search_agrees_with_the_enumerator() {
 #[test]
 fn the_reduction_keeps_the_messages_that_a_history_variable_tells_apart_late() {
     let mut tally = Tally::default();
-    let is_sample = systems(200, 200, |seed| searches::compare_reduced(&Case::draw_late(seed), &mut tally));
+    let is_sample = systems(200, 200, |seed| {
+        let case = Case::draw_late(seed);
+        searches::compare_reduced(&case, &Question::open(&case), &mut tally);
+    });
     tally.require(is_sample, &["reduction saves states with a history"]);
 }

@@ -28,6 +28,8 @@ pub(super) struct Program {
     pub(super) drifts: bool,
     /// If it is not 0, the history variable is [late](Self::remember_late) by this many steps.
     pub(super) lateness: u8,
+    /// Whether nodes send without limit even on links that consume messages.
+    pub(super) retries: bool,
 }
 
 /// The volatile state of a node.
@@ -133,6 +135,10 @@ impl Program {
 
     pub(super) fn features(self) -> Vec<Feature> {
         Feature::all().filter(|feature| self.has(*feature)).collect()
+    }
+
+    fn sends_freely(self) -> bool {
+        self.has(Duplicating) || self.retries
     }
 
     pub(super) fn is_timed(self) -> bool {
@@ -334,7 +340,7 @@ impl Handler<'_, '_> {
         };
         for to in receivers {
             if self.fields.debt < 2 {
-                self.fields.debt += u8::from(!self.program.has(Duplicating));
+                self.fields.debt += u8::from(!self.program.sends_freely());
                 self.effects.push(Effect::Send(to, note));
             }
         }
@@ -390,7 +396,7 @@ impl Handler<'_, '_> {
             Call::Timer(DEADLINE) => self.fields.has_given_up = true,
             call => {
                 // Endless retries would pile up on other links.
-                if call == Call::Command || call == Call::Timer(RETRY) && program.has(Duplicating) {
+                if call == Call::Command || call == Call::Timer(RETRY) && program.sends_freely() {
                     self.effects.extend(timer.map(Effect::Set));
                 }
                 if call != Call::Command || timer.is_none_or(|timer| timer.value != DELAY) {

@@ -43,7 +43,7 @@ enum Way {
 }
 
 /// A state as predicates have seen it: the nodes, the history variable, and whether it was while all leases held.
-type Seen = BTreeSet<(Sight, u8, bool)>;
+pub(super) type Seen = BTreeSet<(Sight, u8, bool)>;
 
 fn note(seen: &mut Seen, sight: Sight, history: u8, leases_hold: bool) {
     seen.extend([(sight.clone(), history, false), (sight, history, leases_hold)]);
@@ -98,12 +98,12 @@ fn finding(verdict: &Verdict) -> Option<Finding> {
 }
 
 /// A question about a system, with the enumerator's answer.
-struct Comparison<'a> {
+pub(super) struct Comparison<'a> {
     case: &'a Case,
     question: &'a Question,
-    answer: Answer,
-    starts: Vec<State>,
-    seen: Arc<Mutex<Seen>>,
+    pub(super) answer: Answer,
+    pub(super) starts: Vec<State>,
+    pub(super) seen: Arc<Mutex<Seen>>,
     /// Those of the plain search.
     digests: OnceCell<Vec<u64>>,
 }
@@ -153,10 +153,10 @@ pub(super) fn compare(case: &Case, questions: &[Question], dice: &mut Dice, tall
     }
 }
 
-/// Compares only the states that a reduced search reaches.
-pub(super) fn compare_reduced(case: &Case, tally: &mut Tally) {
+/// Compares only a reduced search.
+pub(super) fn compare_reduced(case: &Case, question: &Question, tally: &mut Tally) {
     let search = Search::Reduced { symmetry: false };
-    Comparison::new(case, &Question::open(case)).compare(search, &[], &mut Dice::new(0), tally);
+    Comparison::new(case, question).compare(search, &[], &mut Dice::new(0), tally);
 }
 
 /// Returns the report of each process.
@@ -190,7 +190,7 @@ fn run(query: &Query, starts: &[State], way: Way, dice: &mut Dice) -> Vec<Report
 }
 
 impl<'a> Comparison<'a> {
-    fn new(case: &'a Case, question: &'a Question) -> Self {
+    pub(super) fn new(case: &'a Case, question: &'a Question) -> Self {
         let starts = match question.is_fragile {
             true => vec![State::initial(&case.setup.system(true)).unwrap()],
             false => case.starts.clone(),
@@ -258,7 +258,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Adds an invariant that always holds, and notes what it sees.
-    fn record_sights(&self, settings: &mut Settings) {
+    pub(super) fn record_sights(&self, settings: &mut Settings) {
         self.seen.lock().unwrap().clear();
         let seen = Arc::clone(&self.seen);
         let Case { excluded, setup, .. } = self.case;
@@ -327,7 +327,7 @@ impl<'a> Comparison<'a> {
         tally.count("safety searches");
     }
 
-    fn check_sights(&self, is_complete: bool) {
+    pub(super) fn expected_sights(&self) -> Seen {
         let program = self.case.setup.program;
         let worlds = self.answer.depths.keys().map(|state| &self.case.graph.worlds[*state]);
         let mut expected = Seen::new();
@@ -339,6 +339,11 @@ impl<'a> Comparison<'a> {
                 world.timings.leases_may_hold(program, world.queues()),
             );
         }
+        expected
+    }
+
+    fn check_sights(&self, is_complete: bool) {
+        let expected = self.expected_sights();
         let seen = self.seen.lock().unwrap().clone();
         assert_eq!(seen.difference(&expected).next(), None, "the engine sees an unreachable state");
         assert_eq!(

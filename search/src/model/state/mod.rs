@@ -491,8 +491,8 @@ impl State {
         self.network_coupling().or(shares_budget.then_some("nodes share the budget of an action"))
     }
 
-    /// Returns such a reason that the local states do not show, if there is one. It also rules out dominance.
-    pub(crate) fn network_coupling(&self) -> Option<&'static str> {
+    /// Returns such a reason that the local states do not show, if there is one.
+    fn network_coupling(&self) -> Option<&'static str> {
         if self.links.consume() {
             Some("a delivery takes its message out of the network")
         } else {

@@ -51,8 +51,7 @@ pub(super) trait Attempt {
         false
     }
 
-    /// Returns whether a verdict of its search settles the whole query, so that no further search runs. A search with a failure that
-    /// settles nothing is discarded. Any other counts for its system, which it may have exhausted.
+    /// Returns whether a verdict of its search settles the whole query, so that no further search runs.
     fn settles(&self, verdict: &Verdict) -> bool {
         is_final(verdict)
     }

@@ -34,6 +34,7 @@ impl Attempt for Exhaustive {
 
     fn adapt(&self, _: Turn, query: &mut Query) {
         query.reduce = true;
+        query.weakens = true;
         query.reduces_late = self.reduces_late;
     }
 

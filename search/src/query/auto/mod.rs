@@ -32,10 +32,14 @@ use super::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
 use crate::strategy::work::Work;
 
+/// The steps of the short walks that look for a goal first, after a large proof.
+const GOAL_STEPS: u64 = 50_000;
+
 /// The limits of the attempts that [follow an undecided plain search](super::fallback).
 #[derive(Clone, Copy)]
 pub(super) struct Fallback {
     pub(super) work: Work,
+    pub(super) states: u64,
     /// Whether a reduced search applies. A plain one would only visit the same states again.
     pub(super) reduces: bool,
 }
@@ -105,7 +109,7 @@ impl Query {
         }
 
         // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.
-        let mut walks = Walks::default();
+        let mut walks = Walks::new(fallback.is_none());
         let mut shallow = Shallow::default();
         let mut generated = Generated::new(own.is_some());
         let mut exhaustive = Exhaustive::new(fallback.is_none());
@@ -123,7 +127,7 @@ impl Query {
             search_generated: search,
             accounts: attempts.into_iter().map(Account::of).collect(),
             progress: &mut progress,
-            budget: query.budget(),
+            budget: fallback.map_or(query.budget(), |fallback| fallback.states),
             max_work: fallback.map_or(Work::MAX, |fallback| fallback.work),
             begun,
         };
@@ -175,15 +179,22 @@ impl Query {
         report: &mut Report,
     ) -> Result<(), QueryError> {
         let (reduce, results) = (totals.is_reduced(OWN), report.results.clone());
-        let strategies: &[_] = match totals.is_complete(OWN) {
-            false => &[Strategy::Guided, Strategy::Bfs],
+        let weakens = totals.is_weakened(OWN);
+        let walks = (Strategy::Guided, self.budget());
+        let exhaustive = (Strategy::Bfs, self.budget());
+        let searches: &[_] = match totals.is_complete(OWN) {
+            false => &[walks, exhaustive],
+            // Reaching a goal breadth first takes about as long as the proof, and far longer if that had weaker links.
+            true if weakens || reduce && results.stats.states > GOAL_STEPS => {
+                &[(Strategy::Guided, self.budget().min(GOAL_STEPS)), exhaustive, walks]
+            }
             // A goal that reads the network turns the reduction off.
-            true if reduce => &[Strategy::Bfs, Strategy::Guided],
-            true => &[Strategy::Bfs],
+            true if reduce => &[exhaustive, walks],
+            true => &[exhaustive],
         };
-        for &strategy in strategies {
-            let query = &Self { strategy, reduce, ..self.clone() };
-            let settings = self.settings.clone().max_states(self.budget());
+        for &(strategy, states) in searches {
+            let query = &Self { strategy, reduce, weakens, ..self.clone() };
+            let settings = self.settings.clone().max_states(states);
             Run { query, start, settings, report }.reach_goals()?;
         }
         // The limit of one strategy does not matter if the other has reached the goal, or if another goal is unreachable.

@@ -140,11 +140,6 @@ impl<'a, E: From<QueryError>> Scheduler<'a, E> {
         self.budget = self.budget.saturating_sub(cost.states);
         self.accounts[number].work += cost.work;
 
-        if report.failures().any(|failure| !attempt.settles(&failure.verdict)) {
-            attempt.record(turn, Some(&report));
-            return in_pauses;
-        }
-
         // A finding in a pause came before the one of this search.
         let is_outdated = self.progress.failures.len() > known_failures;
         self.progress.keep_failures(turn, &mut report, self.query);
@@ -258,22 +253,18 @@ fn fit_into(memory: u64, query: &mut Query) {
 
 #[cfg(test)]
 mod tests {
-    use framework::testing::Predicate;
-
     use super::*;
-    use crate::query::auto::attempt::{Cost, is_final};
-    use crate::settings::Settings;
+    use crate::query::auto::attempt::Cost;
 
     /// Breadth-first searches of one state, each of which costs this much work.
     struct Fixed {
         applies: Applies,
         work: Work,
-        reports_failures: bool,
         turns: u32,
     }
 
     fn fixed(applies: Applies, work: Work) -> Fixed {
-        Fixed { applies, work, reports_failures: true, turns: 0 }
+        Fixed { applies, work, turns: 0 }
     }
 
     impl Attempt for Fixed {
@@ -288,20 +279,16 @@ mod tests {
 
         fn adapt(&self, _: Turn, _: &mut Query) {}
 
-        fn settles(&self, verdict: &Verdict) -> bool {
-            is_final(verdict) && self.reports_failures
-        }
-
         fn cost(&self, _: Turn, _: &Report) -> Cost {
             Cost { states: 1, work: self.work }
         }
     }
 
-    /// Returns whether twelve turns end with a finding, and the number of turns of each attempt.
-    fn schedule<const N: usize>(settings: Settings, mut attempts: [Fixed; N]) -> (bool, [u32; N]) {
+    /// Returns how many of twelve turns each attempt gets.
+    fn schedule<const N: usize>(mut attempts: [Fixed; N]) -> [u32; N] {
         let system = models::timer_ring::system(3, 3);
         let scheduler = Scheduler::<QueryError> {
-            query: &Query::new(settings),
+            query: &Query::default(),
             own: Some(&system),
             search_generated: &mut |_, _| Err(Unsearched::Absent),
             accounts: attempts.iter_mut().map(|attempt| Account::of(attempt)).collect(),
@@ -310,24 +297,16 @@ mod tests {
             max_work: Work::MAX,
             begun: Instant::now(),
         };
-        let has_found = matches!(scheduler.run(), Break(End::Found(..)));
-        (has_found, attempts.map(|attempt| attempt.turns))
+        assert!(scheduler.run().is_continue());
+        attempts.map(|attempt| attempt.turns)
     }
 
     #[test]
     fn attempts_get_equal_work_unless_one_comes_first() {
         let attempts = [fixed(Applies::InTurn, 1), fixed(Applies::InTurn, 3), fixed(Applies::No, 1)];
-        assert_eq!(schedule(Settings::default(), attempts), (false, [9, 3, 0]));
+        assert_eq!(schedule(attempts), [9, 3, 0]);
 
         let attempts = [fixed(Applies::InTurn, 1), fixed(Applies::First, 3)];
-        assert_eq!(schedule(Settings::default(), attempts), (false, [0, 12]));
-    }
-
-    #[test]
-    fn a_failure_counts_only_if_its_attempt_can_settle_one() {
-        let failing = Settings::default().invariant(Predicate::never());
-        let prover = || Fixed { reports_failures: false, ..fixed(Applies::InTurn, 1) };
-        assert_eq!(schedule(failing.clone(), [prover()]), (false, [12]));
-        assert_eq!(schedule(failing, [prover(), fixed(Applies::InTurn, 1)]), (true, [1, 1]));
+        assert_eq!(schedule(attempts), [0, 12]);
     }
 }

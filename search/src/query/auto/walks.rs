@@ -12,12 +12,33 @@ use crate::query::allocation::Turn;
 use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use crate::strategy::guided;
+use crate::strategy::work::{GUIDED_STEP, Work};
 
-#[derive(Default)]
+/// The work after which walks yield to a proof. Most bugs that they can find show sooner, and most checks are of correct code.
+const PATIENCE: Work = 4_000_000;
+
+/// The factor by which their work counts from then on.
+const LATE_WEIGHT: Work = 4;
+
 pub(super) struct Walks {
+    /// Whether they yield at all.
+    yields: bool,
+    /// The work of the turns so far.
+    work: Work,
     has_begun: bool,
     /// The campaigns of the latest turn.
     campaigns: Range<u64>,
+}
+
+impl Walks {
+    pub(super) fn new(yields: bool) -> Self {
+        Self { yields, work: 0, has_begun: false, campaigns: 0..0 }
+    }
+}
+
+fn work_of(turn: Turn, report: &Report) -> Work {
+    let steps: u64 = report.details.paces.iter().map(|pace| pace.states).sum();
+    Cost::of(turn, report).work.max(steps * GUIDED_STEP)
 }
 
 impl Attempt for Walks {
@@ -50,7 +71,19 @@ impl Attempt for Walks {
     }
 
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
+        let work = if self.yields {
+            let all = work_of(turn, report);
+            let early = all.min(PATIENCE.saturating_sub(self.work));
+            early + (all - early) * LATE_WEIGHT
+        } else {
+            Cost::of(turn, report).work
+        };
+
         // Otherwise walks that cannot take a step would never spend the budget.
-        Cost { states: turn.states, ..Cost::of(turn, report) }
+        Cost { states: turn.states, work }
+    }
+
+    fn record(&mut self, turn: Turn, report: Option<&Report>) {
+        self.work += report.map_or(0, |report| work_of(turn, report));
     }
 }

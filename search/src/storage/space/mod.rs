@@ -15,6 +15,7 @@ mod fairness;
 mod messages;
 mod monitors;
 mod outboxes;
+pub(crate) mod pile;
 mod resolve;
 mod steps;
 mod symmetry;
@@ -427,6 +428,23 @@ impl Space {
         known
     }
 
+    /// Does the same for a search that keeps the messages itself, and has no zone.
+    #[inline]
+    pub(crate) fn advance_tuple(
+        &self,
+        ids: &mut [ComponentId],
+        node: usize,
+        event: EventId,
+        successor: ComponentId,
+    ) -> bool {
+        let known = self.monitors.is_empty() || self.advance_monitors(ids, node, event, successor);
+        ids[node] = successor;
+        if self.faults.is_some() {
+            ids[self.len()] += self.faults_of(event);
+        }
+        known
+    }
+
     /// Computes what a step does to the outboxes, the zone and the monitors of a state.
     pub(crate) fn learn_step(
         &mut self,
@@ -645,9 +663,9 @@ impl Space {
         bare
     }
 
-    /// Returns whether some local has occurred with two sets of sent messages. Until then, no state can dominate another.
+    /// Returns whether a state may dominate another. On duplicating links, that takes a local with two sets of sent messages.
     pub(crate) fn is_reducible(&self) -> bool {
-        self.nodes.iter().any(|node| node.components.len() > node.locals.len())
+        self.links.consume() || self.nodes.iter().any(|node| node.components.len() > node.locals.len())
     }
 
     /// Returns whether the tables have the component and the event of a step.
@@ -694,6 +712,11 @@ impl Space {
     #[inline]
     pub(crate) fn local_of(&self, i: usize, component: ComponentId) -> LocalId {
         self.nodes[i].components.local(component)
+    }
+
+    /// Returns the content of that local.
+    pub(crate) fn local(&self, i: usize, component: ComponentId) -> &Local {
+        &self.nodes[i].locals[self.local_of(i, component) as usize].local
     }
 
     /// Returns the whole state, in the form that callers get, reached from `start` by `events`.

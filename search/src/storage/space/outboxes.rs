@@ -55,8 +55,17 @@ impl Space {
     }
 
     /// Returns the messages in flight from a node.
-    pub(super) fn in_flight(&self, ids: &[ComponentId], node: usize) -> &[Message] {
+    pub(crate) fn in_flight(&self, ids: &[ComponentId], node: usize) -> &[Message] {
         self.outbox(ids, node).outbox.as_slice()
+    }
+
+    /// Returns the messages that a known step sends.
+    pub(crate) fn sent_in(&self, node: usize, component: ComponentId, event: EventId) -> &[Message] {
+        let table = &self.outboxes[node];
+        table
+            .sends
+            .get(&(component, event))
+            .map_or(&[], |sent| table.entries[*sent as usize].outbox.as_slice())
     }
 
     /// Returns the contents of a node's outboxes, by number.
@@ -186,7 +195,7 @@ impl Space {
     }
 
     /// Returns the part of a state's hash that comes from its outboxes.
-    pub(super) fn outboxes_hash(&self, ids: &[ComponentId]) -> u64 {
+    pub(crate) fn outboxes_hash(&self, ids: &[ComponentId]) -> u64 {
         (0..self.outboxes.len()).map(|node| self.outbox(ids, node).hash).fold(0, u64::wrapping_add)
     }
 

@@ -1,6 +1,8 @@
 //! Exhaustive search: runs [`bfs`](super::bfs) or [`reduce`], and starts over whenever a reduction turns out to be unsound.
 
+mod pauses;
 pub(crate) mod plan;
+pub(crate) mod weaker;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,13 +17,15 @@ use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::failure::{Failure, Fallible, IN_MEMORY};
 use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::space::pile::Pile;
 use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
+use crate::strategy::exhaustive::weaker::{Ladder, Rung, Weakening};
 use crate::strategy::missed;
-use crate::strategy::reduce::{self, Reduced, Stop};
+use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, Stop};
 use crate::strategy::work::{PLAIN_STEP, Pause, Work};
 
 /// A breadth-first search with options beyond its [`Settings`].
@@ -47,11 +51,20 @@ pub(crate) struct Exhaustive<'c> {
     pub(crate) reduce: bool,
     /// Whether a requested reduction waits until it [pays](reduce::pays).
     pub(crate) reduces_late: bool,
+    /// The [weaker links](weaker) on which it also tries the proof.
+    pub(crate) weakenings: &'c [Weakening],
     pub(crate) max_handler_calls: u64,
 }
 
-/// The number of states from which a search looks whether the reduction pays. It looks again whenever they have doubled.
-const FIRST_LOOK: u64 = 1_000;
+/// The parts of a search that outlast a change of its plan.
+struct Course<'c> {
+    plan: Plan,
+    /// The failure of an earlier attempt.
+    known: Option<Results>,
+    ladder: Ladder<'c>,
+    /// Whether it should find out if it [covers lazy clients](Remarks::covers_lazy).
+    examines_pauses: bool,
+}
 
 /// The outcome of a [`BreadthFirst`] search.
 #[derive(Clone, Debug)]
@@ -79,6 +92,14 @@ pub(crate) struct Remarks {
     pub(crate) may_miss_deadlock: bool,
     /// Whether it reached a limit without the reduction, and saw nothing that would turn that off.
     pub(crate) would_reduce: bool,
+    /// The same on weaker links.
+    pub(crate) would_weaken: bool,
+    /// The links on which it was exhausted, if they are weaker than the system's.
+    pub(crate) weakening: Option<Weakening>,
+    /// Whether a search with lazy clients [would find nothing more](pauses).
+    pub(crate) covers_lazy: bool,
+    /// The copies of a message that had piled up when it reached a limit, in words.
+    pub(crate) pile: Option<String>,
     /// See [`Bfs::has_trusted_prunes`].
     pub(crate) has_trusted_prunes: bool,
     /// The work of its last attempt.
@@ -175,10 +196,23 @@ impl<'s> BreadthFirst<'s> {
         self.configured(starts, |search| search.run_on_disk(starts, disk))
     }
 
+    /// Returns the proof on weaker links alone, if there is one. Tests use it, since their systems are too small for `auto` to try.
+    #[doc(hidden)]
+    pub fn prove_on(self, weakening: Weakening, starts: &[State]) -> Option<Searched> {
+        self.configured(starts, |search| {
+            let starts = &State::with_crashes_in_init(starts, search.settings);
+            let mut ladder = Ladder::new(starts, search.settings, &[weakening]);
+            ladder.descend();
+            let mut course =
+                Course { plan: search.first_plan(starts), known: None, ladder, examines_pauses: false };
+            course.weaker_proof(&Verdict::BudgetSpent(Budget::States), starts, &mut |_| true)?.ok()
+        })
+    }
+
     fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
         let settings = &Config::new(self.settings, starts, &[]);
         let Self { reduce, max_handler_calls, .. } = self;
-        run(Exhaustive { settings, reduce, reduces_late: false, max_handler_calls })
+        run(Exhaustive { settings, reduce, reduces_late: false, weakenings: &[], max_handler_calls })
     }
 }
 
@@ -229,35 +263,34 @@ impl Exhaustive<'_> {
         mut files: Option<&mut Files>,
         pause: Pause<'_>,
     ) -> Fallible<Searched> {
-        let mut plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
+        let plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let starts = &State::with_crashes_in_init(starts, self.settings);
-        let (begun, mut known) = (std::time::Instant::now(), None);
+        let begun = std::time::Instant::now();
+        let mut course = Course {
+            plan,
+            known: None,
+            ladder: Ladder::new(starts, self.settings, self.weakenings),
+            examines_pauses: self.reduce && files.is_none() && peers.is_alone(),
+        };
         loop {
-            let symmetry = self.settings.symmetry && plan.difference.is_none();
+            let symmetry = self.settings.symmetry && course.plan.difference.is_none();
             let settings = self.settings.with(Settings { symmetry, ..Settings::clone(self.settings) });
             let mut engine = match Engine::new(starts, &settings) {
                 Ok(engine) => engine,
                 Err(results) => return Ok(Searched::of(*results)),
             };
             (engine.begun, engine.max_handler_calls) = (begun, self.max_handler_calls);
-            let searched = if plan.mode == Mode::Reduced {
-                self.reduced(
-                    Reduced::new(engine, peers, files.as_deref_mut()),
-                    starts,
-                    &mut plan,
-                    &mut known,
-                    pause,
-                )?
+            let searched = if course.plan.mode == Mode::Reduced {
+                self.reduced(Reduced::new(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
             } else {
-                self.plain(
-                    Bfs::stored(engine, peers, files.as_deref_mut()),
-                    starts,
-                    &mut plan,
-                    &mut known,
-                    pause,
-                )?
+                self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
             };
             if let Some(mut searched) = searched {
+                if let Some(proof) = course.weaker_proof(&searched.results.verdict, starts, pause) {
+                    return proof;
+                }
+
+                let Course { plan, known, .. } = course;
                 let Results { verdict, trace, stats, coverage, .. } = &mut searched.results;
                 // A limit that is reached in a pause cancels the search.
                 let is_paused = *verdict == Verdict::Canceled && !self.settings.cancel.is_canceled();
@@ -273,7 +306,7 @@ impl Exhaustive<'_> {
                 return Ok(searched);
             }
             if let Some(files) = &mut files {
-                files.begin_again(plan.clone())?;
+                files.begin_again(course.plan.clone())?;
             }
         }
     }
@@ -283,22 +316,28 @@ impl Exhaustive<'_> {
         self,
         mut bfs: Bfs<'_>,
         starts: &[State],
-        plan: &mut Plan,
-        known: &mut Option<Results>,
+        course: &mut Course<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
+        let Course { plan, known, ladder, .. } = course;
         bfs.engine.until_reducible = plan.mode == Mode::UntilReducible;
         bfs.engine.space.subsume_zones();
         let position = bfs.resume(starts)?;
-        let mut next_look = (self.reduce && plan.mode == Mode::Plain).then_some(FIRST_LOOK);
+        let may_lose = bfs.engine.space.links.may_lose();
+        let may_reduce = self.reduce && plan.mode == Mode::Plain && may_lose;
+        let mut next_look = FIRST_LOOK;
         let (mut work, mut pays) = (0, false);
         let ending = bfs.run_from(position, starts, &mut |bfs| {
-            if next_look.is_some_and(|states| bfs.states >= states) {
-                pays = reduce::would_apply(&bfs.engine, starts) && reduce::pays(bfs);
-                next_look = Some(bfs.states * 2);
+            if bfs.states >= next_look && (may_reduce || ladder.waits()) {
+                let is_redundant = reduce::would_apply(&bfs.engine, starts) && reduce::pays(bfs);
+                pays = is_redundant && may_reduce;
+                if is_redundant && !may_reduce {
+                    ladder.descend();
+                }
+                next_look = bfs.states * 2;
             }
             let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
-            pause(work - before) && !pays
+            ladder.keep_up(work - before, pause) && !pays
         })?;
         // A finding of the last round stands.
         let pays = pays && matches!(ending, Ending::Verdict(..));
@@ -325,10 +364,11 @@ impl Exhaustive<'_> {
             Mode::Unreduced(reason) => Some(reason.clone()),
         };
         let reduction = reason.map(|reason| Reduction::Off { reason });
-        let would_reduce = plan.mode == Mode::Plain
+        let would_apply = plan.mode == Mode::Plain
             && matches!(results.verdict, Verdict::BudgetSpent(_))
             && reduce::would_apply(&bfs.engine, starts);
         let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
+        let covers_lazy = may_lose && course.covers_lazy(&results, &mut bfs.engine, starts);
         let Engine { space, pruned, undecodable, .. } = bfs.engine;
         let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
@@ -338,9 +378,18 @@ impl Exhaustive<'_> {
                 || space.has_idle_writes
                 || starts[0].has_idle_write_in_init(self.settings)
                 || actions.iter().any(|it| it.action.is_optional()));
-        let has_trusted_prunes = bfs.has_trusted_prunes;
-        let remarks =
-            Remarks { undecodable, actions, may_miss_deadlock, would_reduce, has_trusted_prunes, work };
+        let remarks = Remarks {
+            undecodable,
+            actions,
+            may_miss_deadlock,
+            would_reduce: would_apply && may_lose,
+            would_weaken: would_apply && space.links.consume(),
+            weakening: None,
+            covers_lazy,
+            pile: is_too_large(&results).then(|| Pile::of_outboxes(&space).text(&space)).flatten(),
+            has_trusted_prunes: bfs.has_trusted_prunes,
+            work,
+        };
         Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
     }
 
@@ -349,11 +398,24 @@ impl Exhaustive<'_> {
         self,
         mut search: Reduced<'_>,
         starts: &[State],
-        plan: &mut Plan,
-        known: &mut Option<Results>,
+        course: &mut Course<'_>,
         pause: Pause<'_>,
     ) -> Fallible<Option<Searched>> {
-        let ending = match search.run(starts, pause) {
+        let Course { plan, known, ladder, .. } = course;
+        let stop = loop {
+            let before = search.work();
+            if let Err(stop) = search.advance(starts) {
+                break stop;
+            }
+            if ladder.waits() && search.is_redundant() {
+                ladder.descend();
+            }
+            if !ladder.keep_up(search.work() - before, pause) {
+                break Verdict::Canceled.into();
+            }
+        };
+
+        let ending = match stop {
             Stop::Failed(failure) => return Err(failure),
             stop if plan.drops_symmetry(&search.engine.space) => {
                 if let Stop::Ended(ending) = stop {
@@ -361,12 +423,47 @@ impl Exhaustive<'_> {
                 }
                 return Ok(None);
             }
-            Stop::Unsound(reason) => {
+            Stop::Unsound(reason) | Stop::Crowded(reason) => {
                 plan.mode = Mode::Unreduced(reason);
                 return Ok(None);
             }
             Stop::Ended(ending) => ending,
         };
+        course.finish(search, ending, starts).map(Some)
+    }
+}
+
+impl Course<'_> {
+    /// Returns the proof on weaker links, if the search on the real ones has ended undecided, and there is one.
+    fn weaker_proof(
+        &mut self,
+        real: &Verdict,
+        starts: &[State],
+        pause: Pause<'_>,
+    ) -> Option<Fallible<Searched>> {
+        match real {
+            _ if self.known.is_some() => return None,
+            Verdict::BudgetSpent(Budget::States | Budget::Memory) => self.ladder.finish(pause),
+            Verdict::BudgetSpent(_) | Verdict::Canceled => {}
+            _ => return None,
+        }
+
+        let Rung { weakening, search } = self.ladder.proof.take()?;
+        let mut proof = self.finish(search, Ending::Verdict(Verdict::Exhausted, None), starts);
+        if let Ok(searched) = &mut proof {
+            searched.remarks.weakening = Some(weakening);
+        }
+        Some(proof)
+    }
+
+    fn covers_lazy(&self, results: &Results, engine: &mut Engine<'_>, starts: &[State]) -> bool {
+        self.examines_pauses
+            && results.verdict == Verdict::Exhausted
+            && pauses::are_covered(engine, &starts[0])
+    }
+
+    /// Reports how a reduced search has ended.
+    fn finish(&self, mut search: Reduced<'_>, ending: Ending, starts: &[State]) -> Fallible<Searched> {
         let (tuples, shares) = search.count()?;
         let mut results = search.engine.finish(ending, starts);
         let settings = search.engine.settings;
@@ -377,11 +474,20 @@ impl Exhaustive<'_> {
             results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
         }
         let reduction = Some(Reduction::On { tuples });
-        let actions = ActionUse::of_tables(&starts[0], &search.engine.space);
-        let work = search.work();
-        let remarks = Remarks { undecodable: search.engine.undecodable, actions, work, ..Remarks::default() };
-        Ok(Some(Searched { reduction, shares, remarks, ..Searched::of(results) }))
+        let remarks = Remarks {
+            actions: ActionUse::of_tables(&starts[0], &search.engine.space),
+            covers_lazy: self.covers_lazy(&results, &mut search.engine, starts),
+            pile: is_too_large(&results).then(|| search.pile().text(&search.engine.space)).flatten(),
+            work: search.work(),
+            undecodable: search.engine.undecodable,
+            ..Remarks::default()
+        };
+        Ok(Searched { reduction, shares, remarks, ..Searched::of(results) })
     }
+}
+
+fn is_too_large(results: &Results) -> bool {
+    matches!(results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Time | Budget::Memory))
 }
 
 /// Keeps the failure of an attempt that is given up, if a replay confirms it.
@@ -441,6 +547,7 @@ mod tests {
             settings: &Config::new(&settings, &starts, &[]),
             reduce: false,
             reduces_late: false,
+            weakenings: &[],
             max_handler_calls: u64::MAX,
         };
         let results = search.run(&starts, &mut |_| !HAS_FAILED.load(Relaxed)).results;

@@ -7,10 +7,13 @@ use hashbrown::HashTable;
 use serde::{Deserialize, Serialize};
 
 use super::effects::{Effects, MessageId};
+use super::lossy::inclusion::{Inclusion, Placed};
+use super::lossy::{LinkKinds, Lossy};
 use super::network::Network;
 use crate::storage::prefetch::{prefetch, prefetch_all};
 use crate::storage::space::{ComponentId, EventId, Space};
 use crate::storage::visited::{StateIndex, mix, shard_of_hash};
+use crate::strategy::work::{KEY_WORDS_PER_WORK, Work};
 
 /// The step to a state, or the number of the start that it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -61,12 +64,26 @@ impl Antichain {
     /// Returns whether some state has all classes of a key.
     #[inline]
     pub(super) fn covers(&self, key: &[u64]) -> bool {
-        let has_all = |entry: &[u64]| key.iter().zip(&entry[1..]).all(|(wanted, has)| wanted & !has == 0);
-        key.len() < self.stride() && self.entries.rchunks_exact(self.stride()).any(has_all)
+        self.covers_if(key, |_| true)
     }
 
-    /// Adds a state, and calls `evict` with those that it dominates.
-    fn insert(&mut self, record: u32, key: &[u64], mut evict: impl FnMut(u32)) {
+    /// Returns whether one of those states passes a further test.
+    #[inline]
+    fn covers_if(&self, key: &[u64], mut passes: impl FnMut(u32) -> bool) -> bool {
+        let has_all = |entry: &[u64]| key.iter().zip(&entry[1..]).all(|(wanted, has)| wanted & !has == 0);
+        key.len() < self.stride()
+            && self
+                .entries
+                .rchunks_exact(self.stride())
+                .any(|entry| has_all(entry) && passes(entry[0] as u32))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.entries.len() / self.stride()
+    }
+
+    /// Adds a state. Calls `evict` with those whose keys it has, which returns whether they are dominated.
+    fn insert(&mut self, record: u32, key: &[u64], mut evict: impl FnMut(u32) -> bool) {
         if key.len() >= self.stride() {
             let padding = std::iter::repeat_n(0, key.len() + 1 - self.stride());
             let entries = self.entries.chunks_exact(self.stride());
@@ -77,9 +94,8 @@ impl Antichain {
         let key = key.iter().copied().chain(std::iter::repeat(0)).take(stride - 1);
         let mut kept = 0;
         for at in (0..self.entries.len()).step_by(stride) {
-            if self.entries[at + 1..].iter().zip(key.clone()).all(|(old, new)| old & !new == 0) {
-                evict(self.entries[at] as u32);
-            } else {
+            let has_key = self.entries[at + 1..].iter().zip(key.clone()).all(|(old, new)| old & !new == 0);
+            if !(has_key && evict(self.entries[at] as u32)) {
                 if kept < at {
                     self.entries.copy_within(at..at + stride, kept);
                 }
@@ -116,6 +132,10 @@ pub(super) struct Shard {
 }
 
 impl Record {
+    fn network(&self) -> &[MessageId] {
+        self.messages.as_deref().expect("it is not dominated")
+    }
+
     fn rank(&self) -> Rank {
         (self.depth, Reverse(self.messages.as_ref().map_or(0, |messages| messages.len())))
     }
@@ -172,27 +192,53 @@ impl Shard {
         }
     }
 
-    /// Adds a state that none dominates, and queues it.
+    /// Returns whether some state of a tuple includes a [loaded](Inclusion::load) network.
+    #[inline]
+    pub(super) fn includes(
+        &self,
+        tuple: u32,
+        key: &[u64],
+        inclusion: &mut Inclusion,
+        own: Placed<'_>,
+    ) -> bool {
+        let antichain = &self.tuples[tuple as usize];
+        inclusion.work += (antichain.entries.len() / KEY_WORDS_PER_WORK) as Work;
+        antichain
+            .covers_if(key, |record| inclusion.is_within(own, || self.records[record as usize].network()))
+    }
+
+    /// Adds a state that none dominates, and queues it. `includes` gets the messages of each state whose key it has.
     pub(super) fn add_state(
         &mut self,
         tuple: u32,
         (origin, depth): (Origin, u32),
         messages: &[MessageId],
         key: &[u64],
+        includes: impl FnMut(&[MessageId]) -> bool,
     ) {
         let record = Record { origin, tuple, depth, is_queued: false, messages: Some(messages.into()) };
         self.heap += record.heap();
         self.records.push(record);
         let record = self.records.len() as u32 - 1;
-        self.enter(tuple, record, key);
+        self.enter(tuple, record, key, includes);
         self.enqueue(record);
     }
 
-    fn enter(&mut self, tuple: u32, record: u32, key: &[u64]) {
-        self.tuples[tuple as usize].insert(record, key, |evicted| {
-            let evicted = &mut self.records[evicted as usize];
-            self.heap -= evicted.heap();
-            evicted.messages = None;
+    fn enter(
+        &mut self,
+        tuple: u32,
+        record: u32,
+        key: &[u64],
+        mut includes: impl FnMut(&[MessageId]) -> bool,
+    ) {
+        self.tuples[tuple as usize].insert(record, key, |other| {
+            let other = &mut self.records[other as usize];
+            let is_dominated = includes(other.network());
+            if is_dominated {
+                self.heap -= other.heap();
+                other.messages = None;
+            }
+            is_dominated
         });
     }
 
@@ -225,8 +271,15 @@ impl Shard {
 
     /// Follows a refinement: computes the keys again at `changed` local states, and queues the states at `affected` ones, whose
     /// successors may no longer be dominated. Both are indexed by node and local state.
-    pub(super) fn revise(&mut self, effects: &Effects, changed: &[Vec<bool>], affected: &[Vec<bool>]) {
+    pub(super) fn revise(
+        &mut self,
+        effects: &Effects,
+        kinds: Option<&LinkKinds>,
+        changed: &[Vec<bool>],
+        affected: &[Vec<bool>],
+    ) {
         let mut network = Network::default();
+        let mut inclusion = Inclusion::default();
         for tuple in 0..self.tuples.len() as u32 {
             let has = |marked: &[Vec<bool>]| {
                 marked.iter().zip(self.ids(tuple)).any(|(marked, id)| marked[*id as usize])
@@ -238,10 +291,17 @@ impl Shard {
             if has(changed) {
                 self.tuples[tuple as usize].entries.clear();
                 for &record in &records {
-                    let messages =
-                        self.records[record as usize].messages.as_deref().expect("it is not dominated");
-                    network.classify(effects, self.ids(tuple), messages);
-                    self.enter(tuple, record, &network.key.0);
+                    let messages = self.records[record as usize].network();
+                    if let Some(kinds) = kinds {
+                        let ids = &self.ids(tuple).to_vec();
+                        let own =
+                            Placed { lossy: Lossy { kinds, effects }, ids, network: &Vec::from(messages) };
+                        inclusion.load(own, &mut network.key);
+                        self.enter(tuple, record, &network.key.0, |other| inclusion.includes(own, other));
+                    } else {
+                        network.classify(effects, self.ids(tuple), messages);
+                        self.enter(tuple, record, &network.key.0, |_| true);
+                    }
                 }
             }
             records.into_iter().for_each(|record| self.enqueue(record));

@@ -25,8 +25,13 @@ pub(super) const DEAD: Class = 0;
 /// The mark of a message whose handler has not run.
 pub(super) const UNKNOWN: Class = Class::MAX;
 
-/// The greatest number of different messages: messages and classes have 16 bits.
-pub(super) const MESSAGES_MAX: usize = 65_000;
+/// Returns the greatest number of different messages: messages and classes have 16 bits.
+pub(super) fn messages_max(space: &Space) -> usize {
+    if space.links.consume() { LOSSY_MESSAGES_MAX } else { 65_000 }
+}
+
+/// The same on links that consume messages, where two of the bits are flags.
+const LOSSY_MESSAGES_MAX: usize = 16_000;
 
 /// A node and one of its local states.
 pub(super) type Place = (usize, ComponentId);
@@ -142,6 +147,23 @@ impl Effects {
         self.by_event.get(&(node, event)).copied()
     }
 
+    /// Returns the next local state and the messages of a step. One without an effect changes only a history variable.
+    pub(super) fn outcome(
+        &self,
+        space: &Space,
+        place: Place,
+        event: EventId,
+    ) -> (Option<ComponentId>, &[MessageId]) {
+        let row = self.row(place);
+        let (layer, base) = space.layer_of(event);
+        let all = match self.delivered_by(place.0, base) {
+            Some(id) => row.classes.get(usize::from(row.class(self.messages[usize::from(id)].slot.into()))),
+            None => row.own.iter().flatten().find(|(own, _)| *own == base).map(|(_, all)| all),
+        };
+        let effect = all.into_iter().flatten().find(|effect| usize::from(effect.layer) == layer);
+        effect.map_or((Some(place.1), &[]), |effect| (effect.to, &effect.sent))
+    }
+
     /// Returns the step in which a local state gets the message in a slot.
     pub(super) fn delivery(&self, (node, component): Place, slot: usize) -> Miss {
         let event = self.messages[usize::from(self.inboxes[node][slot])].event;
@@ -166,14 +188,24 @@ impl Effects {
             self.bytes += (tables.components.len() - rows.len()) * size_of::<Row>();
             rows.resize_with(tables.components.len(), Row::default);
         }
+        Ok((bare, self.deliverable(space, node, &Vec::from_iter(space.sent_by(node, component)))?))
+    }
+
+    /// Numbers those of a node's messages that can be delivered.
+    pub(super) fn deliverable(
+        &mut self,
+        space: &Space,
+        node: usize,
+        messages: &[(u16, u32)],
+    ) -> Result<Vec<MessageId>, Stop> {
         let mut sent = Vec::new();
-        for (to, bit) in space.sent_by(node, component) {
+        for &(to, bit) in messages {
             let receiver = space.addresses.get(usize::from(to));
             if receiver.is_some_and(|to| space.delivery.may_deliver(space.addresses[node], *to)) {
                 sent.push(self.intern(space, (to.into(), EventId::new(node, bit as usize)))?);
             }
         }
-        Ok((bare, sent))
+        Ok(sent)
     }
 
     /// Numbers a message and its images.
@@ -182,8 +214,9 @@ impl Effects {
             return Ok(*id);
         }
         let first = self.messages.len();
-        if first >= MESSAGES_MAX {
-            return Err(Stop::Unsound(format!("there are more than {MESSAGES_MAX} different messages")));
+        let max = messages_max(space);
+        if first >= max {
+            return Err(Stop::Unsound(format!("there are more than {max} different messages")));
         }
         for permutation in 0..space.permutations() {
             let (to, event) = space.event_image(delivery, permutation);
@@ -309,9 +342,17 @@ impl Effects {
         let mut effects = Vec::new();
         for (layer, miss) in (0..).zip(with_crashes(&engine.space, miss).collect::<Vec<_>>()) {
             if let Some(successor) = successor(&engine.space, miss) {
-                let (to, sent) = self.split(engine, (miss.node as usize, successor))?;
-                // Step invariants also see a step whose messages can never arrive, and history variables see every timer.
-                let is_seen = self.sees_events[miss.node as usize] && successor != miss.component
+                let node = miss.node as usize;
+                let (to, mut sent) = self.split(engine, (node, successor))?;
+                let consumes = engine.space.links.consume();
+                if consumes {
+                    let space = &engine.space;
+                    sent = self.deliverable(space, node, space.sent_in(node, miss.component, miss.event))?;
+                }
+
+                // Step invariants also see a step whose messages can never arrive, and one that only consumes its message. History
+                // variables see every timer.
+                let is_seen = self.sees_events[node] && (successor != miss.component || consumes)
                     || engine.space.sees_all && engine.space.base_group(miss.event) == engine.space.len();
                 if to != miss.component || !sent.is_empty() || is_seen {
                     effects.push(Effect { layer, to: Some(to), sent: sent.into() });

@@ -6,11 +6,14 @@
 use super::antichain::{Origin, Shard, shard_for};
 use super::effects::{MessageId, successor};
 use super::inboxes::Inboxes;
+use super::lossy::inclusion::{Inclusion, Placed};
+use super::lossy::{Entry, Lossy};
 use super::network::Bits;
 use super::round::{Candidate, Hit, Unseen, Worker, canonical};
 use crate::storage::space::{ComponentId, EventId, Miss};
 use crate::storage::visited::{StateIndex, record_of, shard_of};
 use crate::strategy::engine::Engine;
+use crate::strategy::work::Work;
 
 /// The number of states whose successors are looked up together.
 const BATCH: usize = 8;
@@ -22,6 +25,8 @@ pub(super) struct Expanded {
     pub(super) hits: Vec<(Hit, Origin)>,
     pub(super) unseen: Vec<Unseen>,
     pub(super) generated: u64,
+    /// The work of comparing networks on lossy links.
+    pub(super) work: Work,
 }
 
 /// A step whose successor has not been looked up yet.
@@ -60,6 +65,8 @@ struct Batch<'a> {
     after: Vec<ComponentId>,
     hashes: Vec<u64>,
     key: Bits,
+    network: Vec<Entry>,
+    inclusion: Inclusion,
 }
 
 impl<'a> Worker<'a> {
@@ -80,8 +87,12 @@ impl<'a> Worker<'a> {
                 step.guess.inspect(|tuple| step.shard.tuples[*tuple as usize].prefetch());
             }
             out.generated += batch.steps.len() as u64;
-            self.keep_undominated(&mut batch, &mut out.candidates);
+            match self.lossy {
+                None => self.keep_undominated(&mut batch, &mut out.candidates),
+                Some(lossy) => self.keep_undominated_on(lossy, &mut batch, &mut out.candidates),
+            }
         }
+        out.work = batch.inclusion.work;
         out
     }
 
@@ -90,7 +101,7 @@ impl<'a> Worker<'a> {
         &mut self,
         shards: &'a [Shard],
         (state, from): (usize, StateIndex),
-        Batch { sources, steps, tuples, after, hashes, key }: &mut Batch<'a>,
+        Batch { sources, steps, tuples, after, hashes, key, .. }: &mut Batch<'a>,
         out: &mut Expanded,
     ) {
         let (space, effects, shard) = (&self.engine.space, self.effects, &shards[shard_of(from)]);
@@ -98,7 +109,11 @@ impl<'a> Worker<'a> {
         let Some(messages) = &record.messages else { return };
         let (source, ids) = (&mut sources[state], shard.ids(record.tuple));
         (source.ids, source.messages, source.depth) = (ids, messages, record.depth);
-        source.inboxes.fill(effects, ids, messages, key);
+        let lossy = self.lossy;
+        match lossy {
+            None => source.inboxes.fill(effects, ids, messages, key),
+            Some(_) => source.inboxes.fill_lossy(effects, ids, messages),
+        }
         source.inboxes.for_each_step((space, effects), ids, |node, event, to, sent| {
             if !space.allows(ids, event) || space.coupling.is_some() && space.is_blocked(ids, node, event) {
                 return;
@@ -109,16 +124,22 @@ impl<'a> Worker<'a> {
                 let fault = &effects.faults[&step];
                 return out.hits.push((Hit::Fault(fault.kind, fault.problem.clone()), origin));
             };
-            let stutters = || space.sees_all && space.stutters(ids, node, event, successor(space, step));
+            let stutters = || {
+                space.sees_all && lossy.is_none() && space.stutters(ids, node, event, successor(space, step))
+            };
             if !self.engine.settings.step_invariants.is_empty() && !stutters() {
                 out.hits.extend(self.check_step(ids, (node, event), to).map(|hit| (hit, origin)));
             }
-            let is_idle = to == ids[node] && !sent.iter().any(|id| source.inboxes.lacks(*id));
+            let is_idle = to == ids[node]
+                && match lossy {
+                    None => !sent.iter().any(|id| source.inboxes.lacks(*id)),
+                    Some(lossy) => sent.iter().all(|id| lossy.absorbs(messages, *id)),
+                };
             if is_idle && !space.sees_all {
                 return;
             }
             ids.clone_into(after);
-            if !space.advance(after, node, event, to) {
+            if !space.advance_tuple(after, node, event, to) {
                 return out.unseen.push((origin, ids.to_vec(), node, event, to));
             }
             if is_idle && after == ids {
@@ -161,6 +182,49 @@ impl<'a> Worker<'a> {
         }
     }
 
+    /// Does the same on lossy links, which have no symmetry.
+    fn keep_undominated_on(&self, lossy: Lossy<'_>, batch: &mut Batch<'_>, candidates: &mut Vec<Candidate>) {
+        let space = &self.engine.space;
+        let Batch { sources, steps, tuples, key, network, inclusion, .. } = batch;
+        for (step, ids) in steps.iter().zip(tuples.chunks_exact(space.width().max(1))) {
+            let Step { origin, node, to, hash, shard, .. } = *step;
+            let known = step.guess.and_then(|_| shard.find(hash, ids));
+            if known.is_some_and(|tuple| shard.tuples[tuple as usize].is_closed) {
+                continue;
+            }
+
+            let source = &sources[step.state];
+            source.messages.clone_into(network);
+            if let Origin::Step { event, .. } = origin
+                && let Some(id) = source.inboxes.delivered_by(self.effects, node, space.layer_of(event).1)
+            {
+                lossy.deliver(network, id);
+            }
+            lossy.send(network, step.sent);
+
+            let from = (node, source.ids[node]);
+            let edge = (!self.effects.has_edge(from, to)).then_some((from, to));
+            let own = Placed { lossy, ids, network };
+            if let Some(tuple) = known.filter(|_| edge.is_none())
+                && inclusion.load(own, key)
+                && shard.includes(tuple, &key.0, inclusion, own)
+            {
+                continue;
+            }
+
+            candidates.push(Candidate {
+                origin,
+                depth: source.depth + 1,
+                hash,
+                orbit: 1,
+                ids: ids.to_vec(),
+                messages: network.clone(),
+                edge,
+                changed: Some(node as u8),
+            });
+        }
+    }
+
     fn check_step(&mut self, ids: &[ComponentId], step: (usize, EventId), to: ComponentId) -> Option<Hit> {
         let Engine { properties, space, settings, .. } = self.engine;
         let (name, hit) = match self.evaluator.check_step(properties, space, ids, step, to)? {
@@ -173,7 +237,7 @@ impl<'a> Worker<'a> {
         // Such a step counts only where its messages are new, and those states were dropped.
         let is_silent = to == ids[step.0];
         Some(if is_silent {
-            Hit::Unsound(format!("the predicate `{name}` rejects a step that only sends messages"))
+            Hit::Unsound(format!("the predicate `{name}` rejects a step that changes no node"))
         } else {
             hit
         })

@@ -110,13 +110,13 @@ pub(super) fn changes(engine: &mut Engine<'_>, values: &Values, step: Miss) -> V
     for (layer, step) in Vec::from_iter(with_crashes(&engine.space, step)).into_iter().enumerate() {
         let Some(to) = successor(&engine.space, step) else { continue };
         let mut after = before.clone();
-        if !engine.space.advance(&mut after, node, step.event, to) {
+        if !engine.space.advance_tuple(&mut after, node, step.event, to) {
             if engine.learn_step(&before, node, step.event, to).is_err() {
                 changes.push((layer, Values::default()));
                 continue;
             }
             after.clone_from(&before);
-            engine.space.advance(&mut after, node, step.event, to);
+            engine.space.advance_tuple(&mut after, node, step.event, to);
         }
         changes.extend(Some((layer, engine.space.histories(&after))).filter(|(_, after)| after != values));
     }

@@ -1,6 +1,7 @@
 //! The messages of a state that is being expanded, arranged so that a step classifies few of them again.
 
 use super::effects::{DEAD, Effects, MessageId, UNKNOWN, successor};
+use super::lossy::{Entry, message_of};
 use super::network::Bits;
 use crate::storage::space::{ComponentId, EventId, Miss, Space};
 
@@ -56,6 +57,30 @@ impl Inboxes {
         }
     }
 
+    /// Does the same on lossy links, for [`for_each_step`](Self::for_each_step) alone. There it matters which message of a class arrives.
+    pub(super) fn fill_lossy(&mut self, effects: &Effects, ids: &[ComponentId], network: &[Entry]) {
+        self.present.0.clear();
+        self.firsts.clear();
+        for &entry in network {
+            let id = message_of(entry);
+            let message = effects.messages[usize::from(id)];
+            let node = usize::from(message.to);
+            if effects.row((node, ids[node])).class(message.slot.into()) != DEAD
+                && self.present.insert(id.into())
+            {
+                self.firsts.push(id);
+            }
+        }
+    }
+
+    /// Returns the message of one of the state's steps, if it delivers one.
+    pub(super) fn delivered_by(&self, effects: &Effects, node: usize, event: EventId) -> Option<MessageId> {
+        self.firsts.iter().copied().find(|id| {
+            let message = effects.messages[usize::from(*id)];
+            message.event == event && usize::from(message.to) == node
+        })
+    }
+
     #[inline]
     pub(super) fn lacks(&self, id: MessageId) -> bool {
         !self.present.contains(id.into())
@@ -69,7 +94,7 @@ impl Inboxes {
         ids: &[ComponentId],
         mut visit: impl FnMut(usize, EventId, Option<ComponentId>, &'e [MessageId]),
     ) {
-        for place @ (node, _) in ids.iter().copied().take(self.bounds.len()).enumerate() {
+        for place @ (node, _) in ids.iter().copied().take(effects.rows.len()).enumerate() {
             for (event, all) in effects.row(place).own.iter().flatten() {
                 all.iter()
                     .for_each(|it| visit(node, space.in_layer(*event, it.layer.into()), it.to, &it.sent));

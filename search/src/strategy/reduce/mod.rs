@@ -1,9 +1,10 @@
 //! A search that drops dominated states.
 //!
-//! Delivery removes no message, and a handler sees one local state and one event. So a state simulates every state that has the
+//! No message has to arrive, and a handler sees one local state and one event. So a state simulates every state that has the
 //! same *tuple* (local states, fault counters, monitors) and a subset of its messages. History variables and shared budgets are
 //! functions of the tuple and the event, so they keep this true. Three reductions follow: saturation (`network`), subsumption
-//! (`antichain`), and classes of interchangeable messages (`classes`, `histories`).
+//! (`antichain`), and classes of interchangeable messages (`classes`, `histories`). On links that consume messages, `lossy` takes the
+//! place of saturation and of subsets.
 //!
 //! When the search is exhausted, the starts and all successors of undominated states are dominated. By induction, so is every
 //! reachable state: all reachable tuples, and all steps between them, were checked.
@@ -12,11 +13,13 @@
 //! and the first that reads it stops the search before any finding counts.
 
 mod antichain;
+mod applies;
 mod classes;
 mod effects;
 mod expand;
 mod histories;
 mod inboxes;
+mod lossy;
 mod network;
 mod path;
 mod resume;
@@ -24,31 +27,30 @@ mod round;
 mod stability;
 mod stop;
 
-use std::convert::Infallible;
-use std::sync::atomic::Ordering;
 use std::sync::{Mutex, PoisonError};
 
-use ahash::AHashSet;
-use framework::testing::{Predicate, guard};
 use serde::{Deserialize, Serialize};
 use supervisor::Progress;
 
 use self::antichain::{Origin, Rank, Shard, shard_for};
+pub(crate) use self::applies::{FIRST_LOOK, obstacle, obstacle_on_any_links, pays, would_apply};
 use self::effects::{Effects, Input};
 use self::histories::Histories;
+pub(crate) use self::lossy::LinkKinds;
+use self::lossy::Lossy;
+use self::lossy::inclusion::Placed;
 use self::round::{Admitted, Candidate, Hit, Unseen, Worker};
 pub(crate) use self::stop::Stop;
 use crate::model::order;
 use crate::model::state::State;
 use crate::results::{Budget, Verdict};
-use crate::settings::Settings;
 use crate::storage::peers::{Lost, Peers, Share};
+use crate::storage::space::pile::Pile;
 use crate::storage::space::{FaultKind, Miss};
 use crate::storage::visited::{SHARD_MAX, SHARDS, mix, state_index};
-use crate::strategy::bfs::Bfs;
 use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::{Ending, Engine, Found, Path};
-use crate::strategy::work::{Pause, REDUCED_STEP, Work};
+use crate::strategy::work::{LOSSY_STEP, REDUCED_STEP, Work};
 
 /// The states of a shard that one round expands.
 const BLOCK: usize = 256;
@@ -59,50 +61,6 @@ const TASK: usize = 32;
 /// A phase with fewer states than this runs on one thread.
 const SMALL: usize = 48;
 
-/// The number of states for each tuple from which the reduction pays. It must make up for slower steps, but grows with the depth.
-const STATES_PER_TUPLE: u64 = 3;
-
-/// Returns the reason why a search needs every state, if it does.
-pub(crate) fn obstacle(starts: &[State], settings: &Settings) -> Option<&'static str> {
-    if settings.stuck.is_some() {
-        Some("a dominated state may be deadlocked")
-    } else if settings.max_depth.is_some() {
-        Some("a depth limit counts every event")
-    } else {
-        starts.first()?.network_coupling()
-    }
-}
-
-/// Returns whether the reduction would have stayed on in all that a plain search has seen, and would have had states to drop.
-pub(crate) fn would_apply(engine: &Engine<'_>, starts: &[State]) -> bool {
-    let Engine { settings, space, properties, .. } = engine;
-    let cuts_start = |prune: &Predicate| {
-        starts.iter().any(|start| guard::catch(|| prune.check(&start.view()).is_ok()) != Ok(false))
-    };
-    obstacle(starts, settings).is_none()
-        && space.is_reducible()
-        && space.messages.len() < effects::MESSAGES_MAX
-        && !properties.has_read_network.load(Ordering::Relaxed)
-        && !settings.prunes.iter().any(cuts_start)
-}
-
-/// Returns whether the states of a plain search in memory have so few tuples that a reduced search would be faster.
-pub(crate) fn pays(bfs: &Bfs<'_>) -> bool {
-    // A sample by hash keeps the set small.
-    let (space, sample) = (&bfs.engine.space, 1 + (bfs.states >> 14));
-    let mut tuples = AHashSet::new();
-    for shard in 0..SHARDS {
-        bfs.for_each_state_of(shard, |state| {
-            let locals = state.ids.iter().take(space.len()).enumerate();
-            let hash = locals.fold(space.rest_hash(state.ids), |hash, (node, id)| {
-                mix(hash ^ u64::from(space.local_of(node, *id)) ^ 1 << 32)
-            });
-            tuples.extend(hash.is_multiple_of(sample).then_some(hash));
-        });
-    }
-    bfs.states >= STATES_PER_TUPLE * sample * tuples.len() as u64
-}
-
 /// A reduced search.
 pub(crate) struct Reduced<'s> {
     pub(crate) engine: Engine<'s>,
@@ -110,6 +68,12 @@ pub(crate) struct Reduced<'s> {
     files: Option<&'s mut Files>,
     visited: Visited,
     histories: Histories,
+    /// `None` if the system's links are duplicating.
+    kinds: Option<LinkKinds>,
+    /// Whether those kinds are weaker than the system's, so that no finding counts.
+    has_weaker_links: bool,
+    /// The work of comparing networks on lossy links.
+    comparisons: Work,
 }
 
 /// Everything that a search knows between two rounds.
@@ -135,51 +99,91 @@ struct Level {
 }
 
 impl<'s> Reduced<'s> {
-    pub(crate) fn new(mut engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
+    pub(crate) fn new(engine: Engine<'s>, peers: &'s Peers, files: Option<&'s mut Files>) -> Self {
+        let links = engine.space.links;
+        let kinds = links.consume().then(|| LinkKinds::new(engine.space.len(), |_, _| links));
+        Self { peers, files, ..Self::alone(engine, kinds) }
+    }
+
+    /// Returns a search that can only end in a proof, or give up.
+    pub(crate) fn on_weaker_links(engine: Engine<'s>, kinds: LinkKinds) -> Self {
+        Self { has_weaker_links: true, ..Self::alone(engine, Some(kinds)) }
+    }
+
+    fn alone(mut engine: Engine<'s>, kinds: Option<LinkKinds>) -> Self {
         (engine.commutation, engine.is_reduced) = (false, true);
         engine.properties.network_readers = Some(Mutex::default());
         let shards = (0..SHARDS).map(|_| Shard::new(engine.space.width())).collect();
         let visited = Visited { effects: Effects::new(&engine), shards, ..Visited::default() };
-        Self { engine, peers, files, visited, histories: Histories::default() }
-    }
-
-    /// Visits the states.
-    pub(crate) fn run(&mut self, starts: &[State], pause: Pause<'_>) -> Stop {
-        let Err(stop) = self.visit(starts, pause);
-        stop
+        Self {
+            engine,
+            peers: Peers::none(),
+            files: None,
+            visited,
+            histories: Histories::default(),
+            kinds,
+            has_weaker_links: false,
+            comparisons: 0,
+        }
     }
 
     /// Returns the work so far.
     pub(crate) fn work(&self) -> Work {
-        self.engine.work(self.visited.generated, REDUCED_STEP)
+        let step = if self.kinds.is_some() { LOSSY_STEP } else { REDUCED_STEP };
+        self.engine.work(self.visited.generated, step) + self.comparisons
     }
 
-    fn visit(&mut self, starts: &[State], pause: Pause<'_>) -> Result<Infallible, Stop> {
-        if !self.resume()? {
+    pub(crate) fn states(&self) -> u64 {
+        self.visited.states
+    }
+
+    /// Returns that ratio for a search in one process, rounded down.
+    pub(crate) fn states_per_tuple(&self) -> u64 {
+        let tuples: usize = self.visited.shards.iter().map(|shard| shard.tuples.len()).sum();
+        (self.states() / tuples.max(1) as u64).max(1)
+    }
+
+    /// Returns whether so many states differ only in their messages that weaker links may have fewer.
+    pub(crate) fn is_redundant(&self) -> bool {
+        self.states() >= FIRST_LOOK && self.states_per_tuple() >= applies::STATES_PER_TUPLE
+    }
+
+    /// Returns the largest pile of messages in the latest states.
+    pub(crate) fn pile(&self) -> Pile {
+        let mut pile = Pile::default();
+        let Some(kinds) = &self.kinds else { return pile };
+        let lossy = Lossy { kinds, effects: &self.visited.effects };
+        for shard in &self.visited.shards {
+            for record in shard.records.iter().rev().take(BLOCK) {
+                let network = record.messages.as_deref().unwrap_or_default();
+                pile.add(Placed { lossy, ids: shard.ids(record.tuple), network }.live_deliveries());
+            }
+        }
+        pile
+    }
+
+    /// Runs one round or one refinement, unless the search ends.
+    pub(crate) fn advance(&mut self, starts: &[State]) -> Result<(), Stop> {
+        if self.visited.starts.is_empty() && !self.resume()? {
             self.split_starts(starts)?;
             self.admit_starts()?;
         }
-        loop {
-            let before = self.work();
-            let own = self.visited.shards.iter().filter_map(Shard::next_rank).min();
-            match self.peers.all(own)?.into_iter().flatten().min() {
-                // Refining on the way, too, keeps a search that never ends from missing shallow states.
-                Some(rank) if self.visited.states <= self.visited.refined_at * 2 => self.round(rank)?,
-                rank => {
-                    let Visited { effects, shards, .. } = &mut self.visited;
-                    self.histories.read((&self.engine.space, self.peers), shards, effects)?;
-                    if rank.is_none() && effects.dirty.is_empty() {
-                        self.check_stability()?;
-                        return Err(Verdict::Exhausted.into());
-                    }
-                    self.refine()?;
+
+        let own = self.visited.shards.iter().filter_map(Shard::next_rank).min();
+        match self.peers.all(own)?.into_iter().flatten().min() {
+            // Refining on the way, too, keeps a search that never ends from missing shallow states.
+            Some(rank) if self.visited.states <= self.visited.refined_at * 2 => self.round(rank)?,
+            rank => {
+                let Visited { effects, shards, .. } = &mut self.visited;
+                self.histories.read((&self.engine.space, self.peers), shards, effects)?;
+                if rank.is_none() && effects.dirty.is_empty() {
+                    self.check_stability()?;
+                    return Err(Verdict::Exhausted.into());
                 }
-            }
-            self.end_round()?;
-            if !pause(self.work() - before) {
-                return Err(Verdict::Canceled.into());
+                self.refine()?;
             }
         }
+        self.end_round()
     }
 
     fn split_starts(&mut self, starts: &[State]) -> Result<(), Stop> {
@@ -190,6 +194,17 @@ impl<'s> Reduced<'s> {
                 *id = bare;
                 messages.extend(sent);
             }
+
+            // All tuples get the same outboxes, since the search keeps the messages itself.
+            if let Some(kinds) = &self.kinds {
+                let space = &self.engine.space;
+                for node in 0..space.len() {
+                    let sent = self.visited.effects.deliverable(space, node, space.in_flight(&ids, node))?;
+                    Lossy { kinds, effects: &self.visited.effects }.send(&mut messages, &sent);
+                    ids[space.outbox_word(node)] = 0;
+                }
+            }
+
             let (origin, depth, hash) =
                 (Origin::Start(number), start.depth(), self.engine.space.hash_of(&ids));
             self.visited.starts.push(Candidate {
@@ -219,10 +234,11 @@ impl<'s> Reduced<'s> {
         }
         let expanded = loop {
             let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
+            let kinds = self.kinds.as_ref();
             let mut expanded = engine.pool.map(states.len() < SMALL, states.chunks(TASK), |states| {
-                engine
-                    .properties
-                    .with_evaluator(|evaluator| Worker { engine, effects, evaluator }.expand(shards, states))
+                engine.properties.with_evaluator(|evaluator| {
+                    Worker::new(engine, effects, kinds, evaluator).expand(shards, states)
+                })
             });
             let mut unseen =
                 self.peers.concat(expanded.iter_mut().flat_map(|block| block.unseen.drain(..)).collect())?;
@@ -240,6 +256,7 @@ impl<'s> Reduced<'s> {
         let mut hits = Vec::new();
         for block in expanded {
             self.visited.generated += block.generated;
+            self.comparisons += block.work;
             candidates.extend(block.candidates);
             hits.extend(block.hits);
         }
@@ -265,6 +282,7 @@ impl<'s> Reduced<'s> {
             }
             let small = waiting.iter().map(Vec::len).sum::<usize>() < SMALL;
             let (engine, effects) = (&self.engine, &self.visited.effects);
+            let kinds = self.kinds.as_ref();
             let work = self
                 .visited
                 .shards
@@ -274,7 +292,10 @@ impl<'s> Reduced<'s> {
                 .filter(|(_, (_, candidates))| !candidates.is_empty());
             let admitted = engine.pool.map(small, work, |(number, (shard, candidates))| {
                 engine.properties.with_evaluator(|evaluator| {
-                    (number, Worker { engine, effects, evaluator }.admit(shard, candidates, room[number]))
+                    (
+                        number,
+                        Worker::new(engine, effects, kinds, evaluator).admit(shard, candidates, room[number]),
+                    )
                 })
             });
             let mut admitted = self.peers.concat(admitted)?;
@@ -307,6 +328,7 @@ impl<'s> Reduced<'s> {
 
     fn note(&mut self, admitted: &Admitted) {
         let Visited { effects, levels, states, .. } = &mut self.visited;
+        self.comparisons += admitted.work;
         *states += admitted.states.len() as u64;
         for &(depth, hash, orbit) in &admitted.states {
             levels.resize(levels.len().max(depth as usize + 1), Level::default());
@@ -320,7 +342,7 @@ impl<'s> Reduced<'s> {
     }
 
     /// Runs handlers that candidates can call.
-    fn learn(&mut self, unknown: &[(Input, Origin)]) -> Result<(), Stop> {
+    fn learn(&mut self, unknown: &[(Input, Option<Origin>)]) -> Result<(), Stop> {
         let effects = &mut self.visited.effects;
         let inputs = unknown.iter().map(|(input, _)| *input).collect();
         let Some(fatal) = effects.learn(&mut self.engine, self.peers, inputs)? else { return Ok(()) };
@@ -328,8 +350,9 @@ impl<'s> Reduced<'s> {
         let node = node as usize;
         let input = ((node, component), effects.delivered_by(node, event));
         let is_budgeted = self.engine.space.has_shared_budget(node, event);
-        let caller = unknown.iter().find(|(wanted, _)| *wanted == input && !is_budgeted);
-        let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?.1)?;
+        let caller =
+            unknown.iter().find_map(|(wanted, caller)| caller.filter(|_| *wanted == input && !is_budgeted));
+        let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?)?;
         ancestry.1.push((node, event));
         Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)))))
     }
@@ -338,6 +361,10 @@ impl<'s> Reduced<'s> {
     fn show_silent(&mut self, unseen: Vec<Unseen>) -> Result<(), Stop> {
         for (origin, ids, node, event, to) in unseen {
             if let Err((predicate, panic)) = self.engine.learn_step(&ids, node, event, to) {
+                // The step may lie inside a loop, to which the ancestry does not lead.
+                if self.kinds.is_some() {
+                    return Err(Stop::Unsound(format!("the monitor `{predicate}` cannot judge a step")));
+                }
                 let mut ancestry = self.ancestry(origin)?;
                 ancestry.1.push((node, event));
                 let found = Found::PredicatePanic { predicate, panic, at: self.unfold(ancestry) };
@@ -373,7 +400,7 @@ impl<'s> Reduced<'s> {
         }
         self.engine.pool.map(*states < SMALL as u64, shards, |shard| {
             self.engine.settings.supervision.still_works();
-            shard.revise(effects, &changed, &affected);
+            shard.revise(effects, self.kinds.as_ref(), &changed, &affected);
         });
         self.admit_starts()
     }
@@ -394,12 +421,14 @@ impl<'s> Reduced<'s> {
                 return Err(Verdict::Canceled.into());
             }
             Hit::Unsound(reason) => return Err(Stop::Unsound(reason)),
+            Hit::Crowded(reason) => return Err(Stop::Crowded(reason)),
             Hit::Fault(kind, problem) => fault_at(kind, problem, self.unfold(self.ancestry(origin)?)),
             Hit::Panic(predicate, panic) => {
                 Found::PredicatePanic { predicate, panic, at: self.unfold(self.ancestry(origin)?) }
             }
             Hit::Violation(invariant) => Found::Violation { invariant, at: self.path_to(origin)? },
             Hit::Goal(goal) => {
+                hits.retain(|(hit, _)| matches!(hit, Hit::Goal(_)));
                 hits.truncate(self.engine.settings.max_goal_states.max(1));
                 let at = hits.iter().map(|(_, origin)| self.path_to(*origin)).collect::<Result<_, _>>()?;
                 Found::Goals { goal, at }
@@ -408,7 +437,7 @@ impl<'s> Reduced<'s> {
         Err(Stop::Ended(Ending::Found(found)))
     }
 
-    fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         let Visited { effects, shards, .. } = &self.visited;
         let own = effects.bytes + self.histories.bytes;
         self.engine.space.bytes() + own as u64 + shards.iter().map(Shard::bytes).sum::<u64>()

@@ -3,6 +3,7 @@
 use super::Reduced;
 use super::antichain::Origin;
 use super::effects::successor;
+use super::lossy::Lossy;
 use super::network::Network;
 use super::round::{Candidate, canonical};
 use super::stop::Stop;
@@ -21,6 +22,10 @@ struct Taken {
 impl Reduced<'_> {
     /// Returns the start and the steps that lead to a state, each as its predecessor names it.
     pub(super) fn ancestry(&self, mut origin: Origin) -> Result<Path, Stop> {
+        if self.has_weaker_links {
+            return Err(Stop::Unsound("the real links may not allow this path".to_owned()));
+        }
+
         let mut steps = Vec::new();
         loop {
             match origin {
@@ -39,6 +44,10 @@ impl Reduced<'_> {
     /// Returns the real path for an ancestry. The outcome of its last step need not be known.
     pub(super) fn unfold(&self, (start, steps): Path) -> Path {
         let (space, effects) = (&self.engine.space, &self.visited.effects);
+        if let Some(kinds) = &self.kinds {
+            return Lossy { kinds, effects }.unroll(&self.engine, &self.visited.starts, (start, steps));
+        }
+
         let Candidate { mut ids, mut messages, .. } = self.visited.starts[start].clone();
         let at_start = messages.len();
         let (mut network, mut path) = (Network::default(), Vec::new());
@@ -50,16 +59,7 @@ impl Reduced<'_> {
                 path.push(Taken { step, messages: messages.len(), is_needed: true });
                 break;
             }
-            let (row, (layer, base)) = (effects.row((node, ids[node])), space.layer_of(event));
-            let all = match effects.delivered_by(node, base) {
-                Some(id) => {
-                    row.classes.get(usize::from(row.class(effects.messages[usize::from(id)].slot.into())))
-                }
-                None => row.own.iter().flatten().find(|(own, _)| *own == base).map(|(_, all)| all),
-            };
-            let effect = all.into_iter().flatten().find(|effect| usize::from(effect.layer) == layer);
-            // A step without one changes only a history variable.
-            let (to, sent) = effect.map_or((Some(ids[node]), &[][..]), |effect| (effect.to, &effect.sent));
+            let (to, sent) = effects.outcome(space, (node, ids[node]), event);
             messages.extend(sent.iter().filter(|id| network.lacks(**id)));
             path.push(Taken { step, messages: messages.len(), is_needed: true });
             space.advance(&mut ids, node, event, to.expect("a faulty handler has no successor"));

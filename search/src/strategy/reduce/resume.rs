@@ -76,6 +76,7 @@ impl Reduced<'_> {
     /// checkpoint may lack a successor.
     fn expand_again(&self) -> Expanded {
         let (engine, Visited { effects, shards, .. }) = (&self.engine, &self.visited);
+        let kinds = self.kinds.as_ref();
         let mut all = Expanded::default();
         if engine.settings.step_invariants.is_empty() && engine.space.symmetry.is_none() {
             return all;
@@ -89,7 +90,7 @@ impl Reduced<'_> {
             let records = (0..shard.records.len() as u32).filter(is_expanded);
             let states = Vec::from_iter(records.map(|record| state_index(number, record)));
             engine.properties.with_evaluator(|evaluator| {
-                let mut worker = Worker { engine, effects, evaluator };
+                let mut worker = Worker::new(engine, effects, kinds, evaluator);
                 Vec::from_iter(states.chunks(1 << 10).map(|block| {
                     engine.settings.supervision.still_works();
                     let Expanded { hits, candidates, .. } = worker.expand(shards, block);

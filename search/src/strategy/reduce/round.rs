@@ -4,10 +4,20 @@ use serde::{Deserialize, Serialize};
 
 use super::antichain::{Origin, Shard};
 use super::effects::{Effects, Input, MessageId, Place};
-use super::network::Network;
+use super::lossy::inclusion::{Inclusion, Placed};
+use super::lossy::loops::{Accelerator, Lacking};
+use super::lossy::{Entry, LinkKinds, Lossy};
+use super::network::{Bits, Network};
 use crate::storage::space::{ComponentId, EventId, FaultKind, Space};
 use crate::strategy::engine::Engine;
 use crate::strategy::properties::{Changed, Evaluator, Finding, Role};
+use crate::strategy::work::Work;
+
+/// On lossy links, the greatest number of undominated networks of one tuple. Each step is compared with all of them.
+const NETWORKS_MAX: usize = 2_000;
+
+/// The greatest [backlog](Inclusion::backlog) of a network. Beyond it, messages are likely to pile up forever.
+const BACKLOG_MAX: usize = 200;
 
 /// A state that was reached, and may be new. With symmetry, it is the image with the least hash.
 #[derive(Clone, Serialize, Deserialize)]
@@ -40,6 +50,7 @@ pub(super) enum Hit {
     Panic(String, String),
     Violation(usize),
     Goal(usize),
+    Crowded(String),
 }
 
 /// The result of admitting candidates to a shard. All processes need it.
@@ -50,12 +61,14 @@ pub(super) struct Admitted {
     pub(super) pruned: Vec<usize>,
     pub(super) hits: Vec<(Hit, Origin)>,
     pub(super) edges: Vec<(Place, ComponentId)>,
-    /// The handlers that have to run, each with a candidate that can call it.
-    pub(super) unknown: Vec<(Input, Origin)>,
+    /// The handlers that have to run, each with a candidate that can call it at once, if there is one.
+    pub(super) unknown: Vec<(Input, Option<Origin>)>,
     /// The steps that only send unless they change a history variable, each with a candidate that can take it.
     pub(super) unseen: Vec<Unseen>,
     /// Whether candidates wait for those handlers and steps, or for room in the budget.
     pub(super) waits: bool,
+    /// The work of comparing networks on lossy links.
+    pub(super) work: Work,
 }
 
 /// Appends the image of a tuple that stands for its orbit. Returns its hash, the permutation, and the size of the orbit.
@@ -80,9 +93,31 @@ pub(super) struct Worker<'a> {
     pub(super) engine: &'a Engine<'a>,
     pub(super) effects: &'a Effects,
     pub(super) evaluator: &'a mut Evaluator,
+    /// `None` on duplicating links.
+    pub(super) lossy: Option<Lossy<'a>>,
 }
 
-impl Worker<'_> {
+/// The memory for admitting candidates on lossy links.
+struct Entrance<'a> {
+    lossy: Lossy<'a>,
+    accelerator: Accelerator<'a>,
+    inclusion: Inclusion,
+    key: Bits,
+    network: Vec<Entry>,
+    /// The number of states that may be added.
+    room: u64,
+}
+
+impl<'a> Worker<'a> {
+    pub(super) fn new(
+        engine: &'a Engine<'a>,
+        effects: &'a Effects,
+        kinds: Option<&'a LinkKinds>,
+        evaluator: &'a mut Evaluator,
+    ) -> Self {
+        Self { engine, effects, evaluator, lossy: kinds.map(|kinds| Lossy { kinds, effects }) }
+    }
+
     /// Adds at most `room` undominated candidates to a shard, saturated. Leaves those that have to wait.
     pub(super) fn admit(
         &mut self,
@@ -93,6 +128,14 @@ impl Worker<'_> {
         let (space, effects) = (&self.engine.space, self.effects);
         let mut out = Admitted::default();
         let (mut network, mut messages, mut unknown) = (Network::default(), Vec::new(), Vec::new());
+        let mut entrance = self.lossy.map(|lossy| Entrance {
+            lossy,
+            accelerator: Accelerator::new(self.engine, lossy),
+            inclusion: Inclusion::default(),
+            key: Bits::default(),
+            network: Vec::new(),
+            room,
+        });
         // Larger networks first: they dominate the others.
         candidates
             .sort_by_cached_key(|candidate| (std::cmp::Reverse(candidate.messages.len()), candidate.origin));
@@ -113,6 +156,9 @@ impl Worker<'_> {
                 return false;
             }
             out.edges.extend(candidate.edge.take());
+            if let Some(entrance) = &mut entrance {
+                return !self.admit_lossy(entrance, (shard, tuple), candidate, &mut out);
+            }
             if !antichain.is_empty()
                 && network.classify(effects, ids, &candidate.messages)
                 && antichain.covers(&network.key.0)
@@ -122,19 +168,68 @@ impl Worker<'_> {
             messages.clone_from(&candidate.messages);
             network.saturate((space, effects), ids, &mut messages, &mut unknown, |_, _| {});
             if !unknown.is_empty() || !network.unseen.is_empty() {
-                out.unknown.extend(unknown.drain(..).map(|input| (input, origin)));
+                out.unknown.extend(unknown.drain(..).map(|input| (input, Some(origin))));
                 let step = |(node, event): (usize, EventId)| (origin, ids.clone(), node, event, ids[node]);
                 out.unseen.extend(network.unseen.drain(..).map(step));
                 return true;
             }
             if !is_full {
-                shard.add_state(tuple, (origin, depth), &messages, &network.key.0);
+                shard.add_state(tuple, (origin, depth), &messages, &network.key.0, |_| true);
                 out.states.push((depth, hash.wrapping_add(messages.len() as u64), orbit));
             }
             is_full
         });
         out.waits = !candidates.is_empty();
+        out.work = entrance.map_or(0, |entrance| entrance.inclusion.work);
         out
+    }
+
+    /// Adds a candidate on lossy links, accelerated, unless it is dominated. Returns `false` if it has to wait.
+    fn admit_lossy(
+        &mut self,
+        entrance: &mut Entrance<'a>,
+        (shard, tuple): (&mut Shard, u32),
+        candidate: &Candidate,
+        out: &mut Admitted,
+    ) -> bool {
+        let Entrance { lossy, accelerator, inclusion, key, network, room } = entrance;
+        let Candidate { origin, depth, hash, ref ids, ref messages, .. } = *candidate;
+        let own = Placed { lossy: *lossy, ids, network: messages };
+        let is_known = inclusion.load(own, key);
+        if is_known && shard.includes(tuple, &key.0, inclusion, own) {
+            return true;
+        }
+
+        network.clone_from(messages);
+        accelerator.accelerate(self.evaluator, origin, ids, network);
+        let own = Placed { network, ..own };
+        let is_known = if network == messages { is_known } else { inclusion.load(own, key) };
+
+        let Lacking { mut unknown, unseen, panicked } = std::mem::take(&mut accelerator.lacking);
+        if let Some(predicate) = panicked {
+            out.hits.push((Hit::Unsound(format!("the predicate `{predicate}` panics")), origin));
+        }
+        if !is_known {
+            unknown.extend(own.unknown_inputs());
+        }
+        if !unknown.is_empty() || !unseen.is_empty() || out.states.len() as u64 >= *room {
+            for input @ ((node, local), _) in unknown {
+                out.unknown.push((input, (ids[node] == local).then_some(origin)));
+            }
+            out.unseen.extend(unseen);
+            return false;
+        }
+
+        shard.add_state(tuple, (origin, depth), network, &key.0, |other| inclusion.includes(own, other));
+        out.states.push((depth, hash.wrapping_add(network.len() as u64), 1));
+        if inclusion.backlog > BACKLOG_MAX {
+            out.hits.push((Hit::Crowded(format!("more than {BACKLOG_MAX} messages are in flight")), origin));
+        } else if shard.tuples[tuple as usize].len() > NETWORKS_MAX {
+            let reason =
+                format!("more than {NETWORKS_MAX} states have the same nodes, and none dominates another");
+            out.hits.push((Hit::Crowded(reason), origin));
+        }
+        true
     }
 
     /// Checks a new tuple. Returns whether it has a finding or is pruned.

@@ -11,6 +11,8 @@ pub(crate) enum Stop {
     Ended(Ending),
     /// The reduction cannot be used, for this reason.
     Unsound(String),
+    /// The networks are too many or too long to compare, for this reason.
+    Crowded(String),
     Failed(Failure),
 }
 

@@ -1,0 +1,184 @@
+//! Tries the proof on weaker links, beside a search on the real ones.
+//!
+//! Weaker links allow every execution of the real ones, so a search that exhausts them without a finding covers the real links too. Any
+//! other end says nothing, and is dropped. They have at least as many tuples, but often far fewer networks for each, since they forget
+//! order and numbers. So each kind is tried once the search on the next stronger one has many states for each tuple.
+
+use std::time::Instant;
+
+use framework::testing::Links;
+
+use crate::config::Config;
+use crate::model::state::State;
+use crate::results::Verdict;
+use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::reduce::{self, LinkKinds, Reduced, Stop};
+use crate::strategy::work::{Pause, Work};
+
+/// The weaker searches get this many times the work of the real one, which has proved wasteful by then.
+const WORK_SHARE: Work = 3;
+
+/// The memory limit is this many times the memory of all weaker searches.
+const MEMORY_SHARE: u64 = 3;
+
+/// A way to weaken links. Each allows all that the one before it does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Weakening {
+    /// All links may lose messages.
+    Lossy,
+    /// Those between servers may also duplicate and reorder them.
+    BetweenServers,
+    /// All may do so.
+    Duplicating,
+}
+
+impl Weakening {
+    /// All ways, from the strongest links to the weakest.
+    pub const ALL: [Self; 3] = [Self::Lossy, Self::BetweenServers, Self::Duplicating];
+
+    /// Completes "links that".
+    pub(crate) fn text(self) -> &'static str {
+        match self {
+            Self::Lossy => "may also lose messages",
+            Self::BetweenServers => "may also duplicate the messages between servers",
+            Self::Duplicating => "may also duplicate messages",
+        }
+    }
+
+    fn kinds(self, start: &State) -> LinkKinds {
+        let lossy = if start.links().may_lose() { start.links() } else { Links::Fifo };
+        let is_client = |node: usize| {
+            start.local(node).node.as_worker().is_some() || start.addresses()[node].label() == "client"
+        };
+        LinkKinds::new(start.addresses().len(), |from, to| match self {
+            Self::Lossy => lossy,
+            Self::BetweenServers if is_client(from) || is_client(to) => lossy,
+            Self::BetweenServers | Self::Duplicating => Links::Duplicating,
+        })
+    }
+}
+
+/// A search on weaker links.
+pub(super) struct Rung<'s> {
+    pub(super) weakening: Weakening,
+    pub(super) search: Reduced<'s>,
+}
+
+/// The searches on weaker links. Together they get as many states as the one on the real links.
+pub(super) struct Ladder<'s> {
+    starts: &'s [State],
+    settings: &'s Config,
+    begun: Instant,
+    /// From the weakest links to the strongest.
+    untried: Vec<Weakening>,
+    /// From the strongest links to the weakest.
+    running: Vec<Rung<'s>>,
+    pub(super) proof: Option<Rung<'s>>,
+    /// The work that the ladder may do so far, and that it has done.
+    earned: Work,
+    spent: Work,
+    is_canceled: bool,
+}
+
+impl<'s> Ladder<'s> {
+    /// Prepares those of some weakenings that make a difference.
+    pub(super) fn new(starts: &'s [State], settings: &'s Config, weakenings: &[Weakening]) -> Self {
+        let mut untried = Vec::new();
+        if let Some(start) = starts.first().filter(|start| start.links().consume())
+            && reduce::obstacle_on_any_links(starts, settings).is_none()
+        {
+            let real = start.links().may_lose().then(|| Weakening::Lossy.kinds(start));
+            untried.extend(weakenings.iter().rev().filter(|it| Some(it.kinds(start)) != real));
+            untried.dedup_by_key(|it: &mut Weakening| it.kinds(start));
+        }
+        Self {
+            starts,
+            settings,
+            begun: Instant::now(),
+            untried,
+            running: Vec::new(),
+            proof: None,
+            earned: 0,
+            spent: 0,
+            is_canceled: false,
+        }
+    }
+
+    /// Returns whether it has something to try, and has not begun.
+    pub(super) fn waits(&self) -> bool {
+        self.running.is_empty() && !self.untried.is_empty()
+    }
+
+    /// Starts the search on the next weaker links.
+    pub(super) fn descend(&mut self) {
+        let Some(weakening) = self.untried.pop() else { return };
+        let Ok(mut engine) = Engine::new(self.starts, self.settings) else { return };
+        engine.begun = self.begun;
+        let search = Reduced::on_weaker_links(engine, weakening.kinds(&self.starts[0]));
+        self.running.push(Rung { weakening, search });
+    }
+
+    /// Takes the place of a pause of the real search. Returns whether that should continue.
+    pub(super) fn keep_up(&mut self, work: Work, pause: Pause<'_>) -> bool {
+        self.is_canceled |= !pause(work);
+        if !self.running.is_empty() {
+            self.earned += work * WORK_SHARE;
+        }
+        while self.spent < self.earned && self.advance(pause) {}
+        !self.is_canceled && self.proof.is_none()
+    }
+
+    /// Continues alone, after the real search has reached a limit.
+    pub(super) fn finish(&mut self, pause: Pause<'_>) {
+        while self.advance(pause) {}
+    }
+
+    /// Runs one round of one search. Returns whether there was one to run.
+    fn advance(&mut self, pause: Pause<'_>) -> bool {
+        // The fewer states a search needs for a tuple, the more time it gets.
+        let weight = |rung: &Rung<'_>| rung.search.work() * rung.search.states_per_tuple();
+        let next = (0..self.running.len()).min_by_key(|place| weight(&self.running[*place]));
+        let Some(place) = next.filter(|_| !self.is_canceled) else { return false };
+
+        let search = &mut self.running[place].search;
+        let before = search.work();
+        let outcome = search.advance(self.starts);
+        let work = search.work() - before;
+        self.spent += work;
+
+        match outcome {
+            Ok(()) if self.is_over_budget() => self.give_up_from(0),
+            Ok(()) if self.running.last().is_some_and(|rung| rung.search.is_redundant()) => self.descend(),
+            Ok(()) => {}
+            Err(Stop::Ended(Ending::Verdict(Verdict::Exhausted, _))) => {
+                self.proof = Some(self.running.remove(place));
+                self.give_up_from(0);
+                return true;
+            }
+            Err(Stop::Crowded(_)) => {
+                self.running.remove(place);
+                if place == self.running.len() {
+                    self.descend();
+                }
+            }
+            // Still weaker links would end in the same way.
+            Err(_) => self.give_up_from(place),
+        }
+
+        self.is_canceled = !pause(work);
+        true
+    }
+
+    fn is_over_budget(&self) -> bool {
+        let searches = || self.running.iter().map(|rung| &rung.search);
+        let states: u64 = searches().map(Reduced::states).sum();
+        let bytes: u64 = searches().map(Reduced::bytes).sum();
+        self.settings.max_states.is_some_and(|max| states > max)
+            || searches().any(|search| bytes > search.engine.max_memory() / MEMORY_SHARE)
+    }
+
+    fn give_up_from(&mut self, place: usize) {
+        self.running.truncate(place);
+        self.untried.clear();
+    }
+}
