@@ -160,7 +160,7 @@ impl Residual {
         let place = self.place(client).map_err(|_| ResidualError::Foreign)?;
         let mut possible = BTreeSet::new();
         let mut with_it = BTreeSet::new();
-        let mut seen = self.earliest.clone();
+        let mut seen = BTreeSet::new();
         let mut stack: Vec<Configuration> = std::mem::take(&mut self.earliest).into_iter().collect();
         while let Some(configuration) = stack.pop() {
             if let Some(got) = configuration.responses[place] {
@@ -172,11 +172,11 @@ impl Residual {
                 continue;
             }
             for next in self.later(object, &configuration)? {
-                if seen.insert(next.clone()) {
+                if next.responses[place].is_some() || seen.insert(next.clone()) {
                     stack.push(next);
                 }
             }
-            if seen.len() > CONFIGURATIONS_MAX {
+            if seen.len() + with_it.len() > CONFIGURATIONS_MAX {
                 return Err(ResidualError::TooMany { waiting: self.waiting.len() });
             }
         }
@@ -246,16 +246,13 @@ impl Residual {
             let mut seen = BTreeSet::new();
             let mut stack: Vec<Configuration> = self.earliest.iter().cloned().collect();
             while let Some(configuration) = stack.pop() {
-                if self.earliest.len() <= COMPARED_MAX
-                    && !self.earliest.iter().any(|other| configuration.may_lead_to(other))
-                {
-                    continue;
-                }
                 for next in self.later(object, &configuration)? {
                     // An effect cannot be undone, so of two configurations at most one results from the other: never
                     // are both removed.
                     self.earliest.remove(&next);
-                    if seen.insert(next.clone()) {
+                    let is_useful = self.earliest.len() > COMPARED_MAX
+                        || self.earliest.iter().any(|other| next.may_lead_to(other));
+                    if is_useful && seen.insert(next.clone()) {
                         stack.push(next);
                     }
                 }
