@@ -71,12 +71,10 @@ impl Attempt for Walks {
     }
 
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
-        let work = if self.yields {
-            let all = work_of(turn, report);
-            let early = all.min(PATIENCE.saturating_sub(self.work));
-            early + (all - early) * LATE_WEIGHT
-        } else {
-            Cost::of(turn, report).work
+        let work = match work_of(turn, report) {
+            _ if !self.yields => Cost::of(turn, report).work,
+            work if self.work + work > PATIENCE => work * LATE_WEIGHT,
+            work => work,
         };
 
         // Otherwise walks that cannot take a step would never spend the budget.

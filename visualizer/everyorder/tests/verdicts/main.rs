@@ -15,7 +15,11 @@ mod inits;
 mod losses;
 mod obligations;
 mod open_choices;
+mod pauses;
 mod portfolio;
+mod proofs;
+#[path = "../../benches/proofs/protocols/mod.rs"]
+mod protocols;
 mod refusals;
 mod strategies;
 mod timers;

@@ -1,0 +1,175 @@
+//! Proofs on links that consume messages, and the cases in which their short cuts must not apply.
+
+use std::time::Duration;
+
+use everyorder::search::{self, Conclusion, Settings};
+use everyorder::testing::Event;
+use everyorder::{Address, Check, Context, Links, Model, Node, Predicate, StepPredicate};
+use serde::{Deserialize, Serialize};
+
+use crate::protocols;
+
+fn check(name: &str, size: u8, links: Links) -> Check {
+    Check::new(protocols::model(name, size).unwrap()).links(links)
+}
+
+/// Returns the details of a check, which must have this conclusion.
+#[track_caller]
+fn concludes(conclusion: Conclusion, check: Check) -> String {
+    let report = check.verbose().run();
+    assert_eq!(report.conclusion(), conclusion, "{report}");
+    report.to_string()
+}
+
+#[test]
+fn protocols_with_retries_are_proved_on_ordered_links() {
+    for (name, size) in [("wait", 3), ("bit", 4), ("pb-tcp", 2)] {
+        concludes(Conclusion::Passed, check(name, size, Links::Fifo).reduce().max_states(1_000));
+        concludes(Conclusion::Passed, check(name, size, Links::Fifo).auto());
+        let details = concludes(Conclusion::Passed, check(name, size, Links::ReliableFifo).auto());
+        assert!(details.contains("on links that may also lose messages"), "{details}");
+    }
+}
+
+#[test]
+fn protocols_that_need_order_fail_without_it_in_real_steps() {
+    for (name, size) in [("bit", 4), ("pb-tcp", 2)] {
+        let check = check(name, size, Links::AtMostOnce);
+        for check in [check.clone().reduce(), check.auto()] {
+            let report = check.run();
+            assert!(report.to_string().contains("violated: in order"), "{report}");
+            let trace = report.results.trace.as_ref().unwrap();
+            let states = search::replay(trace, &Settings::default().delivery).unwrap();
+            assert_eq!(states.len(), trace.events.len() + 1);
+        }
+    }
+}
+
+#[test]
+fn a_default_search_falls_back_to_the_proof() {
+    concludes(Conclusion::Passed, check("bit", 4, Links::ReliableFifo));
+}
+
+#[test]
+fn a_protocol_that_needs_single_requests_is_proved_with_duplicates_between_servers() {
+    concludes(Conclusion::Failed, check("abd", 2, Links::Duplicating).auto());
+    for links in [Links::AtMostOnce, Links::Fifo, Links::ReliableFifo] {
+        let details = concludes(Conclusion::Passed, check("abd", 2, links).auto());
+        assert!(details.contains("duplicate the messages between servers visited 1,358 states"), "{details}");
+    }
+}
+
+#[test]
+fn the_plain_search_keeps_ignored_deliveries() {
+    let states = |check: Check| check.run().results.stats.states;
+    let check = check("synod", 2, Links::Fifo);
+    assert!(states(check.clone()) > 10 * states(check.reduce()));
+}
+
+#[test]
+fn an_infinite_search_names_the_message_that_piles_up() {
+    let check = check("wait", 3, Links::Fifo).max_states(20_000);
+    for check in [check.clone(), check.deadlock().auto()] {
+        let text = concludes(Conclusion::Undecided, check);
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert!(text.contains("copies of `Data` from server1 to server2"), "{text}");
+    }
+}
+
+const SINK: Address = Address::server(9);
+
+/// Sends the numbers up to `last` at its start. With a `period`, it also sends 0 at every so many ticks.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Source {
+    last: u8,
+    period: Option<u8>,
+    ticks: u8,
+}
+
+impl Node for Source {
+    type Message = u8;
+    type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context<u8, ()>) {
+        (1..=self.last).for_each(|number| ctx.send(SINK, number));
+        if self.period.is_some() {
+            ctx.set_timer((), Duration::from_millis(10));
+        }
+    }
+
+    fn on_message(&mut self, _: Address, _: u8, _: &mut Context<u8, ()>) {}
+
+    fn on_timer(&mut self, (): (), ctx: &mut Context<u8, ()>) {
+        self.ticks = (self.ticks + 1) % self.period.unwrap();
+        if self.ticks == 0 {
+            ctx.send(SINK, 0);
+        }
+        ctx.set_timer((), Duration::from_millis(10));
+    }
+}
+
+/// Counts the zeros up to 5, and follows the numbers of the first source. It ignores the rest.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Sink {
+    zeros: u8,
+    last: u8,
+    has_gap: bool,
+}
+
+impl Node for Sink {
+    type Message = u8;
+    type Timer = ();
+
+    fn on_message(&mut self, from: Address, number: u8, _: &mut Context<u8, ()>) {
+        if number == 0 {
+            self.zeros = 5.min(self.zeros + 1);
+        } else if from == Address::server(1) {
+            self.has_gap |= number != self.last + 1;
+            self.last = number;
+        }
+    }
+}
+
+fn flow(sources: u16, source: &Source) -> Model {
+    let model = Model::new().node(SINK, Sink::default());
+    (1..=sources).fold(model, |model, number| model.node(Address::server(number), source.clone()))
+}
+
+#[test]
+fn a_finding_on_weaker_links_does_not_count() {
+    let model = || flow(4, &Source { last: 9, ..Source::default() });
+    let check = |model| Check::new(model).links(Links::ReliableFifo).auto();
+    let has_gap = Predicate::for_each("a gap", |_, sink: &Sink| sink.has_gap.into());
+
+    assert!(concludes(Conclusion::Passed, check(model())).contains("on links that may also lose"));
+    assert!(concludes(Conclusion::Passed, check(model().invariant(has_gap.not()))).contains("10,000 states"));
+    concludes(Conclusion::GoalNotFound, check(model().goal(has_gap)));
+}
+
+#[test]
+fn properties_still_see_ignored_deliveries() {
+    let model = || flow(2, &Source { last: 2, ..Source::default() });
+    let is_busy = Predicate::holds("busy", |view| !view.envelopes().is_empty());
+    let is_of_first = StepPredicate::new("of the first", |step| {
+        matches!(step.event, Event::Deliver(envelope) if envelope.from == Address::server(1)).into()
+    });
+    for model in [model().invariant(is_busy), model().step_invariant(is_of_first)] {
+        concludes(Conclusion::Failed, Check::new(model).links(Links::AtMostOnce).reduce());
+    }
+}
+
+#[test]
+fn a_loop_of_several_steps_is_unrolled_unless_it_is_cut() {
+    let few = Predicate::for_each("few zeros", |_, sink: &Sink| (sink.zeros < 5).into());
+    let early = Predicate::for_each("early", |_, source: &Source| (source.ticks < 2).into());
+    let model = || flow(1, &Source { period: Some(3), ..Source::default() });
+
+    for links in [Links::AtMostOnce, Links::Fifo] {
+        let check = |model| Check::new(model).links(links).reduce().max_states(100);
+        concludes(Conclusion::Passed, check(model()));
+        concludes(Conclusion::Passed, check(model().invariant(few.clone()).assume(early.clone())));
+
+        let report = check(model().invariant(few.clone())).run();
+        assert_eq!(report.results.trace.as_ref().unwrap().events.len(), 5 * 3 + 5, "{report}");
+    }
+}
