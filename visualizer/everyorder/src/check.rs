@@ -267,7 +267,8 @@ impl Check {
         self.with(SearchOption::Symmetry)
     }
 
-    /// Takes turns between guided walks and an exhaustive search, and so finds deep bugs as well as shallow ones.
+    /// Takes turns between guided walks and an exhaustive search with reductions. It is the usual choice, since it finds deep bugs and
+    /// proves correct protocols on any links.
     pub fn auto(self) -> Self {
         let seed = self.job.query.seed;
         self.strategy(Strategy::Auto, seed)

@@ -25,7 +25,7 @@
 //!
 //! let once = Predicate::holds("counts once", |view| view.nodes::<Counter>().all(|(_, node)| node.0 <= 1));
 //! let model = Model::new().node(Address::server(1), Counter(0)).invariant(once);
-//! Check::new(model).links(Links::AtMostOnce).assert_ok();
+//! Check::new(model).links(Links::AtMostOnce).auto().assert_ok();
 //! ```
 //!
 //! With the default feature `cli`, `everyorder::main` turns a [`Protocol`] into a program that searches, explores, replays and
