@@ -19,8 +19,8 @@ pub(crate) const REDUCED_STEP: Work = 15;
 /// The same on lossy links, without the comparisons of networks.
 pub(crate) const LOSSY_STEP: Work = 10;
 
-/// The least for a step of a guided walk, however small its handler is.
-pub(crate) const GUIDED_STEP: Work = 120;
+/// The least for a step of a guided walk that checks linearizability, which it cannot cache.
+pub(crate) const MONITORED_STEP: Work = 250;
 
 /// The words of keys, and the messages in flight, that a reduced search on lossy links compares in one unit.
 pub(crate) const KEY_WORDS_PER_WORK: usize = 128;

@@ -109,7 +109,7 @@ impl Query {
         }
 
         // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.
-        let mut walks = Walks::new(fallback.is_none());
+        let mut walks = Walks::new(&query, fallback.is_none());
         let mut shallow = Shallow::default();
         let mut generated = Generated::new(own.is_some());
         let mut exhaustive = Exhaustive::new(fallback.is_none());

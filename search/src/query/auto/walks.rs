@@ -12,17 +12,19 @@ use crate::query::allocation::Turn;
 use crate::query::ledger::OWN;
 use crate::query::report::Report;
 use crate::strategy::guided;
-use crate::strategy::work::{GUIDED_STEP, Work};
+use crate::strategy::work::{MONITORED_STEP, Work};
 
 /// The work after which walks yield to a proof. Most bugs that they can find show sooner, and most checks are of correct code.
-const PATIENCE: Work = 4_000_000;
+const PATIENCE: Work = 8_000_000;
 
 /// The factor by which their work counts from then on.
 const LATE_WEIGHT: Work = 4;
 
 pub(super) struct Walks {
-    /// Whether they yield at all.
+    /// Whether they yield at all. In a fallback they do not, since its work is limited.
     yields: bool,
+    /// The least work of a step.
+    step: Work,
     /// The work of the turns so far.
     work: Work,
     has_begun: bool,
@@ -31,14 +33,16 @@ pub(super) struct Walks {
 }
 
 impl Walks {
-    pub(super) fn new(yields: bool) -> Self {
-        Self { yields, work: 0, has_begun: false, campaigns: 0..0 }
+    pub(super) fn new(query: &Query, yields: bool) -> Self {
+        let is_monitored = query.settings.monitors.iter().any(|monitor| monitor.history().is_none());
+        let step = if is_monitored { MONITORED_STEP } else { 0 };
+        Self { yields, step, work: 0, has_begun: false, campaigns: 0..0 }
     }
-}
 
-fn work_of(turn: Turn, report: &Report) -> Work {
-    let steps: u64 = report.details.paces.iter().map(|pace| pace.states).sum();
-    Cost::of(turn, report).work.max(steps * GUIDED_STEP)
+    fn work_of(&self, turn: Turn, report: &Report) -> Work {
+        let steps: u64 = report.details.paces.iter().map(|pace| pace.states).sum();
+        Cost::of(turn, report).work.max(steps * self.step)
+    }
 }
 
 impl Attempt for Walks {
@@ -71,7 +75,7 @@ impl Attempt for Walks {
     }
 
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
-        let work = match work_of(turn, report) {
+        let work = match self.work_of(turn, report) {
             _ if !self.yields => Cost::of(turn, report).work,
             work if self.work + work > PATIENCE => work * LATE_WEIGHT,
             work => work,
@@ -82,6 +86,6 @@ impl Attempt for Walks {
     }
 
     fn record(&mut self, turn: Turn, report: Option<&Report>) {
-        self.work += report.map_or(0, |report| work_of(turn, report));
+        self.work += report.map_or(0, |report| self.work_of(turn, report));
     }
 }
