@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use framework::model::{Input, Transition};
 use framework::testing::{AnyWorker, Event, Local, Pace, guard};
@@ -32,8 +31,7 @@ pub(super) fn are_covered(engine: &mut Engine<'_>, start: &State) -> bool {
         || space.is_timed()
         || !settings.step_invariants.is_empty()
         || settings.stuck.is_some()
-        || settings.max_depth.is_some()
-        || properties.has_read_network.load(Ordering::Relaxed);
+        || settings.max_depth.is_some();
     let lacks_steps = space.symmetry.is_some() || !settings.supervision.fatal.is_empty();
     if sees_pauses
         || lacks_steps

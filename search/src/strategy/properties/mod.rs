@@ -264,7 +264,7 @@ impl<'s> Properties<'s> {
         is_vacuous(&self.settings.invariants[invariant], &space.state_ref(start), read, varies)
     }
 
-    /// Returns whether some invariant, goal or prune has read one of these nodes. `start` is any state.
+    /// Returns whether some invariant, goal or prune has read the network or one of these nodes. `start` is any state.
     pub(crate) fn read_any_of(&self, nodes: &[usize], space: &Space, start: &[ComponentId]) -> bool {
         self.predicates().zip(&self.reads).any(|(predicate, read)| {
             !is_vacuous(predicate, &space.state_ref(start), read.unwrap_or_default(), |i| nodes.contains(&i))

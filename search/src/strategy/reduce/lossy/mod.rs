@@ -11,6 +11,8 @@
 
 pub(super) mod inclusion;
 pub(super) mod loops;
+#[cfg(test)]
+mod tests;
 mod unroll;
 
 use std::ops::Range;
