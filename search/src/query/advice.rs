@@ -131,6 +131,14 @@ impl Query {
                 &[Some(Suggested::Depth(depth.max(1).saturating_mul(4)))],
             ));
         }
+        // Where a plain search could be reduced, `auto` may cope with the retries.
+        let remarks = &report.details.remarks;
+        if remarks.pile.is_some() && (auto.is_none() || !remarks.would_weaken || self.may_fall_back()) {
+            steps.push(
+                "to get a proof, let each timer that retries or sends heartbeats stop after two rounds"
+                    .to_owned(),
+            );
+        }
         if let Some(limit) = self.raised(budget) {
             steps.push(suggest("search further", &[auto, Some(limit)]));
         }

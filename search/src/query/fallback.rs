@@ -81,6 +81,7 @@ impl Query {
                 return Ok(first);
             }
         }
+        second.results.stats.elapsed += first.results.stats.elapsed;
         second.notes.insert(0, note);
         second.details.has_fallen_back = true;
         Ok(second)

@@ -135,6 +135,8 @@ pub struct Query {
     reduces_late: bool,
     /// Whether a breadth-first search also tries the proof on weaker links.
     weakens: bool,
+    /// A higher limit on states for a breadth-first search while it is not reduced.
+    plain_states: Option<u64>,
     /// Whether a plain breadth-first search that stops at [the default limit](DEFAULT_STATES) is followed by [`Strategy::Auto`] for
     /// about as long. Set it if the user has not chosen the strategy.
     pub falls_back: bool,

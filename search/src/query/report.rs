@@ -160,9 +160,8 @@ impl Report {
         if let Some(pile) =
             self.details.remarks.pile.as_ref().filter(|_| self.conclusion == Conclusion::Undecided)
         {
-            self.warnings.push(format!(
-                "messages pile up, so the search may never end: {pile} were in flight; limit the retries, or use duplicating links"
-            ));
+            self.warnings
+                .push(format!("messages pile up, so the search may never end: {pile} were in flight"));
         }
         for Obligation { status, .. } in &self.obligations {
             if let Status::Undecided { reason } = status {
@@ -185,6 +184,13 @@ impl Report {
     #[doc(hidden)]
     pub fn warnings_on_setup(&self) -> Vec<String> {
         self.ledger.warnings.on_setup()
+    }
+
+    /// Returns whether its counts are those of a proof on weaker links than the system's.
+    #[doc(hidden)]
+    pub fn is_weakened(&self) -> bool {
+        self.results.verdict == Verdict::Exhausted
+            && self.details.paces.first().is_some_and(|pace| pace.weakening.is_some())
     }
 
     /// Returns whether dominated states were dropped.

@@ -17,7 +17,6 @@ use crate::results::{Budget, Results, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::Disk;
 use crate::strategy::engine::memory::Scope;
-use crate::strategy::exhaustive::weaker::Weakening;
 use crate::strategy::exhaustive::{Exhaustive, Remarks, Searched};
 use crate::strategy::guided::{self, Guided};
 use crate::strategy::walk::{self, RandomDfs};
@@ -67,12 +66,12 @@ impl Query {
         let (results, reach, recovered, mut remarks) = match self.strategy {
             Strategy::Bfs => {
                 let Self { reduce, reduces_late, .. } = *self;
-                let weakenings = if self.weakens { &Weakening::ALL[..] } else { &[] };
                 let search = Exhaustive {
                     settings: config,
                     reduce,
                     reduces_late,
-                    weakenings,
+                    is_auto: self.weakens,
+                    plain_states: self.plain_states,
                     max_handler_calls: self.calls(),
                 };
                 let Searched { results, reduction, shares, out_of_work, remarks } =

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
 use framework::testing::{Pace, Predicate, View};
-use search::{BreadthFirst, Query, Verdict, Weakening};
+use search::{BreadthFirst, PathCursor, Query, Results, State, StepOutcome, Verdict, Weakening};
 use search_tests::dice::Dice;
 use search_tests::sample::{Doing, systems};
 
 use super::Tally;
 use super::case::Case;
 use super::claims::{Observable, Sight};
+use super::enumerator::Event;
 use super::generator::Feature::*;
+use super::generator::LINKS;
 use super::safety::{Finding, Question};
 use super::searches::{self, Comparison, Seen};
 
@@ -53,6 +55,17 @@ fn compare_weaker(case: &Case, question: &Question, tally: &mut Tally) {
     }
 }
 
+/// Checks that no finding or prune lies on the way to a goal. Unlike a trace, a goal state has its events in the order of the search.
+fn check_way_to_goal(query: &Query, start: &State, results: &Results) {
+    let events = results.goal_state().map(State::history).unwrap_or_default();
+    let mut cursor = PathCursor::new(query.settings.clone(), start);
+    for event in &events[..events.len().saturating_sub(1)] {
+        let outcome = cursor.step(event);
+        let is_start = cursor.state().history().iter().all(|it| Event::of(it).cut.is_some());
+        assert!(is_start || outcome == StepOutcome::Passed, "{outcome:?} in {events:#?}");
+    }
+}
+
 /// Checks that a reduced search has a real trace to a state that it has seen.
 fn check_reachable(case: &Case, sight: &Sight, history: u8, tally: &mut Tally) {
     let _doing = Doing(&|| format!("the way to {sight:?} with the history {history}"));
@@ -74,15 +87,22 @@ fn check_reachable(case: &Case, sight: &Sight, history: u8, tally: &mut Tally) {
     let results = query.run(&&case.starts[..]).unwrap().results;
     let trace = results.trace.expect("the state is found again");
     let states = search::replay(&trace, &query.settings.delivery).unwrap();
-    let end = search::PathCursor::at_end(query.settings.clone(), &states, &trace.events).check();
-    assert!(matches!(end, search::StepOutcome::Failed(Verdict::Violated { .. })), "{:#?}", trace.events);
+    let end = PathCursor::at_end(query.settings.clone(), &states, &trace.events).check();
+    assert!(matches!(end, StepOutcome::Failed(Verdict::Violated { .. })), "{:#?}", trace.events);
 
-    let crashes = trace.events.iter().filter(|event| super::enumerator::Event::of(event).is_crash());
+    let crashes = trace.events.iter().filter(|event| Event::of(event).is_crash());
     assert!(crashes.count() <= case.setup.crashes.into());
-    for view in states[..states.len() - 1].iter().map(|state| state.view()) {
-        let is_starting = view.addresses().any(|node| view.is_initializing(node));
-        let mut bounds = case.excluded.iter().chain(case.prune.iter().filter(|_| !is_starting));
-        assert!(!bounds.any(|claim| claim.holds(case.setup.program, &view)), "{:#?}", trace.events);
+    let is_excluded =
+        |state: &State| case.excluded.is_some_and(|it| it.holds(case.setup.program, &state.view()));
+    assert!(!states.iter().any(is_excluded), "{:#?}", trace.events);
+
+    if case.prune.is_some() {
+        let wanted = sight.clone();
+        query.settings.invariants.clear();
+        query.settings.monitors.clear();
+        query.settings.goals.push(Predicate::holds("there", move |view| view.sight() == wanted));
+        query.settings.max_states = Some(STATES_MAX);
+        check_way_to_goal(&query, &case.starts[0], &query.run(&&case.starts[..]).unwrap().results);
     }
     if trace.events.len() > results.stats.depth as usize {
         tally.count("trace with unrolled loops");
@@ -97,6 +117,7 @@ fn compare_retrying(case: &Case, question: &Question, dice: &mut Dice, tally: &m
     if let Some(trace) = &report.results.trace {
         let target = search::Target::new(&report.results.verdict, &query.settings);
         assert!(target.is_reached_by(&trace.start, &trace.events), "{report}: {:#?}", trace.events);
+        check_way_to_goal(&query, &comparison.starts[0], &report.results);
         return tally.count("finding");
     }
     if report.results.verdict != Verdict::Exhausted {
@@ -120,13 +141,16 @@ fn compare_retrying(case: &Case, question: &Question, dice: &mut Dice, tally: &m
 #[test]
 fn finite_systems_have_the_states_of_the_enumerator() {
     let mut tally = Tally::default();
-    let is_sample = systems(300, 400, |seed| {
-        let case = Case::draw(seed, &[Duplicating, Losses]);
+    let is_sample = systems(400, 400, |seed| {
+        let mut other_links = LINKS.to_vec();
+        other_links.remove(seed as usize % LINKS.len());
+        let case = Case::draw(seed, &other_links);
         if case.cannot_start() {
             return tally.count("cannot start");
         }
         for question in [Question::open(&case), Question::draw(&case, &mut Dice::new(seed))] {
-            searches::compare_reduced(&case, &question, &mut tally);
+            // A search for deadlocks is never reduced.
+            searches::compare_reduced(&case, &Question { ends: None, ..question.clone() }, &mut tally);
             compare_weaker(&case, &question, &mut tally);
         }
     });

@@ -268,7 +268,7 @@ impl Check {
     }
 
     /// Takes turns between guided walks and an exhaustive search with reductions. It is the usual choice, since it finds deep bugs and
-    /// proves correct protocols on any links.
+    /// gets furthest with proofs.
     pub fn auto(self) -> Self {
         let seed = self.job.query.seed;
         self.strategy(Strategy::Auto, seed)

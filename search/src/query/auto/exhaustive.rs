@@ -5,18 +5,21 @@ use super::progress::Progress;
 use crate::query::allocation::{FIRST_STEPS, Turn};
 use crate::query::ledger::OWN;
 use crate::query::report::Report;
-use crate::query::{Query, Strategy};
+use crate::query::{DEFAULT_STATES, Query, Strategy};
 use crate::results::{Budget, Verdict};
 
 pub(super) struct Exhaustive {
     /// Whether the reduction begins only once it pays.
     reduces_late: bool,
+    /// Without a limit of the user's, it may go as far as the default search, so that choosing `auto` loses no proof.
+    plain_states: Option<u64>,
     has_ended: bool,
 }
 
 impl Exhaustive {
-    pub(super) fn new(reduces_late: bool) -> Self {
-        Self { reduces_late, has_ended: false }
+    pub(super) fn new(query: &Query, reduces_late: bool) -> Self {
+        let plain_states = (reduces_late && query.is_unlimited()).then_some(DEFAULT_STATES);
+        Self { reduces_late, plain_states, has_ended: false }
     }
 }
 
@@ -35,6 +38,7 @@ impl Attempt for Exhaustive {
     fn adapt(&self, _: Turn, query: &mut Query) {
         query.reduce = true;
         query.weakens = true;
+        query.plain_states = self.plain_states;
         query.reduces_late = self.reduces_late;
     }
 
@@ -49,7 +53,7 @@ impl Attempt for Exhaustive {
 
     /// Its pauses have reported its work.
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
-        Cost { work: 0, ..Cost::of(turn, report) }
+        Cost { work: 0, states: report.results.stats.states.min(turn.states) }
     }
 
     fn record(&mut self, _: Turn, _: Option<&Report>) {

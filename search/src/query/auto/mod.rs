@@ -112,7 +112,7 @@ impl Query {
         let mut walks = Walks::new(&query, fallback.is_none());
         let mut shallow = Shallow::default();
         let mut generated = Generated::new(own.is_some());
-        let mut exhaustive = Exhaustive::new(fallback.is_none());
+        let mut exhaustive = Exhaustive::new(&query, fallback.is_none());
         let attempts: Vec<&mut dyn Attempt> = match (own, fallback) {
             (None, _) => vec![&mut generated],
             (Some(_), None) => vec![&mut walks, &mut shallow, &mut generated, &mut exhaustive],

@@ -11,6 +11,10 @@ const COPIES_MIN: usize = 5;
 /// The number of a node's outboxes that are examined. The latest are the fullest.
 const OUTBOXES_MAX: usize = 100_000;
 
+/// The copies of a message, and the bytes of all outboxes, from which a search counts as endless.
+const ENDLESS_COPIES: usize = 1_000;
+const ENDLESS_BYTES: usize = 256 << 20;
+
 /// The largest pile so far.
 #[derive(Default)]
 pub(crate) struct Pile {
@@ -35,6 +39,11 @@ impl Pile {
             }
         }
         pile
+    }
+
+    /// Returns whether a search is filling its memory with ever longer queues. Their size grows with the square of its states.
+    pub(crate) fn is_endless(space: &Space) -> bool {
+        space.outbox_bytes() >= ENDLESS_BYTES && Self::of_outboxes(space).copies >= ENDLESS_COPIES
     }
 
     /// Examines the messages that are in flight together.

@@ -51,8 +51,10 @@ pub(crate) struct Exhaustive<'c> {
     pub(crate) reduce: bool,
     /// Whether a requested reduction waits until it [pays](reduce::pays).
     pub(crate) reduces_late: bool,
-    /// The [weaker links](weaker) on which it also tries the proof.
-    pub(crate) weakenings: &'c [Weakening],
+    /// Whether it is the long search of `auto`, which also tries [weaker links](weaker), and gives up on endless queues.
+    pub(crate) is_auto: bool,
+    /// A higher limit on states while it is not reduced.
+    pub(crate) plain_states: Option<u64>,
     pub(crate) max_handler_calls: u64,
 }
 
@@ -212,7 +214,14 @@ impl<'s> BreadthFirst<'s> {
     fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
         let settings = &Config::new(self.settings, starts, &[]);
         let Self { reduce, max_handler_calls, .. } = self;
-        run(Exhaustive { settings, reduce, reduces_late: false, weakenings: &[], max_handler_calls })
+        run(Exhaustive {
+            settings,
+            reduce,
+            reduces_late: false,
+            is_auto: false,
+            plain_states: None,
+            max_handler_calls,
+        })
     }
 }
 
@@ -269,12 +278,15 @@ impl Exhaustive<'_> {
         let mut course = Course {
             plan,
             known: None,
-            ladder: Ladder::new(starts, self.settings, self.weakenings),
+            ladder: Ladder::new(starts, self.settings, if self.is_auto { &Weakening::ALL } else { &[] }),
             examines_pauses: self.reduce && files.is_none() && peers.is_alone(),
         };
         loop {
             let symmetry = self.settings.symmetry && course.plan.difference.is_none();
-            let settings = self.settings.with(Settings { symmetry, ..Settings::clone(self.settings) });
+            let plain_states = self.plain_states.filter(|_| course.plan.mode != Mode::Reduced);
+            let max_states = plain_states.or(self.settings.max_states);
+            let settings =
+                self.settings.with(Settings { symmetry, max_states, ..Settings::clone(self.settings) });
             let mut engine = match Engine::new(starts, &settings) {
                 Ok(engine) => engine,
                 Err(results) => return Ok(Searched::of(*results)),
@@ -327,18 +339,28 @@ impl Exhaustive<'_> {
         let may_reduce = self.reduce && plan.mode == Mode::Plain && may_lose;
         let mut next_look = FIRST_LOOK;
         let (mut work, mut pays) = (0, false);
-        let ending = bfs.run_from(position, starts, &mut |bfs| {
-            if bfs.states >= next_look && (may_reduce || ladder.waits()) {
-                let is_redundant = reduce::would_apply(&bfs.engine, starts) && reduce::pays(bfs);
+        let mut is_endless = false;
+        let mut ending = bfs.run_from(position, starts, &mut |bfs| {
+            if bfs.states >= next_look {
+                let is_redundant = (may_reduce || ladder.waits())
+                    && reduce::would_apply(&bfs.engine, starts)
+                    && reduce::pays(bfs);
                 pays = is_redundant && may_reduce;
                 if is_redundant && !may_reduce {
                     ladder.descend();
                 }
+                is_endless = self.is_auto && Pile::is_endless(&bfs.engine.space);
                 next_look = bfs.states * 2;
             }
             let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
-            ladder.keep_up(work - before, pause) && !pays
+            ladder.keep_up(work - before, pause) && !pays && !is_endless
         })?;
+        if let Ending::Verdict(verdict @ Verdict::Canceled, _) = &mut ending
+            && is_endless
+        {
+            *verdict = Verdict::BudgetSpent(Budget::Memory);
+        }
+
         // A finding of the last round stands.
         let pays = pays && matches!(ending, Ending::Verdict(..));
         if plan.drops_symmetry(&bfs.engine.space) {
@@ -486,8 +508,12 @@ impl Course<'_> {
     }
 }
 
+/// A limit that is reached in a pause cancels the search, so that counts too.
 fn is_too_large(results: &Results) -> bool {
-    matches!(results.verdict, Verdict::BudgetSpent(Budget::States | Budget::Time | Budget::Memory))
+    matches!(
+        results.verdict,
+        Verdict::BudgetSpent(Budget::States | Budget::Time | Budget::Memory) | Verdict::Canceled
+    )
 }
 
 /// Keeps the failure of an attempt that is given up, if a replay confirms it.
@@ -547,7 +573,8 @@ mod tests {
             settings: &Config::new(&settings, &starts, &[]),
             reduce: false,
             reduces_late: false,
-            weakenings: &[],
+            is_auto: false,
+            plain_states: None,
             max_handler_calls: u64::MAX,
         };
         let results = search.run(&starts, &mut |_| !HAS_FAILED.load(Relaxed)).results;

@@ -132,7 +132,7 @@ pub(super) struct Shard {
 }
 
 impl Record {
-    fn network(&self) -> &[MessageId] {
+    pub(super) fn network(&self) -> &[MessageId] {
         self.messages.as_deref().expect("it is not dominated")
     }
 
@@ -207,33 +207,27 @@ impl Shard {
             .covers_if(key, |record| inclusion.is_within(own, || self.records[record as usize].network()))
     }
 
-    /// Adds a state that none dominates, and queues it. `includes` gets the messages of each state whose key it has.
+    /// Adds a state that none dominates, and queues it. `evicts` decides on each state whose key it has.
     pub(super) fn add_state(
         &mut self,
         tuple: u32,
         (origin, depth): (Origin, u32),
         messages: &[MessageId],
         key: &[u64],
-        includes: impl FnMut(&[MessageId]) -> bool,
+        evicts: impl FnMut(&Record) -> bool,
     ) {
         let record = Record { origin, tuple, depth, is_queued: false, messages: Some(messages.into()) };
         self.heap += record.heap();
         self.records.push(record);
         let record = self.records.len() as u32 - 1;
-        self.enter(tuple, record, key, includes);
+        self.enter(tuple, record, key, evicts);
         self.enqueue(record);
     }
 
-    fn enter(
-        &mut self,
-        tuple: u32,
-        record: u32,
-        key: &[u64],
-        mut includes: impl FnMut(&[MessageId]) -> bool,
-    ) {
+    fn enter(&mut self, tuple: u32, record: u32, key: &[u64], mut evicts: impl FnMut(&Record) -> bool) {
         self.tuples[tuple as usize].insert(record, key, |other| {
             let other = &mut self.records[other as usize];
-            let is_dominated = includes(other.network());
+            let is_dominated = evicts(other);
             if is_dominated {
                 self.heap -= other.heap();
                 other.messages = None;
@@ -297,7 +291,9 @@ impl Shard {
                         let own =
                             Placed { lossy: Lossy { kinds, effects }, ids, network: &Vec::from(messages) };
                         inclusion.load(own, &mut network.key);
-                        self.enter(tuple, record, &network.key.0, |other| inclusion.includes(own, other));
+                        self.enter(tuple, record, &network.key.0, |other| {
+                            inclusion.includes(own, other.network())
+                        });
                     } else {
                         network.classify(effects, self.ids(tuple), messages);
                         self.enter(tuple, record, &network.key.0, |_| true);

@@ -354,7 +354,7 @@ impl<'s> Reduced<'s> {
             unknown.iter().find_map(|(wanted, caller)| caller.filter(|_| *wanted == input && !is_budgeted));
         let mut ancestry = self.ancestry(caller.ok_or_else(fatal_on_speculation)?)?;
         ancestry.1.push((node, event));
-        Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)))))
+        Err(Stop::Ended(Ending::Found(fault_at(fatal.kind, fatal.problem, self.unfold(ancestry)?))))
     }
 
     /// Shows the monitors the steps that candidates can take without changing a local state.
@@ -367,7 +367,7 @@ impl<'s> Reduced<'s> {
                 }
                 let mut ancestry = self.ancestry(origin)?;
                 ancestry.1.push((node, event));
-                let found = Found::PredicatePanic { predicate, panic, at: self.unfold(ancestry) };
+                let found = Found::PredicatePanic { predicate, panic, at: self.unfold(ancestry)? };
                 return Err(Stop::Ended(Ending::Found(found)));
             }
         }
@@ -422,9 +422,9 @@ impl<'s> Reduced<'s> {
             }
             Hit::Unsound(reason) => return Err(Stop::Unsound(reason)),
             Hit::Crowded(reason) => return Err(Stop::Crowded(reason)),
-            Hit::Fault(kind, problem) => fault_at(kind, problem, self.unfold(self.ancestry(origin)?)),
+            Hit::Fault(kind, problem) => fault_at(kind, problem, self.unfold(self.ancestry(origin)?)?),
             Hit::Panic(predicate, panic) => {
-                Found::PredicatePanic { predicate, panic, at: self.unfold(self.ancestry(origin)?) }
+                Found::PredicatePanic { predicate, panic, at: self.unfold(self.ancestry(origin)?)? }
             }
             Hit::Violation(invariant) => Found::Violation { invariant, at: self.path_to(origin)? },
             Hit::Goal(goal) => {

@@ -42,10 +42,12 @@ impl Reduced<'_> {
     }
 
     /// Returns the real path for an ancestry. The outcome of its last step need not be known.
-    pub(super) fn unfold(&self, (start, steps): Path) -> Path {
+    pub(super) fn unfold(&self, (start, steps): Path) -> Result<Path, Stop> {
         let (space, effects) = (&self.engine.space, &self.visited.effects);
         if let Some(kinds) = &self.kinds {
-            return Lossy { kinds, effects }.unroll(&self.engine, &self.visited.starts, (start, steps));
+            let path = Lossy { kinds, effects }.unroll(&self.engine, &self.visited.starts, (start, steps));
+            return path
+                .ok_or_else(|| Stop::Unsound("a predicate has changed since the checkpoint".to_owned()));
         }
 
         let Candidate { mut ids, mut messages, .. } = self.visited.starts[start].clone();
@@ -78,12 +80,12 @@ impl Reduced<'_> {
                 path[sender].is_needed = true;
             }
         }
-        (start, path.into_iter().filter(|taken| taken.is_needed).map(|taken| taken.step).collect())
+        Ok((start, path.into_iter().filter(|taken| taken.is_needed).map(|taken| taken.step).collect()))
     }
 
     /// Returns the real path to a state, and enters its steps in the engine's tables, from which the report reads the last state.
     pub(super) fn path_to(&mut self, origin: Origin) -> Result<Path, Stop> {
-        let path = self.unfold(self.ancestry(origin)?);
+        let path = self.unfold(self.ancestry(origin)?)?;
         let engine = &mut self.engine;
         let mut ids = engine.starts[path.0].clone();
         for &(node, event) in &path.1 {

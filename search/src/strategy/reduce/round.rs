@@ -220,7 +220,11 @@ impl<'a> Worker<'a> {
             return false;
         }
 
-        shard.add_state(tuple, (origin, depth), network, &key.0, |other| inclusion.includes(own, other));
+        // Where messages pile up, each state would otherwise evict the one before it, and none would be expanded.
+        shard.add_state(tuple, (origin, depth), network, &key.0, |other| {
+            let is_due = other.is_queued && other.depth < depth;
+            !is_due && inclusion.includes(own, other.network())
+        });
         out.states.push((depth, hash.wrapping_add(network.len() as u64), 1));
         if inclusion.backlog > BACKLOG_MAX {
             out.hits.push((Hit::Crowded(format!("more than {BACKLOG_MAX} messages are in flight")), origin));

@@ -123,8 +123,12 @@ impl<'a> Scope<'a> {
     /// Returns the lines about what was checked, and what was not.
     pub(super) fn lines(&self) -> Vec<String> {
         let Report { results, details, undecided, .. } = self.report;
+        let links = self.job.setup.scenario.system.links();
         let systems = match details.systems {
-            0 | 1 => format!("{} on {} links", self.system(), self.job.setup.scenario.system.links()),
+            1 if self.report.is_weakened() => {
+                format!("{} on weaker links, which cover {links} ones", self.system())
+            }
+            0 | 1 => format!("{} on {links} links", self.system()),
             systems => counted(systems, "system"),
         };
         let states = counted(results.stats.states, "state");

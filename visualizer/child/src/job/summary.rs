@@ -51,6 +51,9 @@ impl Job {
             summary.verdict = scope.verdict();
             summary.scope = scope.lines();
             summary.notes.extend(self.switches.note_on_lone_nodes(&self.nodes()));
+            if report.details.has_fallen_back && syntax == Syntax::Methods {
+                summary.notes.push("the plain search was inconclusive; `.auto()` skips it".to_owned());
+            }
         } else {
             summary.notes = self.of_finding(answer).assumptions();
             summary.notes.extend_from_slice(&report.notes);

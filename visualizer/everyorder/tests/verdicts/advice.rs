@@ -51,7 +51,7 @@ fn the_reduction_is_suggested_only_where_it_stays_on() {
         Check::new(model().monitor(history)),
         Check::new(model().invariant(of_network.clone())),
         Check::new(model().assume(of_network)),
-        Check::new(model().links(Links::ReliableFifo)),
+        Check::new(model().node(Address::server(2), Chatty).links(Links::ReliableFifo)),
         Check::new(model()).max_depth(20),
         Check::new(model()).deadlock(),
     ] {

@@ -173,3 +173,43 @@ fn a_loop_of_several_steps_is_unrolled_unless_it_is_cut() {
         assert_eq!(report.results.trace.as_ref().unwrap().events.len(), 5 * 3 + 5, "{report}");
     }
 }
+
+#[test]
+fn no_goal_is_reached_through_a_loop_that_violates_an_invariant() {
+    let has_arrived = Predicate::for_each("arrived", |_, sink: &Sink| (sink.zeros > 0).into());
+    let early = Predicate::for_each("early", |_, source: &Source| (source.ticks != 8).into());
+    let of_state = early.clone();
+    let of_step = StepPredicate::new("early", move |step| of_state.check(step.after));
+
+    let model = flow(1, &Source { period: Some(10), ..Source::default() }).goal(has_arrived);
+    for model in [model.clone().invariant(early), model.step_invariant(of_step)] {
+        concludes(
+            Conclusion::Failed,
+            Check::new(model).links(Links::Fifo).reduce().max_states(10).accept_bound(),
+        );
+    }
+}
+
+#[test]
+fn a_resumed_search_reports_nothing_that_an_edited_prune_rules_out() {
+    let folder = tempfile::tempdir().unwrap();
+    let check = |cut: u8| {
+        let few = Predicate::for_each("few zeros", |_, sink: &Sink| (sink.zeros < 3).into());
+        let model = flow(1, &Source { period: Some(10), ..Source::default() }).invariant(few);
+        let late = Predicate::for_each("late", move |_, source: &Source| (source.ticks == cut).into());
+        Check::new(model).links(Links::Fifo).prune(late).reduce().checkpoint(folder.path().join("search"))
+    };
+    concludes(Conclusion::Undecided, check(99).configure(|settings| settings.max_memory = Some(1)));
+    concludes(Conclusion::Passed, check(8));
+}
+
+#[test]
+fn auto_gives_up_on_an_endless_queue() {
+    let in_order = Predicate::for_each("no gap", |_, sink: &Sink| (!sink.has_gap).into());
+    let model = flow(1, &Source { last: 2, period: Some(1), ticks: 0 }).invariant(in_order);
+    let report = Check::new(model).links(Links::ReliableFifo).auto().max_states(200_000).verbose().run();
+
+    let text = report.to_string();
+    assert!(text.contains("next: to get a proof, let each timer"), "{text}");
+    assert!(text.contains("until its memory was full") && report.results.stats.bytes < 1 << 30, "{text}");
+}

@@ -189,6 +189,10 @@ impl<'a> Accelerator<'a> {
             return;
         }
 
+        if !self.allows_step(site, event, to) {
+            return;
+        }
+
         if !space.advance_tuple(&mut self.after, node, event, to) {
             let mut ids = site.ids.to_vec();
             ids[node] = from;
@@ -202,18 +206,28 @@ impl<'a> Accelerator<'a> {
         let hop = Hop { event, sent: &effect.sent, to, before };
         if is_home {
             self.loops.ends.push(hop);
-        } else if self.is_unpruned(site) {
+        } else if self.allows_tuple(site) {
             self.loops.tree.push(hop);
         }
     }
 
-    /// Returns whether a search continues from the tuple after the last step.
-    fn is_unpruned(&mut self, site: &mut Site<'_>) -> bool {
+    /// Returns whether no step invariant ends a search at the next step.
+    fn allows_step(&mut self, site: &mut Site<'_>, event: EventId, to: ComponentId) -> bool {
         let Engine { settings, properties, space, .. } = self.engine;
-        if settings.prunes.is_empty() {
+        if settings.step_invariants.is_empty() {
             return true;
         }
 
+        let finding = site.evaluator.check_step(properties, space, &self.after, (self.loops.node, event), to);
+        if let Some(Err((predicate, _))) = &finding {
+            self.lacking.panicked = Some(predicate.clone());
+        }
+        finding.is_none()
+    }
+
+    /// Returns whether a search continues from the tuple after the last step.
+    fn allows_tuple(&mut self, site: &mut Site<'_>) -> bool {
+        let Engine { properties, space, .. } = self.engine;
         let finding =
             site.evaluator.check(properties, space, &self.after, Changed::Everything, Role::Reached);
         if let Some(Finding::Panics(predicate, _)) = &finding {

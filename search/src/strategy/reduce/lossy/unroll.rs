@@ -30,15 +30,17 @@ struct Suffix<'a> {
 
 impl<'a> Lossy<'a> {
     /// Returns the real path for an ancestry. The outcome of its last step need not be known.
+    ///
+    /// There is none if a checkpoint has copies from a loop that an edited predicate no longer allows.
     pub(in crate::strategy::reduce) fn unroll(
         self,
         engine: &'a Engine<'a>,
         starts: &[Candidate],
         (start, steps): Path,
-    ) -> Path {
+    ) -> Option<Path> {
         let stages = engine
             .properties
-            .with_evaluator(|evaluator| self.stages(engine, evaluator, &starts[start], &steps));
+            .with_evaluator(|evaluator| self.stages(engine, evaluator, &starts[start], &steps))?;
 
         let mut suffix = Suffix { lossy: self, steps: Vec::new(), needs: Vec::new() };
         for Stage { accelerations, step, sent } in stages.iter().rev() {
@@ -55,7 +57,7 @@ impl<'a> Lossy<'a> {
         }
 
         suffix.steps.reverse();
-        (start, suffix.steps)
+        Some((start, suffix.steps))
     }
 
     /// Repeats the steps and the accelerations of the search.
@@ -65,7 +67,7 @@ impl<'a> Lossy<'a> {
         evaluator: &mut Evaluator,
         start: &Candidate,
         steps: &[(usize, EventId)],
-    ) -> Vec<Stage<'a>> {
+    ) -> Option<Vec<Stage<'a>>> {
         let space = &engine.space;
         let Candidate { mut origin, mut ids, messages: mut network, .. } = start.clone();
         let mut accelerator = Accelerator::new(engine, self);
@@ -78,8 +80,10 @@ impl<'a> Lossy<'a> {
             let (to, sent) = self.effects.outcome(space, (node, ids[node]), event);
             stages.push(Stage { accelerations: accelerator.log.take().unwrap_or_default(), step, sent });
 
-            if let Some(id) = self.effects.delivered_by(node, space.layer_of(event).1) {
-                self.deliver(&mut network, id);
+            if let Some(id) = self.effects.delivered_by(node, space.layer_of(event).1)
+                && !self.deliver(&mut network, id)
+            {
+                return None;
             }
             self.send(&mut network, sent);
             if let Some(to) = to {
@@ -87,7 +91,7 @@ impl<'a> Lossy<'a> {
             }
             origin = Origin::Step { from: 0, node: node as u8, event };
         }
-        stages
+        Some(stages)
     }
 }
 
