@@ -49,3 +49,10 @@ fn a_protocol_builds_its_model_under_isolation() {
     let dated = everyorder::Protocol::new("dated", |_| Err(format!("{:?}", std::time::UNIX_EPOCH.elapsed())));
     assert_eq!(everyorder::Lab::scenario(&dated, &Options::default()).unwrap_err(), "Ok(1735689600s)");
 }
+
+#[test]
+fn the_strategy_of_the_project_s_test_has_the_same_verdicts() {
+    let check = |clients| Check::of(&protocol::PROTOCOL, Options { clients, ..Options::default() }).auto();
+    assert_eq!(check(None).run().results.verdict.word(), "violated");
+    check(Some(1)).crashes(1).assert_ok();
+}

@@ -41,9 +41,11 @@ impl Pile {
         pile
     }
 
-    /// Returns whether a search is filling its memory with ever longer queues. Their size grows with the square of its states.
-    pub(crate) fn is_endless(space: &Space) -> bool {
-        space.outbox_bytes() >= ENDLESS_BYTES && Self::of_outboxes(space).copies >= ENDLESS_COPIES
+    /// Updates the pile, and returns whether a search is filling its memory with ever longer queues. Their size grows with the square of
+    /// its states.
+    pub(crate) fn grows_endlessly(&mut self, space: &Space) -> bool {
+        let before = std::mem::replace(self, Self::of_outboxes(space));
+        self.copies > before.copies && self.copies >= ENDLESS_COPIES && space.outbox_bytes() >= ENDLESS_BYTES
     }
 
     /// Examines the messages that are in flight together.

@@ -1,5 +1,6 @@
 //! Exhaustive search: runs [`bfs`](super::bfs) or [`reduce`], and starts over whenever a reduction turns out to be unsound.
 
+mod builder;
 mod pauses;
 pub(crate) mod plan;
 pub(crate) mod weaker;
@@ -9,6 +10,7 @@ use std::fmt;
 
 use serde::Serialize;
 
+pub use self::builder::BreadthFirst;
 use crate::config::Config;
 use crate::counterexample::minimize::Target;
 use crate::model::state::State;
@@ -27,22 +29,6 @@ use crate::strategy::exhaustive::weaker::{Ladder, Rung, Weakening};
 use crate::strategy::missed;
 use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, Stop};
 use crate::strategy::work::{PLAIN_STEP, Pause, Work};
-
-/// A breadth-first search with options beyond its [`Settings`].
-///
-/// ```
-/// # fn check(start: search::State, settings: search::Settings) {
-/// let searched = search::BreadthFirst::new(&settings).reduce(true).run(&[start]);
-/// assert_eq!(searched.results.verdict, search::Verdict::Exhausted);
-/// # }
-/// ```
-#[derive(Clone, Copy, Debug)]
-#[must_use]
-pub struct BreadthFirst<'s> {
-    settings: &'s Settings,
-    reduce: bool,
-    max_handler_calls: u64,
-}
 
 /// A [`BreadthFirst`] search, as the engine runs it.
 #[derive(Clone, Copy)]
@@ -144,84 +130,6 @@ impl fmt::Display for Reduction {
 impl Searched {
     fn of(results: Results) -> Self {
         Self { results, reduction: None, shares: Vec::new(), out_of_work: false, remarks: Remarks::default() }
-    }
-}
-
-impl<'s> BreadthFirst<'s> {
-    /// Prepares the search that [`bfs_from`](crate::bfs_from) runs.
-    pub fn new(settings: &'s Settings) -> Self {
-        Self { settings, reduce: false, max_handler_calls: u64::MAX }
-    }
-
-    /// Sets whether a state is dropped when another has the same local states and at least its messages.
-    ///
-    /// An exhausted search has still checked every reachable tuple of local states, and every step between two of them. If
-    /// that is not enough for the settings (a predicate reads the network, depth is limited, deadlocks are looked for), the
-    /// search runs without the reduction, and [`Searched::reduction`] says why.
-    ///
-    /// Traces are real and minimized, but need not be the shortest; of several findings, another may come first. Depths
-    /// leave out steps that only send. A spent budget leaves no depth complete, and a missed goal has no nearest state.
-    pub fn reduce(self, reduce: bool) -> Self {
-        Self { reduce, ..self }
-    }
-
-    /// Limits the work: soon after this many handler calls, at the same point on every machine, the search ends as if its
-    /// budget of states were spent. In a narrow, deep space, calls grow with the square of the states.
-    pub fn max_handler_calls(self, calls: u64) -> Self {
-        Self { max_handler_calls: calls, ..self }
-    }
-
-    /// Searches in memory.
-    ///
-    /// # Panics
-    ///
-    /// As [`bfs_from`](crate::bfs_from).
-    pub fn run(self, starts: &[State]) -> Searched {
-        self.configured(starts, |search| search.run(starts, &mut |_| true))
-    }
-
-    /// Searches with other processes, as [`bfs_with`](crate::bfs_with).
-    ///
-    /// # Errors
-    ///
-    /// When one of them exits, or computes something else.
-    pub fn run_with(self, starts: &[State], peers: &Peers) -> Result<Searched, Lost> {
-        self.configured(starts, |search| search.run_with(starts, peers))
-    }
-
-    /// Searches with checkpoints, as [`bfs_on_disk`](crate::bfs_on_disk). A reduced search does not spill: its states must fit into memory.
-    ///
-    /// # Errors
-    ///
-    /// When the files cannot be used, or the search in the folder is not this one.
-    pub fn run_on_disk(self, starts: &[State], disk: &Disk) -> Result<Searched, DiskError> {
-        self.configured(starts, |search| search.run_on_disk(starts, disk))
-    }
-
-    /// Returns the proof on weaker links alone, if there is one. Tests use it, since their systems are too small for `auto` to try.
-    #[doc(hidden)]
-    pub fn prove_on(self, weakening: Weakening, starts: &[State]) -> Option<Searched> {
-        self.configured(starts, |search| {
-            let starts = &State::with_crashes_in_init(starts, search.settings);
-            let mut ladder = Ladder::new(starts, search.settings, &[weakening]);
-            ladder.descend();
-            let mut course =
-                Course { plan: search.first_plan(starts), known: None, ladder, examines_pauses: false };
-            course.weaker_proof(&Verdict::BudgetSpent(Budget::States), starts, &mut |_| true)?.ok()
-        })
-    }
-
-    fn configured<R>(self, starts: &[State], run: impl FnOnce(Exhaustive<'_>) -> R) -> R {
-        let settings = &Config::new(self.settings, starts, &[]);
-        let Self { reduce, max_handler_calls, .. } = self;
-        run(Exhaustive {
-            settings,
-            reduce,
-            reduces_late: false,
-            is_auto: false,
-            plain_states: None,
-            max_handler_calls,
-        })
     }
 }
 
@@ -339,6 +247,7 @@ impl Exhaustive<'_> {
         let may_reduce = self.reduce && plan.mode == Mode::Plain && may_lose;
         let mut next_look = FIRST_LOOK;
         let (mut work, mut pays) = (0, false);
+        let mut pile = Pile::default();
         let mut is_endless = false;
         let mut ending = bfs.run_from(position, starts, &mut |bfs| {
             if bfs.states >= next_look {
@@ -349,7 +258,7 @@ impl Exhaustive<'_> {
                 if is_redundant && !may_reduce {
                     ladder.descend();
                 }
-                is_endless = self.is_auto && Pile::is_endless(&bfs.engine.space);
+                is_endless = self.is_auto && pile.grows_endlessly(&bfs.engine.space);
                 next_look = bfs.states * 2;
             }
             let before = std::mem::replace(&mut work, bfs.engine.work(bfs.generated, PLAIN_STEP));
@@ -390,7 +299,9 @@ impl Exhaustive<'_> {
             && matches!(results.verdict, Verdict::BudgetSpent(_))
             && reduce::would_apply(&bfs.engine, starts);
         let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
-        let covers_lazy = may_lose && course.covers_lazy(&results, &mut bfs.engine, starts);
+        // Like the reduction, this tries handlers on unreachable inputs, which a small search does not justify.
+        let is_small = self.reduces_late && bfs.states < FIRST_LOOK;
+        let covers_lazy = may_lose && !is_small && course.covers_lazy(&results, &mut bfs.engine, starts);
         let Engine { space, pruned, undecodable, .. } = bfs.engine;
         let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);

@@ -46,8 +46,10 @@ impl Reduced<'_> {
         let (space, effects) = (&self.engine.space, &self.visited.effects);
         if let Some(kinds) = &self.kinds {
             let path = Lossy { kinds, effects }.unroll(&self.engine, &self.visited.starts, (start, steps));
-            return path
-                .ok_or_else(|| Stop::Unsound("a predicate has changed since the checkpoint".to_owned()));
+            return path.ok_or_else(|| match &self.files {
+                Some(files) => files.other_predicates().into(),
+                None => Stop::Unsound("a predicate does not repeat its answers".to_owned()),
+            });
         }
 
         let Candidate { mut ids, mut messages, .. } = self.visited.starts[start].clone();

@@ -229,8 +229,7 @@ impl<'a> Worker<'a> {
         if inclusion.backlog > BACKLOG_MAX {
             out.hits.push((Hit::Crowded(format!("more than {BACKLOG_MAX} messages are in flight")), origin));
         } else if shard.tuples[tuple as usize].len() > NETWORKS_MAX {
-            let reason =
-                format!("more than {NETWORKS_MAX} states have the same nodes, and none dominates another");
+            let reason = format!("more than {NETWORKS_MAX} states with the same nodes had to be kept");
             out.hits.push((Hit::Crowded(reason), origin));
         }
         true

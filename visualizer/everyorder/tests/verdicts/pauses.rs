@@ -160,14 +160,15 @@ fn assert_fails_only_lazily(check: Check) {
 }
 
 #[test]
-fn only_a_reduced_search_skips_pauses_in_which_nothing_happens() {
+fn reduce_and_a_large_search_of_auto_skip_pauses_in_which_nothing_happens() {
     let skips = |check: Check| {
         let text = check.verbose().run().to_string();
         assert!(text.contains("checked exhaustively, with lazy clients"), "{text}");
         text.contains("lazy clients needed no search")
     };
     let check = check(model(Quirk::None));
-    assert_eq!([check.clone(), check.clone().reduce(), check.auto()].map(skips), [false, true, true]);
+    assert_eq!([check.clone(), check.clone().reduce(), check.auto()].map(skips), [false, true, false]);
+    assert!(skips(Check::new(crate::protocols::model("single", 3).unwrap()).links(Links::AtMostOnce).auto()));
 }
 
 #[test]

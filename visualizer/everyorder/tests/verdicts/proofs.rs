@@ -191,7 +191,7 @@ fn no_goal_is_reached_through_a_loop_that_violates_an_invariant() {
 }
 
 #[test]
-fn a_resumed_search_reports_nothing_that_an_edited_prune_rules_out() {
+fn a_checkpoint_is_refused_if_an_edited_prune_cuts_its_loops() {
     let folder = tempfile::tempdir().unwrap();
     let check = |cut: u8| {
         let few = Predicate::for_each("few zeros", |_, sink: &Sink| (sink.zeros < 3).into());
@@ -200,7 +200,10 @@ fn a_resumed_search_reports_nothing_that_an_edited_prune_rules_out() {
         Check::new(model).links(Links::Fifo).prune(late).reduce().checkpoint(folder.path().join("search"))
     };
     concludes(Conclusion::Undecided, check(99).configure(|settings| settings.max_memory = Some(1)));
-    concludes(Conclusion::Passed, check(8));
+
+    let refusal = std::panic::catch_unwind(|| check(8).run().to_string()).unwrap_err();
+    assert!(refusal.downcast_ref::<String>().unwrap().contains("differently than before"));
+    concludes(Conclusion::Failed, check(99));
 }
 
 #[test]

@@ -31,7 +31,7 @@ struct Suffix<'a> {
 impl<'a> Lossy<'a> {
     /// Returns the real path for an ancestry. The outcome of its last step need not be known.
     ///
-    /// There is none if a checkpoint has copies from a loop that an edited predicate no longer allows.
+    /// Returns `None` if a checkpoint has copies from a loop that an edited predicate no longer allows.
     pub(in crate::strategy::reduce) fn unroll(
         self,
         engine: &'a Engine<'a>,
