@@ -16,6 +16,9 @@ use crate::strategy::work::Work;
 /// The least work after an undecided search, about four seconds: with small nodes, that search ends after one.
 const WORK_MIN: Work = 40_000_000;
 
+/// On links that consume messages, a proof may take several searches. They get this many times the work of the walks, in addition.
+const PROOF_SHARES: Work = 2;
+
 impl Query {
     /// Returns whether further searches follow if the first one reaches its limit.
     pub(super) fn may_fall_back(&self) -> bool {
@@ -37,13 +40,15 @@ impl Query {
             return Ok(first);
         }
         let remarks = &first.details.remarks;
-        // A proof on links that consume messages may take several searches, so it gets limits of its own beside those of the walks.
-        let shares = if remarks.would_weaken { 2 } else { 1 };
-        let fallback = Fallback {
-            work: shares * remarks.work.max(WORK_MIN),
-            states: shares * DEFAULT_STATES,
-            reduces: remarks.would_reduce || remarks.would_weaken,
-        };
+        let work = remarks.work.max(WORK_MIN);
+        let mut fallback =
+            Fallback { work, work_of_walks: work, states: DEFAULT_STATES, reduces: remarks.would_reduce };
+        if remarks.would_weaken {
+            fallback.reduces = true;
+            fallback.work += PROOF_SHARES * work;
+            fallback.states += DEFAULT_STATES;
+        }
+
         // These searches replace the report only if they decide more than an accepted bound does.
         let safety = Self {
             liveness: Vec::new(),

@@ -39,6 +39,7 @@ const GOAL_STEPS: u64 = 50_000;
 #[derive(Clone, Copy)]
 pub(super) struct Fallback {
     pub(super) work: Work,
+    pub(super) work_of_walks: Work,
     pub(super) states: u64,
     /// Whether a reduced search applies. A plain one would only visit the same states again.
     pub(super) reduces: bool,
@@ -109,7 +110,7 @@ impl Query {
         }
 
         // Without an own system, as in graded tests, only the generated ones are searched, and none is reduced.
-        let mut walks = Walks::new(&query, fallback.is_none());
+        let mut walks = Walks::new(&query, fallback.map(|fallback| fallback.work_of_walks));
         let mut shallow = Shallow::default();
         let mut generated = Generated::new(own.is_some());
         let mut exhaustive = Exhaustive::new(&query, fallback.is_none());

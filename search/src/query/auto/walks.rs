@@ -21,8 +21,8 @@ const PATIENCE: Work = 8_000_000;
 const LATE_WEIGHT: Work = 4;
 
 pub(super) struct Walks {
-    /// Whether they yield at all. In a fallback they do not, since its work is limited.
-    yields: bool,
+    /// The work that they get in a fallback, where they do not yield.
+    limit: Option<Work>,
     /// The least work of a step.
     step: Work,
     /// The work of the turns so far.
@@ -33,10 +33,10 @@ pub(super) struct Walks {
 }
 
 impl Walks {
-    pub(super) fn new(query: &Query, yields: bool) -> Self {
+    pub(super) fn new(query: &Query, limit: Option<Work>) -> Self {
         let is_monitored = query.settings.monitors.iter().any(|monitor| monitor.history().is_none());
-        let step = if is_monitored { MONITORED_STEP } else { 0 };
-        Self { yields, step, work: 0, has_begun: false, campaigns: 0..0 }
+        let step = if is_monitored && limit.is_none() { MONITORED_STEP } else { 0 };
+        Self { limit, step, work: 0, has_begun: false, campaigns: 0..0 }
     }
 
     fn work_of(&self, turn: Turn, report: &Report) -> Work {
@@ -49,7 +49,7 @@ impl Attempt for Walks {
     fn applies(&self, progress: &Progress) -> Applies {
         if !self.has_begun {
             Applies::First
-        } else if progress.totals.needs_walks(OWN) {
+        } else if progress.totals.needs_walks(OWN) && self.limit.is_none_or(|limit| self.work < limit) {
             Applies::InTurn
         } else {
             Applies::No
@@ -75,11 +75,10 @@ impl Attempt for Walks {
     }
 
     fn cost(&self, turn: Turn, report: &Report) -> Cost {
-        let work = match self.work_of(turn, report) {
-            _ if !self.yields => Cost::of(turn, report).work,
-            work if self.work + work > PATIENCE => work * LATE_WEIGHT,
-            work => work,
-        };
+        let mut work = self.work_of(turn, report);
+        if self.limit.is_none() && self.work + work > PATIENCE {
+            work *= LATE_WEIGHT;
+        }
 
         // Otherwise walks that cannot take a step would never spend the budget.
         Cost { states: turn.states, work }
