@@ -327,7 +327,7 @@ fn run(cases: Vec<Case>, quick: bool, selected: impl Fn(&Case) -> bool) {
         judged.iter().for_each(|line| say(line));
     }
     say(
-        "\n`× Stateright` is the rate of the search by that of Stateright, both on one thread. Accounted bytes are those of records, tables and components when the search ends; resident ones are the peak of a fresh process that searches on one thread, frontier and allocator included. Waited is the time in which a thread of the process was ready and had no core, as a share of the time of the searches on one thread: above a few percent the machine was busy with something else, and the rates say little. Stateright does not evaluate the invariants in the last level of a search with a depth limit; the search does.",
+        "\n`× Stateright` is the rate of the search by that of Stateright, both on one thread. Stateright runs our nodes through an adapter, so this measures the cache of handler calls, and does not compare the checkers. Accounted bytes are those of records, tables and components when the search ends; resident ones are the peak of a fresh process that searches on one thread, frontier and allocator included. Waited is the time in which a thread of the process was ready and had no core, as a share of the time of the searches on one thread: above a few percent the machine was busy with something else, and the rates say little. Stateright does not evaluate the invariants in the last level of a search with a depth limit; the search does.",
     );
 }
 
