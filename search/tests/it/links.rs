@@ -121,13 +121,13 @@ fn stateright_agrees() {
 }
 
 #[test]
-fn reductions_switch_themselves_off() {
+fn reductions_switch_themselves_off_on_reliable_links() {
     let (start, settings) =
-        (Relay::start(1, Links::Fifo), Settings { symmetry: true, ..Settings::default() });
+        (Relay::start(1, Links::ReliableFifo), Settings { symmetry: true, ..Settings::default() });
     let plain = search::bfs(&start, &Settings::default());
     let searched = BreadthFirst::new(&settings).reduce(true).run(&[start]);
     assert!(
-        matches!(searched.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("out of the network"))
+        matches!(searched.reduction, Some(Reduction::Off { reason, .. }) if reason.contains("reliable links"))
     );
     let coverage = &searched.results.coverage;
     assert!(coverage.symmetry.starts_with("off") && coverage.commutation.starts_with("off"), "{coverage}");

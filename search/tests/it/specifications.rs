@@ -85,7 +85,8 @@ fn a_history_survives_crashes() {
     for links in [Links::Duplicating, Links::Fifo] {
         for report in everywhere(&Query::new(settings.clone()), links) {
             assert_eq!(report.conclusion, Conclusion::Passed, "{report}");
-            assert!(!report.is_reduced() && !report.omissions.iter().any(Omission::is_suspicious));
+            assert_eq!(report.is_reduced(), links == Links::Fifo && report.details.reduction.is_some());
+            assert!(!report.omissions.iter().any(Omission::is_suspicious));
         }
         for report in everywhere(&Query::new(settings.clone().crashes(1).restarts(1)), links) {
             assert_eq!(report.headline(), "violated: one vote: the history is {server1, server2}");

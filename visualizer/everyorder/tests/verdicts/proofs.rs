@@ -199,7 +199,15 @@ fn a_checkpoint_is_refused_if_an_edited_prune_cuts_its_loops() {
         let late = Predicate::for_each("late", move |_, source: &Source| (source.ticks == cut).into());
         Check::new(model).links(Links::Fifo).prune(late).reduce().checkpoint(folder.path().join("search"))
     };
-    concludes(Conclusion::Undecided, check(99).configure(|settings| settings.max_memory = Some(1)));
+    let interrupted = check(99).configure(|settings| {
+        let cancel = settings.cancel.clone();
+        settings.progress = Some(std::sync::Arc::new(move |progress| {
+            if progress.states >= 3 {
+                cancel.cancel();
+            }
+        }));
+    });
+    concludes(Conclusion::Undecided, interrupted);
 
     let refusal = std::panic::catch_unwind(|| check(8).run().to_string()).unwrap_err();
     assert!(refusal.downcast_ref::<String>().unwrap().contains("differently than before"));
