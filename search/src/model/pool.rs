@@ -15,7 +15,7 @@ use crate::model::handler::{Effect, Subject};
 use framework::testing::guard;
 
 /// The stack of a thread. It is enough for a handler that recurses over a long log; only touched memory counts.
-const STACK_BYTES: usize = 64 << 20;
+pub(crate) const STACK_BYTES: usize = 64 << 20;
 
 /// The least number of handler calls in a task, roughly: smaller tasks are not worth the overhead.
 const CALLS_PER_TASK: usize = 64;

@@ -1,10 +1,9 @@
 //! The public way to run an exhaustive search without a query.
 
 use super::weaker::{Ladder, Weakening};
-use super::{Course, Exhaustive, Searched};
+use super::{Exhaustive, Searched};
 use crate::config::Config;
 use crate::model::state::State;
-use crate::results::{Budget, Verdict};
 use crate::settings::Settings;
 use crate::storage::disk::{Disk, DiskError};
 use crate::storage::peers::{Lost, Peers};
@@ -81,11 +80,10 @@ impl<'s> BreadthFirst<'s> {
     pub fn prove_on(self, weakening: Weakening, starts: &[State]) -> Option<Searched> {
         self.configured(starts, |search| {
             let starts = &State::with_crashes_in_init(starts, search.settings);
-            let mut ladder = Ladder::new(starts, search.settings, &[weakening]);
+            let mut ladder = Ladder::new(starts, search.settings, &[weakening], false);
             ladder.descend();
-            let mut course =
-                Course { plan: search.first_plan(starts), known: None, ladder, examines_pauses: false };
-            course.weaker_proof(&Verdict::BudgetSpent(Budget::States), starts, &mut |_| true)?.ok()
+            ladder.finish(&mut |_| true);
+            ladder.proof.map(|proof| *proof)
         })
     }
 

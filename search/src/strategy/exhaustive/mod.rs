@@ -3,6 +3,7 @@
 mod builder;
 mod pauses;
 pub(crate) mod plan;
+mod rung;
 pub(crate) mod weaker;
 
 use std::collections::BTreeSet;
@@ -25,7 +26,7 @@ use crate::strategy::checkpoint::Files;
 use crate::strategy::engine::actions::ActionUse;
 use crate::strategy::engine::{Ending, Engine};
 use crate::strategy::exhaustive::plan::{Mode, Plan};
-use crate::strategy::exhaustive::weaker::{Ladder, Rung, Weakening};
+use crate::strategy::exhaustive::weaker::{Ladder, Weakening};
 use crate::strategy::missed;
 use crate::strategy::reduce::{self, FIRST_LOOK, Reduced, Stop};
 use crate::strategy::work::{PLAIN_STEP, Pause, Work};
@@ -183,11 +184,13 @@ impl Exhaustive<'_> {
         let plan = files.as_ref().map_or_else(|| self.first_plan(starts), |files| files.plan.clone());
         let starts = &State::with_crashes_in_init(starts, self.settings);
         let begun = std::time::Instant::now();
+        let examines_pauses = self.reduce && files.is_none() && peers.is_alone();
+        let weakenings: &[_] = if self.is_auto { &Weakening::ALL } else { &[] };
         let mut course = Course {
             plan,
             known: None,
-            ladder: Ladder::new(starts, self.settings, if self.is_auto { &Weakening::ALL } else { &[] }),
-            examines_pauses: self.reduce && files.is_none() && peers.is_alone(),
+            ladder: Ladder::new(starts, self.settings, weakenings, examines_pauses),
+            examines_pauses,
         };
         loop {
             let symmetry = self.settings.symmetry && course.plan.difference.is_none();
@@ -206,8 +209,8 @@ impl Exhaustive<'_> {
                 self.plain(Bfs::stored(engine, peers, files.as_deref_mut()), starts, &mut course, pause)?
             };
             if let Some(mut searched) = searched {
-                if let Some(proof) = course.weaker_proof(&searched.results.verdict, starts, pause) {
-                    return proof;
+                if let Some(proof) = course.weaker_proof(&searched.results.verdict, pause) {
+                    return Ok(proof);
                 }
 
                 let Course { plan, known, .. } = course;
@@ -301,7 +304,8 @@ impl Exhaustive<'_> {
         let work = bfs.engine.work(bfs.generated, PLAIN_STEP);
         // Like the reduction, this tries handlers on unreachable inputs, which a small search does not justify.
         let is_small = self.reduces_late && bfs.states < FIRST_LOOK;
-        let covers_lazy = may_lose && !is_small && course.covers_lazy(&results, &mut bfs.engine, starts);
+        let covers_lazy =
+            may_lose && !is_small && course.examines_pauses && covers_lazy(&results, &mut bfs.engine, starts);
         let Engine { space, pruned, undecodable, .. } = bfs.engine;
         let actions = ActionUse::of_tables(&starts[0], &space);
         let excludes = pruned[..self.settings.assumptions.len()].iter().any(|states| *states > 0);
@@ -362,61 +366,53 @@ impl Exhaustive<'_> {
             }
             Stop::Ended(ending) => ending,
         };
-        course.finish(search, ending, starts).map(Some)
+        finish(search, ending, starts, course.examines_pauses).map(Some)
     }
 }
 
 impl Course<'_> {
     /// Returns the proof on weaker links, if the search on the real ones has ended undecided, and there is one.
-    fn weaker_proof(
-        &mut self,
-        real: &Verdict,
-        starts: &[State],
-        pause: Pause<'_>,
-    ) -> Option<Fallible<Searched>> {
+    fn weaker_proof(&mut self, real: &Verdict, pause: Pause<'_>) -> Option<Searched> {
         match real {
             _ if self.known.is_some() => return None,
             Verdict::BudgetSpent(Budget::States | Budget::Memory) => self.ladder.finish(pause),
             Verdict::BudgetSpent(_) | Verdict::Canceled => {}
             _ => return None,
         }
-
-        let Rung { weakening, search } = self.ladder.proof.take()?;
-        let mut proof = self.finish(search, Ending::Verdict(Verdict::Exhausted, None), starts);
-        if let Ok(searched) = &mut proof {
-            searched.remarks.weakening = Some(weakening);
-        }
-        Some(proof)
+        self.ladder.proof.take().map(|proof| *proof)
     }
+}
 
-    fn covers_lazy(&self, results: &Results, engine: &mut Engine<'_>, starts: &[State]) -> bool {
-        self.examines_pauses
-            && results.verdict == Verdict::Exhausted
-            && pauses::are_covered(engine, &starts[0])
-    }
+fn covers_lazy(results: &Results, engine: &mut Engine<'_>, starts: &[State]) -> bool {
+    results.verdict == Verdict::Exhausted && pauses::are_covered(engine, &starts[0])
+}
 
-    /// Reports how a reduced search has ended.
-    fn finish(&self, mut search: Reduced<'_>, ending: Ending, starts: &[State]) -> Fallible<Searched> {
-        let (tuples, shares) = search.count()?;
-        let mut results = search.engine.finish(ending, starts);
-        let settings = search.engine.settings;
-        if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
-            && settings.explain_missed
-            && !settings.goals.is_empty()
-        {
-            results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
-        }
-        let reduction = Some(Reduction::On { tuples });
-        let remarks = Remarks {
-            actions: ActionUse::of_tables(&starts[0], &search.engine.space),
-            covers_lazy: self.covers_lazy(&results, &mut search.engine, starts),
-            pile: is_too_large(&results).then(|| search.pile().text(&search.engine.space)).flatten(),
-            work: search.work(),
-            undecodable: search.engine.undecodable,
-            ..Remarks::default()
-        };
-        Ok(Searched { reduction, shares, remarks, ..Searched::of(results) })
+/// Reports how a reduced search has ended.
+fn finish(
+    mut search: Reduced<'_>,
+    ending: Ending,
+    starts: &[State],
+    examines_pauses: bool,
+) -> Fallible<Searched> {
+    let (tuples, shares) = search.count()?;
+    let mut results = search.engine.finish(ending, starts);
+    let settings = search.engine.settings;
+    if matches!(results.verdict, Verdict::Exhausted | Verdict::BudgetSpent(_))
+        && settings.explain_missed
+        && !settings.goals.is_empty()
+    {
+        results.missed = Some(missed::explain(Vec::new(), &search.engine, &starts[0], &results.coverage));
     }
+    let reduction = Some(Reduction::On { tuples });
+    let remarks = Remarks {
+        actions: ActionUse::of_tables(&starts[0], &search.engine.space),
+        covers_lazy: examines_pauses && covers_lazy(&results, &mut search.engine, starts),
+        pile: is_too_large(&results).then(|| search.pile().text(&search.engine.space)).flatten(),
+        work: search.work(),
+        undecodable: search.engine.undecodable,
+        ..Remarks::default()
+    };
+    Ok(Searched { reduction, shares, remarks, ..Searched::of(results) })
 }
 
 /// A limit that is reached in a pause cancels the search, so that counts too.

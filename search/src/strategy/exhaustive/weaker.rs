@@ -8,11 +8,11 @@ use std::time::Instant;
 
 use framework::testing::Links;
 
+use super::Searched;
+use super::rung::{Round, Rung};
 use crate::config::Config;
 use crate::model::state::State;
-use crate::results::Verdict;
-use crate::strategy::engine::{Ending, Engine};
-use crate::strategy::reduce::{self, LinkKinds, Reduced, Stop};
+use crate::strategy::reduce::{self, LinkKinds};
 use crate::strategy::work::{Pause, Work};
 
 /// The weaker searches get this many times the work of the real one, which has proved wasteful by then.
@@ -45,7 +45,7 @@ impl Weakening {
         }
     }
 
-    fn kinds(self, start: &State) -> LinkKinds {
+    pub(super) fn kinds(self, start: &State) -> LinkKinds {
         let lossy = if start.links().may_lose() { start.links() } else { Links::Fifo };
         let is_client = |node: usize| {
             start.local(node).node.as_worker().is_some() || start.addresses()[node].label() == "client"
@@ -58,22 +58,18 @@ impl Weakening {
     }
 }
 
-/// A search on weaker links.
-pub(super) struct Rung<'s> {
-    pub(super) weakening: Weakening,
-    pub(super) search: Reduced<'s>,
-}
-
 /// The searches on weaker links. Together they get as many states as the one on the real links.
 pub(super) struct Ladder<'s> {
-    starts: &'s [State],
-    settings: &'s Config,
-    begun: Instant,
+    pub(super) starts: &'s [State],
+    pub(super) settings: &'s Config,
+    pub(super) begun: Instant,
+    /// Whether a proof should find out if it covers lazy clients.
+    pub(super) examines_pauses: bool,
     /// From the weakest links to the strongest.
     untried: Vec<Weakening>,
     /// From the strongest links to the weakest.
-    running: Vec<Rung<'s>>,
-    pub(super) proof: Option<Rung<'s>>,
+    running: Vec<Rung>,
+    pub(super) proof: Option<Box<Searched>>,
     /// The work that the ladder may do so far, and that it has done.
     earned: Work,
     spent: Work,
@@ -82,7 +78,12 @@ pub(super) struct Ladder<'s> {
 
 impl<'s> Ladder<'s> {
     /// Prepares those of some weakenings that make a difference.
-    pub(super) fn new(starts: &'s [State], settings: &'s Config, weakenings: &[Weakening]) -> Self {
+    pub(super) fn new(
+        starts: &'s [State],
+        settings: &'s Config,
+        weakenings: &[Weakening],
+        examines_pauses: bool,
+    ) -> Self {
         let mut untried = Vec::new();
         if let Some(start) = starts.first().filter(|start| start.links().consume())
             && reduce::obstacle_on_any_links(starts, settings).is_none()
@@ -95,6 +96,7 @@ impl<'s> Ladder<'s> {
             starts,
             settings,
             begun: Instant::now(),
+            examines_pauses,
             untried,
             running: Vec::new(),
             proof: None,
@@ -112,10 +114,7 @@ impl<'s> Ladder<'s> {
     /// Starts the search on the next weaker links.
     pub(super) fn descend(&mut self) {
         let Some(weakening) = self.untried.pop() else { return };
-        let Ok(mut engine) = Engine::new(self.starts, self.settings) else { return };
-        engine.begun = self.begun;
-        let search = Reduced::on_weaker_links(engine, weakening.kinds(&self.starts[0]));
-        self.running.push(Rung { weakening, search });
+        self.running.extend(Rung::start(self, weakening));
     }
 
     /// Takes the place of a pause of the real search. Returns whether that should continue.
@@ -136,33 +135,37 @@ impl<'s> Ladder<'s> {
     /// Runs one round of one search. Returns whether there was one to run.
     fn advance(&mut self, pause: Pause<'_>) -> bool {
         // The fewer states a search needs for a tuple, the more time it gets.
-        let weight = |rung: &Rung<'_>| rung.search.work() * rung.search.states_per_tuple();
+        let weight = |rung: &Rung| rung.size.work * rung.size.states_per_tuple;
         let next = (0..self.running.len()).min_by_key(|place| weight(&self.running[*place]));
         let Some(place) = next.filter(|_| !self.is_canceled) else { return false };
 
-        let search = &mut self.running[place].search;
-        let before = search.work();
-        let outcome = search.advance(self.starts);
-        let work = search.work() - before;
+        // A round that does not hang is a small part of the time so far.
+        let limit = self.settings.handler_time.saturating_add(self.begun.elapsed());
+        let rung = &mut self.running[place];
+        let before = rung.size.work;
+        let round = rung.advance(limit);
+        let work = rung.size.work - before;
         self.spent += work;
 
-        match outcome {
-            Ok(()) if self.is_over_budget() => self.give_up_from(0),
-            Ok(()) if self.running.last().is_some_and(|rung| rung.search.is_redundant()) => self.descend(),
-            Ok(()) => {}
-            Err(Stop::Ended(Ending::Verdict(Verdict::Exhausted, _))) => {
-                self.proof = Some(self.running.remove(place));
+        match round {
+            Round::Continues if self.is_over_budget() => self.give_up_from(0),
+            Round::Continues if self.running.last().is_some_and(|rung| rung.size.is_redundant) => {
+                self.descend()
+            }
+            Round::Continues => {}
+            Round::Proved(proof) => {
+                self.proof = Some(proof);
                 self.give_up_from(0);
                 return true;
             }
-            Err(Stop::Crowded(_)) => {
+            Round::Crowded => {
                 self.running.remove(place);
                 if place == self.running.len() {
                     self.descend();
                 }
             }
             // Still weaker links would end in the same way.
-            Err(_) => self.give_up_from(place),
+            Round::Failed => self.give_up_from(place),
         }
 
         self.is_canceled = !pause(work);
@@ -170,11 +173,11 @@ impl<'s> Ladder<'s> {
     }
 
     fn is_over_budget(&self) -> bool {
-        let searches = || self.running.iter().map(|rung| &rung.search);
-        let states: u64 = searches().map(Reduced::states).sum();
-        let bytes: u64 = searches().map(Reduced::bytes).sum();
+        let sizes = || self.running.iter().map(|rung| rung.size);
+        let states: u64 = sizes().map(|size| size.states).sum();
+        let bytes: u64 = sizes().map(|size| size.bytes).sum();
         self.settings.max_states.is_some_and(|max| states > max)
-            || searches().any(|search| bytes > search.engine.max_memory() / MEMORY_SHARE)
+            || sizes().filter_map(|size| size.max_bytes).any(|max| bytes > max / MEMORY_SHARE)
     }
 
     fn give_up_from(&mut self, place: usize) {

@@ -137,7 +137,7 @@ impl<'s> Reduced<'s> {
         self.visited.states
     }
 
-    /// Returns that ratio for a search in one process, rounded down.
+    /// Returns the mean number of states of a tuple in this process, rounded down.
     pub(crate) fn states_per_tuple(&self) -> u64 {
         let tuples: usize = self.visited.shards.iter().map(|shard| shard.tuples.len()).sum();
         (self.states() / tuples.max(1) as u64).max(1)

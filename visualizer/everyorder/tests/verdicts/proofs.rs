@@ -1,5 +1,6 @@
 //! Proofs on links that consume messages, and the cases in which their short cuts must not apply.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use everyorder::search::{self, Conclusion, Settings};
@@ -144,6 +145,32 @@ fn a_finding_on_weaker_links_does_not_count() {
     assert!(concludes(Conclusion::Passed, check(model())).contains("on links that may also lose"));
     assert!(concludes(Conclusion::Passed, check(model().invariant(has_gap.not()))).contains("10,000 states"));
     concludes(Conclusion::GoalNotFound, check(model().goal(has_gap)));
+}
+
+#[test]
+fn a_property_that_hangs_on_weaker_links_does_not_count() {
+    static HAS_HUNG: AtomicBool = AtomicBool::new(false);
+    let hangs_at_a_gap = Predicate::for_each("returns", |_, sink: &Sink| {
+        if !sink.has_gap {
+            return true.into();
+        }
+        HAS_HUNG.store(true, Ordering::Relaxed);
+        loop {
+            std::thread::park();
+        }
+    });
+
+    let model = flow(4, &Source { last: 9, ..Source::default() }).invariant(hangs_at_a_gap);
+    let details = concludes(Conclusion::Passed, Check::new(model).links(Links::ReliableFifo).auto());
+    assert!(details.contains("10,000 states") && HAS_HUNG.load(Ordering::Relaxed), "{details}");
+}
+
+#[test]
+fn auto_goes_as_far_without_a_reduction_as_the_default_search() {
+    let reads_network = Predicate::holds("few", |view| view.envelopes().len() < 100);
+    let model = flow(7, &Source { last: 7, ..Source::default() }).invariant(reads_network);
+    let details = concludes(Conclusion::Passed, Check::new(model).links(Links::ReliableFifo).auto());
+    assert!(details.contains("2,097,152 states"), "{details}");
 }
 
 #[test]

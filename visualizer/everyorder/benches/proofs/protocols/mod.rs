@@ -1,4 +1,4 @@
-//! Correct protocols whose proofs depend on their links. The first three pose the questions of Stateright's examples.
+//! Correct protocols whose proofs depend on their links. `synod`, `single` and `abd` pose the questions of Stateright's examples.
 
 mod abd;
 mod backup;
