@@ -21,6 +21,8 @@
 //! | the sandbox | `src/sandbox/`; its view of the machine is in `src/grade/slot/` |
 //! | a course that compiles in a second, to test all this with | `fixture/course/` |
 
+#![cfg(unix)]
+
 mod archive;
 mod bugs;
 mod cargo;

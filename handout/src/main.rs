@@ -1,5 +1,13 @@
 //! The binary `handout`, run as `cargo handout`.
 
+#[cfg(unix)]
 fn main() -> std::process::ExitCode {
     handout::main()
+}
+
+#[cfg(not(unix))]
+#[expect(clippy::print_stderr, reason = "the library, with its console, is empty here")]
+fn main() -> std::process::ExitCode {
+    eprintln!("error: {}", portable::os::needs_wsl("`cargo handout`"));
+    std::process::ExitCode::from(2)
 }

@@ -1,4 +1,5 @@
 //! A workspace that is copied or moved with its `target/` compiles its own sources; see the package `relocation`.
+#![cfg(unix)]
 #![cfg(test)]
 
 use std::fs;

@@ -1,4 +1,5 @@
 //! The commands on a whole course that compiles in a second, and on the same course with one mistake in it.
+#![cfg(unix)]
 #![cfg(test)]
 
 mod common;

@@ -1,5 +1,6 @@
 //! A newcomer's walk through lab 0: the handout, the first run, a mistake, its counterexample, the points, the archive, and
 //! the grade. Every step is a command that a page of the handout names.
+#![cfg(unix)]
 #![cfg(test)]
 
 #[path = "common/source.rs"]

@@ -2,6 +2,7 @@
 //! work; nothing in a trace is executed; and it is complete without scripts.
 //!
 //! Without Chromium these tests print a note and check nothing.
+#![cfg(unix)]
 #![expect(clippy::unwrap_used, reason = "a helper of a test fails as the test does")]
 
 mod chromium;

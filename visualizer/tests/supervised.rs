@@ -1,4 +1,5 @@
 //! Runs a lab's driver from outside: whatever a node does, the report, the exit code and the output are correct.
+#![cfg(unix)]
 
 mod programs;
 

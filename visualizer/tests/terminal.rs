@@ -1,6 +1,7 @@
 //! Runs the viewer in a real terminal (tmux): it draws, reacts to keys, and always gives the terminal back.
 //!
 //! Without tmux these tests print a note and check nothing.
+#![cfg(unix)]
 
 mod programs;
 mod tools;

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use portable::os::uptime;
+
 /// The most time between the two readings of a [`Moment`].
 const SAME_MOMENT: u64 = 100_000;
 
@@ -22,11 +24,11 @@ pub(crate) struct Moment {
 
 impl Clock {
     pub(crate) fn new() -> Self {
-        Self { begun: reading() }
+        Self { begun: uptime() }
     }
 
     pub(crate) fn now(self) -> u64 {
-        nanos(reading().saturating_sub(self.begun))
+        nanos(uptime().saturating_sub(self.begun))
     }
 
     /// Reads both clocks, again if the process was paused in between. A few attempts are enough unless reading itself is slow.
@@ -46,15 +48,4 @@ impl Clock {
 
 fn nanos(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
-}
-
-/// `Instant` stands still during a suspension of Linux or macOS. On macOS, `CLOCK_MONOTONIC` does not.
-fn reading() -> Duration {
-    use rustix::time::{ClockId, clock_gettime};
-
-    #[cfg(any(target_os = "linux", target_os = "android"))]
-    let clock = ClockId::Boottime;
-    #[cfg(not(any(target_os = "linux", target_os = "android")))]
-    let clock = ClockId::Monotonic;
-    Duration::try_from(clock_gettime(clock)).expect("a monotonic clock is not negative")
 }

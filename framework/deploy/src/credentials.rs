@@ -1,15 +1,13 @@
 //! The credentials of peers and administrators: a shared secret, and certificates for mutual TLS.
 
 use std::fmt;
-use std::fs::File;
 use std::hash::Hasher;
-use std::io::{self, Read};
+use std::io;
 use std::net::TcpStream;
-use std::os::fd::OwnedFd;
-use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use portable::os::sockets::{self, LocalStream};
 use serde::{Deserialize, Serialize};
 
 use crate::private;
@@ -61,7 +59,7 @@ impl fmt::Debug for Secret {
 /// Returns an unpredictable number.
 pub(crate) fn nonce() -> io::Result<u128> {
     let mut bytes = [0; 16];
-    File::open("/dev/urandom")?.read_exact(&mut bytes)?;
+    getrandom::fill(&mut bytes)?;
     Ok(u128::from_le_bytes(bytes))
 }
 
@@ -95,7 +93,7 @@ pub trait Tls: Sync {
         files: &PeerCertificates,
         stream: TcpStream,
         host: Option<&str>,
-    ) -> io::Result<UnixStream>;
+    ) -> io::Result<LocalStream>;
 }
 
 static TLS: OnceLock<&'static dyn Tls> = OnceLock::new();
@@ -129,7 +127,7 @@ pub(crate) fn secure(
     stream.set_nodelay(true)?;
     let Some(files) = files else { return Ok(stream) };
     // From here on only calls are made that every stream socket supports.
-    Ok(OwnedFd::from(tls()?.secure(files, stream, host)?).into())
+    Ok(sockets::as_tcp(tls()?.secure(files, stream, host)?))
 }
 
 #[cfg(test)]

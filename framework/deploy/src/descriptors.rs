@@ -1,7 +1,5 @@
 //! Divides the file descriptors of a node, so that no client can take those that its disk and its peers need.
 
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-
 use crate::plan::Plan;
 
 /// The descriptors for the disk and the peer port in a cluster of three, as in etcd. They include [`CLIENTS_MIN`] connections.
@@ -16,9 +14,7 @@ const CLIENTS_MAX: u64 = 1024;
 
 /// Raises the limit of open files as far as allowed, and returns it.
 fn files() -> u64 {
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    let _keeps_its_limit = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX).min(1 << 20)
+    portable::os::files::raise_open_limit().unwrap_or(u64::MAX).min(1 << 20)
 }
 
 /// Returns the number of connections that clients may have to the peer port.

@@ -2,10 +2,11 @@
 //!
 //! The file is allocated at the start and overwritten in place, so the reason also survives a full disk.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
+
+use portable::os::files;
 
 const FILE: &str = "exit";
 
@@ -23,7 +24,7 @@ pub(crate) fn record(folder: &Path, reason: &str) {
     let mut line = format!("{} {}", std::process::id(), reason.replace(char::is_control, " ")).into_bytes();
     line.resize(SIZE - 1, b' ');
     line.push(b'\n');
-    let file = File::options().write(true).create(true).truncate(false).mode(0o600).open(folder.join(FILE));
+    let file = files::private_options().write(true).create(true).truncate(false).open(folder.join(FILE));
     // Standard error has the reason too.
     let _not_recorded = file.and_then(|mut file| file.write_all(&line));
 }

@@ -1,9 +1,10 @@
 //! Files and folders that only their owner can read.
 
-use std::fs::{self, DirBuilder, File, Permissions};
+use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::Path;
+
+use portable::os::files;
 
 /// The bytes written between two fsyncs: a log on the same disk may have to wait for them.
 const CHUNK: usize = 4 << 20;
@@ -11,17 +12,17 @@ const CHUNK: usize = 4 << 20;
 /// Creates a folder, unless it exists.
 pub(crate) fn folder(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    DirBuilder::new().recursive(true).mode(0o700).create(path)
+    files::private_folder().recursive(true).create(path)
 }
 
 /// Closes an existing folder to other users.
 pub(crate) fn restrict(folder: &Path) -> io::Result<()> {
-    fs::set_permissions(folder, Permissions::from_mode(0o700))
+    files::set_mode(folder, 0o700)
 }
 
 /// Creates or truncates a file.
 pub(crate) fn file(path: &Path) -> io::Result<File> {
-    File::options().write(true).create(true).truncate(true).mode(0o600).open(path)
+    files::private_options().write(true).create(true).truncate(true).open(path)
 }
 
 /// Replaces a file atomically and durably by these pieces.

@@ -12,7 +12,13 @@ const CONTINUOUS: &str = if cfg!(target_os = "macos") {
     "-Cllvm-args=-runtime-counter-relocation"
 };
 
-/// Returns the script to name in `RUSTC_WRAPPER`.
+/// Returns the environment in which the program `coverage` is that wrapper.
+#[doc(hidden)]
+pub fn wrapper_variables() -> [(&'static str, String); 2] {
+    [("COVERAGE_MARK", MARK.to_owned()), ("COVERAGE_FLAGS", format!("-Cinstrument-coverage {CONTINUOUS}"))]
+}
+
+/// Returns the wrapper as a script for Unix. The grader needs it for earlier handouts, whose `coverage` is no wrapper.
 pub fn wrapper() -> String {
     format!(
         "#!/bin/sh\ncase \" $* \" in *\" {MARK} \"*) exec \"$@\" -Cinstrument-coverage {CONTINUOUS};; esac\nexec \"$@\"\n"

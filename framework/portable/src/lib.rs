@@ -1,14 +1,9 @@
-//! Text from other people's machines: the one reader for text files, and escaping for terminals. [`counters`] has the
-//! compiler flags that differ between platforms, and `titles` the names of properties as people see them.
-//!
-//! Every crate that needs Unix depends on this one, so a build on native Windows stops here, with a single error.
-
-#[cfg(windows)]
-compile_error!(
-    "native Windows is not supported; use WSL 2: run `wsl --install`, then install Rust and keep this folder inside WSL"
-);
+//! Text from other people's machines: the one reader for text files, and escaping for terminals. `os` has the calls and
+//! [`counters`] the compiler flags that differ between platforms, and `titles` the names of properties as people see them.
 
 pub mod counters;
+#[doc(hidden)]
+pub mod os;
 #[doc(hidden)]
 pub mod titles;
 

@@ -65,6 +65,7 @@ fn guarded(run: &mut dyn FnMut()) -> Result<(), Panic> {
                 return before(info);
             }
             let place = info.location().map_or_else(String::new, |place| format!(", at {place}"));
+            let place = place.replace(std::path::MAIN_SEPARATOR, "/");
             let message = info.payload_as_str().unwrap_or("a panic without a text");
             // A second panic while the first unwinds ends the process, and a supervisor reads its last output. The
             // previous hook would print a backtrace, and resolving its symbols can take longer than a handler may.

@@ -1,4 +1,5 @@
 //! The autograder as Gradescope runs it: its folders, its scripts, and (in the test that takes long) its limits.
+#![cfg(unix)]
 #![cfg(test)]
 
 #[path = "../common/mod.rs"]

@@ -56,7 +56,7 @@ impl<F: Foreign> Shared<F> {
             WARNING.call_once(|| {
                 let _closed = writeln!(
                     io::stderr(),
-                    "warning: the feature `isolation` needs Linux on x86-64 or AArch64 with a shared glibc; \
+                    "warning: the feature `isolation` needs Linux on x86-64 or AArch64 with a shared glibc (on Windows, WSL 2); \
                      here, hash order, random numbers and `std::time` are not deterministic"
                 );
             });

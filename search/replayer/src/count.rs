@@ -23,7 +23,10 @@ pub(super) fn count(ground: &Ground, job: &Job, counting: &Counting) -> Result<(
     }
     fs::write(folder.join(Counting::EFFECTS), effects).map_err(unwritable)?;
     let step = |state: &State, event: &Event| state.step(event, &Delivery::default()).ok();
-    let copy = |to: &Path| fs::copy(folder.join(Counting::LIVE), to).map_err(unwritable);
+    // `fs::copy` may clone the file on disk, without the pages that are not written yet.
+    let copy = |to: &Path| {
+        fs::read(folder.join(Counting::LIVE)).and_then(|live| fs::write(to, live)).map_err(unwritable)
+    };
     for &number in &counting.events {
         let Some(event) = walk.events.get(number.wrapping_sub(1)) else { continue };
         let [before, after] = counting.snapshots(number);

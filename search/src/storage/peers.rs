@@ -5,11 +5,11 @@
 //! were reached, the findings. A process that searches alone is answered by itself, at once.
 
 use std::io::{self, BufReader, Read, Write};
-use std::os::unix::net::UnixStream;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use portable::os::sockets::LocalStream;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -34,7 +34,7 @@ static NONE: Peers = Peers::alone();
 /// A connection to the program that passes messages on, and how much it was used.
 #[derive(Debug)]
 struct Link {
-    stream: BufReader<UnixStream>,
+    stream: BufReader<LocalStream>,
     sent: u64,
     waited: Duration,
 }
@@ -79,7 +79,7 @@ impl Peers {
     /// # Errors
     ///
     /// When they cannot be reached.
-    pub fn join(stream: UnixStream) -> Result<Self, Lost> {
+    pub fn join(stream: LocalStream) -> Result<Self, Lost> {
         let mut link = Link { stream: BufReader::new(stream), sent: 0, waited: Duration::ZERO };
         let count = link.count()?;
         let me = link.number()?;

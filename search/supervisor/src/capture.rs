@@ -2,9 +2,8 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, Write};
-use std::os::fd::{AsFd, OwnedFd};
 
-use rustix::stdio::{dup2_stderr, dup2_stdout};
+use portable::os::terminal::Stream;
 
 /// The number of bytes that are kept.
 const BYTES_MAX: u64 = 1 << 20;
@@ -13,8 +12,8 @@ const BYTES_MAX: u64 = 1 << 20;
 #[derive(Debug)]
 pub struct Capture {
     file: File,
-    stdout: OwnedFd,
-    stderr: OwnedFd,
+    stdout: File,
+    stderr: File,
 }
 
 impl Capture {
@@ -28,11 +27,11 @@ impl Capture {
         let file = File::options().read(true).write(true).create_new(true).open(&path)?;
         fs::remove_file(path)?;
         io::stdout().flush()?;
-        let stdout = io::stdout().as_fd().try_clone_to_owned()?;
-        let stderr = io::stderr().as_fd().try_clone_to_owned()?;
+        let stdout = Stream::Output.duplicate()?;
+        let stderr = Stream::Error.duplicate()?;
         let capture = Self { file, stdout, stderr };
-        dup2_stdout(&capture.file)?;
-        dup2_stderr(&capture.file)?;
+        Stream::Output.redirect(&capture.file)?;
+        Stream::Error.redirect(&capture.file)?;
         Ok(capture)
     }
 
@@ -52,6 +51,7 @@ impl Capture {
 
 impl Drop for Capture {
     fn drop(&mut self) {
-        let _cannot_fail_for_open_files = (dup2_stdout(&self.stdout), dup2_stderr(&self.stderr));
+        let _cannot_fail_for_open_files =
+            (Stream::Output.redirect(&self.stdout), Stream::Error.redirect(&self.stderr));
     }
 }

@@ -1,12 +1,10 @@
 //! The side of the supervised process: reads its plan, limits itself, and sends its result.
 
 use std::fs;
-use std::io::{self, BufRead, Read, Write};
-use std::os::fd::AsFd;
-use std::os::unix::net::UnixStream;
-use std::path::Path;
+use std::io::{self, BufRead, BufReader, Read};
+use std::path::{Path, PathBuf};
 
-use rustix::process::{Pid, Signal, getpgrp, getpid, kill_process_group};
+use portable::os::{channel, process};
 
 use crate::journal::Journal;
 use crate::memory::limit_memory;
@@ -24,6 +22,7 @@ pub struct Child {
     /// The plan to follow; pass it to every state and every search.
     pub supervision: &'static Supervision,
     nonce: String,
+    spool: PathBuf,
 }
 
 impl Child {
@@ -41,7 +40,8 @@ impl Child {
             return Ok(None);
         }
         let mut line = String::new();
-        io::stdin().lock().read_line(&mut line)?;
+        let mut input = BufReader::new(channel::take_input()?);
+        input.read_line(&mut line)?;
         let plan: Plan = serde_json::from_str(&line).map_err(|error| {
             let problem = format!(
                 "`{SUPERVISED}` is set, but the standard input has no plan of a supervisor ({error}); \
@@ -53,6 +53,7 @@ impl Child {
             limit_memory(memory);
         }
         let journal = Journal::join(&plan.journal)?;
+        let spool = plan.spool();
         // The plan applies until the process ends.
         let supervision = Box::leak(Box::new(Supervision {
             journal: Some(journal),
@@ -66,8 +67,8 @@ impl Child {
         let token = cancel.clone();
         std::thread::Builder::new()
             .name("supervised".to_owned())
-            .spawn(move || listen(&token, &plan.journal))?;
-        Ok(Some(Self { cancel, request: plan.request, supervision, nonce: plan.nonce }))
+            .spawn(move || listen(input, &token, &plan.journal))?;
+        Ok(Some(Self { cancel, request: plan.request, supervision, nonce: plan.nonce, spool }))
     }
 
     /// Sends the result to the supervisor. The process should end soon afterwards; nothing it does still matters.
@@ -78,8 +79,7 @@ impl Child {
     pub fn finish(self, result: &[u8]) -> io::Result<()> {
         let mut bytes = head(&self.nonce, result.len()).into_bytes();
         bytes.extend_from_slice(result);
-        // Not through `Stdin`: the thread that listens holds its lock until the process ends.
-        UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?).write_all(&bytes)
+        channel::answer(&self.spool, &bytes)
     }
 }
 
@@ -106,9 +106,9 @@ pub(crate) fn read_result(mut from: impl BufRead, nonce: &str) -> Option<Vec<u8>
 
 /// Waits for messages from the supervisor. When the supervisor is gone, ends this process and all processes that it
 /// started.
-fn listen(cancel: &CancelToken, journal: &Path) {
+fn listen(mut input: impl BufRead, cancel: &CancelToken, journal: &Path) {
     // Locked until the process ends: a handler that reads the standard input then hangs, which is noticed.
-    let mut input = io::stdin().lock();
+    let _locked = io::stdin().lock();
     loop {
         let mut line = String::new();
         match input.read_line(&mut line) {
@@ -124,12 +124,7 @@ fn listen(cancel: &CancelToken, journal: &Path) {
     if let Some(folder) = journal.parent() {
         let _left_over = fs::remove_dir_all(folder);
     }
-    // Only if the group is this process's own: a command started by hand shares that of its shell.
-    let own: Pid = getpid();
-    if getpgrp() == own {
-        let _gone = kill_process_group(own, Signal::KILL);
-    }
-    std::process::exit(1);
+    process::exit_with_group()
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! The way in which a process ended without a result, and the resulting advice about the code that ran.
 
 use std::fmt;
-use std::os::unix::process::ExitStatusExt;
-use std::process::ExitStatus;
 use std::time::Duration;
+
+use portable::os::process::{Exit, SIGABRT, SIGSEGV};
 
 use crate::output::Output;
 use crate::supervision::{Activity, FatalInput, Note};
@@ -32,7 +32,7 @@ pub enum Cause {
 
 impl Cause {
     /// Derives the cause from the exit status and from the messages that Rust's runtime prints before it aborts.
-    pub(crate) fn of(status: ExitStatus, stderr: &Output) -> Self {
+    pub(crate) fn of(exit: Exit, stderr: &Output) -> Self {
         /// The panics of std and of the engine when there is no room for another thread.
         const NO_THREAD: [&str; 4] = [
             "failed to spawn thread",
@@ -42,21 +42,19 @@ impl Cause {
         ];
         const PANICKED: i32 = 101;
         const SIGILL: i32 = 4;
-        const SIGABRT: i32 = 6;
         const SIGKILL: i32 = 9;
-        const SIGSEGV: i32 = 11;
         let said = |text: &str| stderr.latest().any(|line| line.contains(text));
-        match (status.code(), status.signal()) {
-            (Some(PANICKED), _) | (None, Some(SIGABRT)) if NO_THREAD.into_iter().any(said) => {
+        match exit {
+            Exit::Code(PANICKED) | Exit::Signal(SIGABRT) if NO_THREAD.into_iter().any(said) => {
                 Self::OutOfMemory
             }
-            (Some(code), _) => Self::Exited(code),
-            (None, Some(SIGABRT | SIGILL)) if said("has overflowed its stack") => Self::StackOverflow,
-            (None, Some(SIGABRT | SIGILL)) if is_out_of_memory(stderr) => Self::OutOfMemory,
-            (None, Some(SIGABRT | SIGILL)) => Self::Aborted(last_message(stderr)),
-            (None, Some(SIGSEGV)) => Self::StackOverflow,
-            (None, Some(SIGKILL)) => Self::Killed,
-            (None, signal) => Self::Signal(signal.unwrap_or_default()),
+            Exit::Code(code) => Self::Exited(code),
+            Exit::Signal(SIGABRT | SIGILL) if said("has overflowed its stack") => Self::StackOverflow,
+            Exit::Signal(SIGABRT | SIGILL) if is_out_of_memory(stderr) => Self::OutOfMemory,
+            Exit::Signal(SIGABRT | SIGILL) => Self::Aborted(last_message(stderr)),
+            Exit::Signal(SIGSEGV) => Self::StackOverflow,
+            Exit::Signal(SIGKILL) => Self::Killed,
+            Exit::Signal(signal) => Self::Signal(signal),
         }
     }
 
@@ -159,31 +157,34 @@ impl fmt::Display for Death {
 mod tests {
     use super::*;
 
-    fn cause(raw: i32, stderr: &str) -> Cause {
+    fn cause(exit: Exit, stderr: &str) -> Cause {
         let stderr = crate::output::Reader::start(std::io::Cursor::new(stderr.to_owned())).finish(|| true);
-        Cause::of(ExitStatus::from_raw(raw), &stderr)
+        Cause::of(exit, &stderr)
     }
 
     #[test]
     fn messages_of_the_runtime_distinguish_aborts() {
         let overflow = "\nthread 'search-0' (77) has overflowed its stack\nfatal runtime error: stack overflow, aborting\n";
-        assert_eq!(cause(6, overflow), Cause::StackOverflow);
-        assert_eq!(cause(6, "memory allocation of 4096 bytes failed\n"), Cause::OutOfMemory);
+        assert_eq!(cause(Exit::Signal(6), overflow), Cause::StackOverflow);
+        assert_eq!(cause(Exit::Signal(6), "memory allocation of 4096 bytes failed\n"), Cause::OutOfMemory);
         assert_eq!(
-            cause(6, "thread caused non-unwinding panic. aborting.\n\n"),
+            cause(Exit::Signal(6), "thread caused non-unwinding panic. aborting.\n\n"),
             Cause::Aborted("thread caused non-unwinding panic. aborting.".to_owned())
         );
         let in_drop = "\nthread 'a' (7) panicked at src/a.rs:1:2:\nfirst\n\nthread 'a' (7) panicked at core.rs:3:4:\n\
                        panic in a destructor during cleanup\nthread caused non-unwinding panic. aborting.\n";
         let words = "panic in a destructor during cleanup".to_owned();
-        assert_eq!(cause(6, in_drop), Cause::Aborted(words));
-        assert_eq!(cause(6, ""), Cause::Aborted(String::new()));
-        assert_eq!(cause(101 << 8, "failed to spawn thread: Os { code: 11 }\n"), Cause::OutOfMemory);
-        assert_eq!(cause(6, "failed to allocate an alternative stack: os error 12\n"), Cause::OutOfMemory);
-        assert_eq!(cause(11, ""), Cause::StackOverflow);
-        assert_eq!(cause(9, ""), Cause::Killed);
-        assert_eq!(cause(15, ""), Cause::Signal(15));
-        assert_eq!(cause(3 << 8, overflow), Cause::Exited(3));
+        assert_eq!(cause(Exit::Signal(6), in_drop), Cause::Aborted(words));
+        assert_eq!(cause(Exit::Signal(6), ""), Cause::Aborted(String::new()));
+        assert_eq!(cause(Exit::Code(101), "failed to spawn thread: Os { code: 11 }\n"), Cause::OutOfMemory);
+        assert_eq!(
+            cause(Exit::Signal(6), "failed to allocate an alternative stack: os error 12\n"),
+            Cause::OutOfMemory
+        );
+        assert_eq!(cause(Exit::Signal(11), ""), Cause::StackOverflow);
+        assert_eq!(cause(Exit::Signal(9), ""), Cause::Killed);
+        assert_eq!(cause(Exit::Signal(15), ""), Cause::Signal(15));
+        assert_eq!(cause(Exit::Code(3), overflow), Cause::Exited(3));
     }
 
     #[test]

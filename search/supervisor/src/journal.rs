@@ -8,11 +8,12 @@ use std::cell::RefCell;
 use std::fmt::{self, Display, Write as _};
 use std::fs::{File, OpenOptions};
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use portable::os::files::FileExt;
 
 use crate::progress::Progress;
 use crate::supervision::{Activity, Note};

@@ -6,7 +6,7 @@
 //! list of code that must not run, until there is a result: a verdict with the fatal event and the trace that leads
 //! there.
 //!
-//! The plan and the request to end reach the process through its standard input, which is a socket. The result comes
+//! The plan and the request to end reach the process through its standard input, which on Unix is a socket. The result comes
 //! back on it, after a word that is new every time and that only the plan contains. So no output of student code, no
 //! exit code and no file is mistaken for a result: a socket has no name under which it can be opened again, not even in
 //! `/proc/self/fd`. This is **not** a sandbox. Malicious code can read and write whatever its user can; on Linux that

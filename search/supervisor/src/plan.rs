@@ -30,3 +30,10 @@ pub(crate) const CANCEL: &str = "cancel";
 /// The environment variable that is set for a process with a supervisor. Such a process reads its plan from its
 /// standard input.
 pub(crate) const SUPERVISED: &str = "SEARCH_SUPERVISED";
+
+impl Plan {
+    /// Returns the file for the result, on a system that needs one.
+    pub(crate) fn spool(&self) -> PathBuf {
+        self.journal.with_extension("result")
+    }
+}

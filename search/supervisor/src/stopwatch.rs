@@ -1,10 +1,10 @@
 //! Measures the time that counts towards a limit, so that a busy machine fails no test.
 
-use std::fs;
 use std::num::NonZero;
-use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
+
+use portable::os::usage;
 
 /// The shortest time between two samples. The kernel reports CPU time in ticks of 10 ms.
 const LAP: Duration = Duration::from_millis(50);
@@ -18,8 +18,8 @@ const SLOWDOWN_MAX: u32 = 50;
 /// The CPU time of a process per busy core, plus the wall-clock time for which all its threads were blocked.
 ///
 /// This approximates the wall-clock time on an idle machine: waiting for a core or a disk does not count. It is sampled, so
-/// [`elapsed`](Self::elapsed) must be called several times a second while the process may be blocked. Without Linux's `/proc`
-/// it is wall-clock time.
+/// [`elapsed`](Self::elapsed) must be called several times a second while the process may be blocked. Windows does not tell how many
+/// cores a process wants, so there it counts as one.
 #[derive(Debug)]
 pub struct Stopwatch {
     /// `None` for this process.
@@ -45,11 +45,16 @@ impl Stopwatch {
         if self.last.is_some_and(|(at, _)| at.elapsed() < LAP) {
             return self.elapsed;
         }
-        let (now, sample) = (Instant::now(), Sample::of(self.pid));
+
+        let now = Instant::now();
+        let sample = usage::sample(self.pid.unwrap_or_else(std::process::id));
         if let Some((at, before)) = self.last.replace((now, sample.map(|sample| sample.cpu))) {
-            let (cpu, runnable) = match sample.zip(before) {
-                Some((sample, before)) => (sample.cpu.saturating_sub(before), sample.runnable),
-                None => (Duration::ZERO, 0),
+            let sample = sample.zip(before);
+            let cpu = sample.map_or(Duration::ZERO, |(sample, before)| sample.cpu.saturating_sub(before));
+            let runnable = match sample.and_then(|(sample, _)| sample.runnable) {
+                // The observer does not count.
+                Some(threads) => threads.saturating_sub(self.pid.is_none().into()),
+                None => u32::from(!cpu.is_zero()),
             };
             self.elapsed += charge(now - at, cpu, runnable.min(cores()));
         }
@@ -82,39 +87,6 @@ fn cores() -> u32 {
     u32::try_from(*cores).unwrap_or(u32::MAX)
 }
 
-/// The kernel's statistics of a process.
-#[derive(Clone, Copy)]
-struct Sample {
-    cpu: Duration,
-    /// The threads that run or wait for a core or a disk, except the observer.
-    runnable: u32,
-}
-
-impl Sample {
-    fn of(pid: Option<u32>) -> Option<Self> {
-        // In a PID namespace, `/proc` may be that of the parent, where the number means another process.
-        if fs::read_link("/proc/self").ok()? != Path::new(&std::process::id().to_string()) {
-            return None;
-        }
-        let folder = PathBuf::from(format!("/proc/{}", pid.unwrap_or_else(std::process::id)));
-        let threads = fs::read_dir(folder.join("task")).ok()?.flatten();
-        let runnable = threads.filter(|thread| matches!(stat(&thread.path()), Some(('R' | 'D', _))));
-        let runnable = u32::try_from(runnable.count()).ok()?.saturating_sub(pid.is_none().into());
-        let ticks_per_second = u32::try_from(rustix::param::clock_ticks_per_second()).ok()?;
-        Some(Self { cpu: Duration::from_secs(stat(&folder)?.1).checked_div(ticks_per_second)?, runnable })
-    }
-}
-
-/// Returns the state of a process or thread, and its user and system time in ticks; see `proc_pid_stat(5)`.
-fn stat(folder: &Path) -> Option<(char, u64)> {
-    let bytes = fs::read(folder.join("stat")).ok()?;
-    // The name before the fields may contain any byte.
-    let mut fields = str::from_utf8(bytes.rsplit(|byte| *byte == b')').next()?).ok()?.split_whitespace();
-    let state = fields.next()?.chars().next()?;
-    let (user, system): (u64, u64) = (fields.nth(10)?.parse().ok()?, fields.next()?.parse().ok()?);
-    Some((state, user + system))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -140,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    #[cfg(target_os = "linux")]
+    #[cfg(unix)]
     fn a_busy_thread_is_seen() {
         let (stop, stopped) = std::sync::mpsc::channel::<()>();
         let busy = std::thread::spawn(move || while stopped.try_recv().is_err() {});
@@ -148,9 +120,9 @@ mod tests {
             std::thread::sleep(pause);
             None::<()>
         });
-        let sample = Sample::of(None).unwrap();
+        let sample = usage::sample(std::process::id()).unwrap();
         stop.send(()).unwrap();
         busy.join().unwrap();
-        assert!(nothing.is_none() && sample.runnable >= 1);
+        assert!(nothing.is_none() && sample.runnable >= Some(2));
     }
 }

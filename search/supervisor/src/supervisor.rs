@@ -1,20 +1,16 @@
 //! Starts a process, watches its journal, and restarts it without the fatal code that was found, until it has a result.
 
 use std::collections::BTreeMap;
-use std::fs::{self, DirBuilder};
+use std::fs;
 use std::hash::{BuildHasher, Hasher, RandomState};
-use std::io::{self, Write};
-use std::net::Shutdown;
-use std::os::fd::OwnedFd;
-use std::os::unix::fs::DirBuilderExt;
-use std::os::unix::net::UnixStream;
-use std::os::unix::process::CommandExt;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::thread::JoinHandle;
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, waitid};
+use portable::os::channel::Channel;
+use portable::os::files;
+use portable::os::process::Group;
 
 use crate::child::read_result;
 use crate::death::{Cause, Death};
@@ -137,6 +133,7 @@ impl Supervisor {
     ///
     /// When the process cannot be started, or files for it cannot be created.
     pub fn run(&self, command: &mut Command) -> io::Result<Supervised> {
+        crate::memory::warn_once_if_unlimited();
         let folder = Folder::make()?;
         let mut spent = Duration::ZERO;
         let mut lessons = Lessons::default();
@@ -181,38 +178,38 @@ impl Supervisor {
             keep_traces: lessons.replays >= REPLAYS_MAX,
         };
         let journal = Journal::create(&plan.journal)?;
-        let (mut line_to, end) = UnixStream::pair()?;
-        let mut process = command
-            .stdin(OwnedFd::from(end))
+        let nonce = plan.nonce.clone();
+        let (mut channel, input) =
+            Channel::open(&plan.spool(), Box::new(move |from| read_result(from, &nonce)))?;
+        command
+            .stdin(input)
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            .process_group(0)
             .env(SUPERVISED, "1")
             .envs(portable::ALLOCATOR_VARIABLES)
             // mimalloc's feature `no_thp` only keeps it from asking for huge pages, which some kernels give unasked.
             .env("MIMALLOC_ALLOW_THP", "0")
-            .env("MALLOC_ARENA_MAX", arenas().to_string())
-            .spawn()?;
+            .env("MALLOC_ARENA_MAX", arenas().to_string());
+        let mut process = Group::spawn(command)?;
         // The command would keep the other end open.
         command.stdin(Stdio::null());
-        let answer = Answer::listen(line_to.try_clone()?, plan.nonce.clone());
         let mut line = serde_json::to_string(&plan)?;
         line.push('\n');
         let mut tell = |line: &str| {
             // The process may have ended already.
-            let _gone = line_to.write_all(line.as_bytes());
+            let _gone = channel.tell(line);
         };
         tell(&line);
-        let stdout = process.stdout.take().map(Reader::start);
-        let stderr = process.stderr.take().map(Reader::start);
-        let group = Group(Pid::from_child(&process));
+        let (stdout, stderr) = process.take_output();
+        let stdout = stdout.map(Reader::start);
+        let stderr = stderr.map(Reader::start);
 
         let mut look = Look::new(&journal, self.handler_time, lessons.thorough);
         let mut told = false;
         let (mut watch, before) = (Stopwatch::of(process.id()), *spent);
         let mut nap = Duration::from_millis(1);
         let killed = loop {
-            if has_ended(group.0)? {
+            if process.has_ended()? {
                 break None;
             }
             std::thread::sleep(nap);
@@ -230,9 +227,7 @@ impl Supervisor {
             }
             nap = (nap * 3 / 2).min(LOOK);
         };
-        // The group is killed before `wait`: afterwards another process could have its number.
-        drop(group);
-        let status = process.wait()?;
+        let exit = process.end()?;
         let finish = |reader: Option<Reader>| {
             let mut looks = 0;
             reader.map(|reader| {
@@ -244,8 +239,8 @@ impl Supervisor {
             })
         };
         let (stdout, stderr) = (finish(stdout).unwrap_or_default(), finish(stderr).unwrap_or_default());
-        let result = answer.finish(&line_to).ok_or_else(|| {
-            killed.unwrap_or_else(|| Death { cause: Cause::of(status, &stderr), at: latest(&journal) })
+        let result = channel.finish().ok_or_else(|| {
+            killed.unwrap_or_else(|| Death { cause: Cause::of(exit, &stderr), at: latest(&journal) })
         });
         Ok(Run { result, stdout, stderr })
     }
@@ -345,53 +340,10 @@ fn latest(journal: &Journal) -> Option<Note> {
     journal.notes().ok()?.into_iter().next()
 }
 
-/// Returns whether a process has ended. It can still be waited for.
-fn has_ended(pid: Pid) -> io::Result<bool> {
-    let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-    loop {
-        match waitid(WaitId::Pid(pid), options) {
-            Err(rustix::io::Errno::INTR) => {}
-            result => return Ok(result?.is_some()),
-        }
-    }
-}
-
-/// A thread that waits for the result of a process.
-struct Answer(JoinHandle<Option<Vec<u8>>>);
-
-impl Answer {
-    fn listen(from: UnixStream, nonce: String) -> Self {
-        Self(std::thread::spawn(move || read_result(io::BufReader::new(from), &nonce)))
-    }
-
-    /// Returns the result of a process that has ended, if it is complete. A process that escaped from the group may
-    /// hold the socket open, so this does not wait without limit.
-    fn finish(self, socket: &UnixStream) -> Option<Vec<u8>> {
-        for _ in 0..500 {
-            if self.0.is_finished() {
-                break;
-            }
-            std::thread::sleep(Duration::from_millis(2));
-        }
-        let _closed = socket.shutdown(Shutdown::Both);
-        self.0.join().ok().flatten()
-    }
-}
-
 /// Returns a word that cannot be guessed. It is not part of a result; it only has to be new.
 pub(crate) fn nonce() -> String {
     let draw = || RandomState::new().build_hasher().finish();
     format!("{:016x}{:016x}", draw(), draw())
-}
-
-/// A process group, killed when this is dropped.
-struct Group(Pid);
-
-impl Drop for Group {
-    fn drop(&mut self) {
-        // The group may be empty already.
-        let _gone = kill_process_group(self.0, Signal::KILL);
-    }
 }
 
 /// A folder that only this user can read; removed when this is dropped.
@@ -400,7 +352,7 @@ struct Folder(PathBuf);
 impl Folder {
     fn make() -> io::Result<Self> {
         let path = std::env::temp_dir().join(format!("search-{}", nonce()));
-        DirBuilder::new().mode(0o700).create(&path)?;
+        files::private_folder().create(&path)?;
         Ok(Self(path))
     }
 }

@@ -1,9 +1,9 @@
 //! Runs a search of several processes on threads.
 
 use std::io::{BufReader, Read, Write};
-use std::os::unix::net::UnixStream;
 use std::thread;
 
+use portable::os::sockets::{self, LocalStream};
 use search::Peers;
 
 fn number(stream: &mut impl Read) -> usize {
@@ -18,7 +18,7 @@ pub fn words(numbers: &[usize]) -> Vec<u8> {
 }
 
 /// Passes on what processes send, as the program `dataflow` does.
-fn pass_on(mut processes: Vec<UnixStream>) {
+fn pass_on(mut processes: Vec<LocalStream>) {
     let count = processes.len();
     for (me, process) in processes.iter_mut().enumerate() {
         process.write_all(&words(&[count, me])).unwrap();
@@ -52,7 +52,7 @@ fn pass_on(mut processes: Vec<UnixStream>) {
 
 /// Runs a search in several processes, which are threads here. Returns the results of each.
 pub fn in_processes<R: Send>(count: usize, search: impl Fn(usize, Peers) -> R + Sync) -> Vec<R> {
-    let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| UnixStream::pair().unwrap()).unzip();
+    let (ours, theirs): (Vec<_>, Vec<_>) = (0..count).map(|_| sockets::pair().unwrap()).unzip();
     thread::scope(|scope| {
         scope.spawn(|| pass_on(theirs));
         let search = &search;

@@ -1,10 +1,10 @@
 //! Compares searches that several processes share with those of one process: every number, verdict, trace and report is the same.
 
 use std::io::Write;
-use std::os::unix::net::UnixStream;
 use std::thread;
 
 use framework::testing::{Lab, LabOptions, Scenario};
+use portable::os::sockets;
 use search::{BreadthFirst, Peers, Results, Searched, Settings, State};
 use search_tests::processes::{in_processes, words};
 use search_tests::results::report;
@@ -73,7 +73,7 @@ fn several_processes_share_levels_of_many_rounds_monitors_and_symmetry() {
 #[test]
 fn a_lost_process_ends_the_search_without_a_result() {
     let (start, settings) = scenario(&raft_lab::Raft, 3, 1, None);
-    let (ours, mut theirs) = UnixStream::pair().unwrap();
+    let (ours, mut theirs) = sockets::pair().unwrap();
     let lost = thread::scope(|scope| {
         let search = scope.spawn(|| search::bfs_with(&Peers::join(ours).unwrap(), &start, &settings));
         theirs.write_all(&words(&[2, 0])).unwrap();

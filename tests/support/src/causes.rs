@@ -81,7 +81,7 @@ pub(crate) fn explained(
             };
             lines.push(command(name, &format!("cargo lab locate {trace}")));
         }
-        if has_events {
+        if has_events && portable::os::process::CAN_DEBUG {
             lines.push(command("  debug: ", &format!("cargo lab debug {trace}")));
         }
     }

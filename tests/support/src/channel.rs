@@ -11,10 +11,9 @@
 
 use std::env;
 use std::io::{self, BufRead, BufReader, Write};
-use std::os::fd::AsFd;
-use std::os::unix::net::UnixStream;
 use std::sync::{Mutex, PoisonError};
 
+use portable::os::sockets::{self, LocalStream};
 use serde::Serialize;
 
 /// The variable that names the channel of a grader.
@@ -23,7 +22,7 @@ pub(crate) const VARIABLE: &str = "TESTKIT_CHANNEL";
 /// See the module.
 #[derive(Debug)]
 pub(crate) struct Channel {
-    socket: Mutex<UnixStream>,
+    socket: Mutex<LocalStream>,
     word: String,
 }
 
@@ -34,11 +33,11 @@ impl Channel {
             return Ok(None);
         }
         close_memory()?;
-        let socket = UnixStream::from(io::stdin().as_fd().try_clone_to_owned()?);
+        let socket = sockets::of_stdin()?;
         Self::on(socket).map(Some)
     }
 
-    fn on(socket: UnixStream) -> io::Result<Self> {
+    fn on(socket: LocalStream) -> io::Result<Self> {
         let mut word = String::new();
         BufReader::new(socket.try_clone()?).read_line(&mut word)?;
         let word = word.trim().to_owned();
@@ -58,9 +57,7 @@ impl Channel {
 
 /// Denies other processes of this user, debuggers too, access to the memory and the open files of this one.
 pub(crate) fn close_memory() -> io::Result<()> {
-    #[cfg(target_os = "linux")]
-    rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::NotDumpable)?;
-    Ok(())
+    portable::os::process::hide_memory()
 }
 
 #[cfg(test)]
@@ -69,7 +66,7 @@ mod tests {
 
     #[test]
     fn every_record_follows_the_word_of_the_grader() {
-        let (mut grader, harness) = UnixStream::pair().unwrap();
+        let (mut grader, harness) = sockets::pair().unwrap();
         grader.write_all(b"abc\n").unwrap();
         let channel = Channel::on(harness).unwrap();
         channel.send(&serde_json::json!({"record": "test"})).unwrap();
@@ -77,7 +74,7 @@ mod tests {
         drop(channel);
         assert_eq!(io::read_to_string(grader).unwrap(), "abc {\"record\":\"test\"}\nabc 7\n");
 
-        let (grader, harness) = UnixStream::pair().unwrap();
+        let (grader, harness) = sockets::pair().unwrap();
         drop(grader);
         assert!(Channel::on(harness).unwrap_err().to_string().contains("no grader"));
     }

@@ -46,6 +46,7 @@ pub(crate) fn main(part: &Part, child: Child) -> ExitCode {
     if request.graded && channel::close_memory().is_err() {
         return ExitCode::from(NO_REQUEST);
     }
+    portable::os::memory::lower_watched_limit(request.memory_mib << 20);
     if request.may_be_canceled {
         exit_when_canceled(child.cancel.clone());
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use format::{Judgement, TestRecord};
 use libtest_mimic::{Arguments, ColorSetting};
-use rustix::termios::tcgetwinsize;
+use portable::os::terminal;
 use trace::model::line::Line;
 use trace::numbers::counted;
 use trace::text::{fit, wrapped};
@@ -58,13 +58,13 @@ impl Console {
     pub(crate) fn new(args: &Arguments, tests: usize, width: usize, status: StatusLine) -> Self {
         let file = args.logfile.as_ref().and_then(|path| std::fs::File::create(path).ok());
         let terminal = io::stdout().is_terminal() && file.is_none();
+        let has_colors = terminal && terminal::enable_colors();
         let color = match args.color {
             Some(ColorSetting::Always) => true,
             Some(ColorSetting::Never) => false,
-            _ => terminal && std::env::var_os("NO_COLOR").is_none_or(|word| word.is_empty()),
+            _ => has_colors && std::env::var_os("NO_COLOR").is_none_or(|word| word.is_empty()),
         };
-        let screen =
-            tcgetwinsize(io::stdout()).ok().filter(|_| terminal).map_or(0, |size| size.ws_col.into());
+        let screen = terminal::width().filter(|_| terminal).unwrap_or(0);
         Self {
             out: file.map_or_else(|| Box::new(io::stdout()) as Box<dyn Write + Send>, |file| Box::new(file)),
             color,

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use format::StageRecord;
 use framework::testing::predicate::Rule;
+use portable::os::shell::Shell;
 use search::{Report, Settings, State};
 use supervisor::{Child, Supervision};
 use trace::TraceFile;
@@ -137,7 +138,7 @@ impl Context {
 
 /// The command that runs one test of a target, with the seed if it is not the test's own.
 pub(crate) fn command(target: &str, short_name: &str, given_seed: Option<u64>) -> String {
-    let seed = given_seed.map(|seed| format!("TESTKIT_SEED={seed} ")).unwrap_or_default();
+    let seed = given_seed.map(|seed| Shell::NATIVE.setting("TESTKIT_SEED", seed)).unwrap_or_default();
     let cargo = if TestOrigin::is_own(target) { "run --example" } else { "test --test" };
     format!("{seed}cargo {cargo} {target} {short_name}")
 }

@@ -187,10 +187,11 @@ impl Diagnosis {
     pub(crate) fn block(&self, has_trace: bool) -> Vec<String> {
         let commands = match &self.trace {
             Some(trace) => {
-                vec![
-                    format!("Step through it: cargo lab show {trace}"),
-                    format!("Debug it:        cargo lab debug {trace}"),
-                ]
+                let mut commands = vec![format!("Step through it: cargo lab show {trace}")];
+                if portable::os::process::CAN_DEBUG {
+                    commands.push(format!("Debug it:        cargo lab debug {trace}"));
+                }
+                commands
             }
             None if has_trace => {
                 vec![

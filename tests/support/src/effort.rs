@@ -3,7 +3,6 @@
 //! The reduction only decides what the plain search would leave open, or proves sooner that it would find nothing. So goal
 //! states and shortest counterexamples stay those of the plain search.
 
-use rustix::process::{Resource, getrlimit};
 use search::{Budget, Query, QueryError, Report, Settings, State, Verdict};
 
 /// The result that a stage needs.
@@ -47,7 +46,7 @@ pub(crate) fn modest_memory(settings: &Settings) -> Option<u64> {
 
 /// Returns the limit on the address space that this process has inherited, as from a grader.
 pub(crate) fn granted_memory() -> Option<u64> {
-    getrlimit(Resource::As).maximum
+    portable::os::memory::address_space().hard
 }
 
 /// Searches. The result depends on no clock.

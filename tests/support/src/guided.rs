@@ -6,7 +6,6 @@ use std::time::Duration;
 use format::{Judgement, StageRecord};
 use framework::Address;
 use framework::testing::{Draw, Guidance, Predicate};
-use rustix::time::{ClockId, clock_gettime};
 use search::{Faults, Query, Random, Report, Settings, State, Strategy, Unsearched};
 
 use crate::context::StageContext;
@@ -260,5 +259,5 @@ impl Hunt {
 }
 
 fn cpu_time() -> Duration {
-    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default()
+    portable::os::usage::own_cpu_time().unwrap_or_default()
 }

@@ -11,9 +11,6 @@ use explainer::Build;
 use crate::causes::Clarity;
 use crate::diagnosis::{Diagnosis, Explainable, Explained};
 
-/// The amount by which the build has a lower priority than the tests.
-const NICENESS: i32 = 10;
-
 /// A failure whose lines are wanted.
 struct Wanted {
     test: String,
@@ -43,10 +40,7 @@ impl Locator {
     fn start(root: PathBuf) -> Self {
         let (wanted, failures) = mpsc::channel::<Wanted>();
         let thread = thread::spawn(move || {
-            // On Linux, this affects only this thread and the processes that it starts.
-            if cfg!(target_os = "linux") {
-                let _best_effort = rustix::process::nice(NICENESS);
-            }
+            portable::os::process::lower_thread_priority();
 
             let mut clearest = Clearest::default();
             let mut explained = BTreeMap::new();

@@ -12,11 +12,6 @@ use crate::context::locked;
 
 /// Returns the number of tests that the machine can run at a time, if each may use `memory_mib` and all together `cores`.
 pub(crate) fn jobs_of_machine(memory_mib: u64, cores: Option<usize>) -> usize {
-    // Elsewhere the time limit of a test also counts its wait for a core.
-    if !cfg!(target_os = "linux") {
-        return 1;
-    }
-
     let available = thread::available_parallelism().map_or(1, NonZero::get);
     jobs(cores.map_or(available, |cores| cores.min(available)), supervisor::default_limit() >> 20, memory_mib)
 }

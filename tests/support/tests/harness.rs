@@ -192,7 +192,7 @@ fn masked(text: &str) -> String {
 
 #[test]
 fn every_test_gets_its_verdict() {
-    let verdicts: Vec<String> = whole()
+    let mut verdicts: Vec<String> = whole()
         .records
         .iter()
         .map(|record| {
@@ -201,6 +201,12 @@ fn every_test_gets_its_verdict() {
         })
         .collect();
     assert_eq!(whole().output.status.code(), Some(101));
+
+    // Wine ends only the thread whose stack overflows, unless that is the main thread.
+    if cfg!(windows) && env::var_os("WINEPREFIX").is_some() {
+        let overflow = verdicts.iter_mut().find(|verdict| verdict.starts_with("t27_")).unwrap();
+        *overflow = overflow.replace("handler-hung", "handler-died");
+    }
     insta::assert_snapshot!(verdicts.join("\n"));
 }
 
@@ -219,6 +225,7 @@ fn without_traces_the_verdicts_are_the_same() {
 
 /// The records that the suite sends to a grader when some of its tests run, without the grader's word; and its exit
 /// code.
+#[cfg(unix)]
 fn told(mut suite: Command) -> (Vec<TestRecord>, Option<i32>) {
     use std::io::{Read as _, Write as _};
     let (mut grader, end) = std::os::unix::net::UnixStream::pair().unwrap();
@@ -233,6 +240,7 @@ fn told(mut suite: Command) -> (Vec<TestRecord>, Option<i32>) {
 }
 
 #[test]
+#[cfg(unix)]
 fn a_grader_gets_the_records_of_the_file() {
     let dir = folder();
     let root = dir.path();
@@ -243,6 +251,7 @@ fn a_grader_gets_the_records_of_the_file() {
 }
 
 #[test]
+#[cfg(unix)]
 fn a_grader_gets_records_that_cannot_be_written() {
     let dir = folder();
     let root = dir.path();
@@ -277,6 +286,7 @@ fn several_words_choose_tests() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "the snapshot has the commands and the messages of Unix")]
 fn blocks_for_students() {
     // Random outcomes are not in the snapshot.
     let blocks: Vec<String> = whole()
@@ -322,6 +332,7 @@ fn points_are_added_up_at_the_end() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "the snapshot has the commands and the messages of Unix")]
 fn each_cause_is_explained_once_after_the_points() {
     let dir = folder();
     let output =
@@ -371,7 +382,8 @@ fn traces_can_be_stepped_through() {
         let path = whole().root.join(record.trace.as_ref().unwrap());
         let trace = trace::TraceFile::load(&path).unwrap();
         let short = record.test.split('_').next().unwrap();
-        assert_eq!(trace.origin.command, format!("TESTKIT_SEED=7 cargo test --test fixture {short}"));
+        let seed = if cfg!(windows) { "$env:TESTKIT_SEED=7;" } else { "TESTKIT_SEED=7" };
+        assert_eq!(trace.origin.command, format!("{seed} cargo test --test fixture {short}"));
         // A run names the way in which its handler died.
         let cause =
             record.cause.as_deref().map(|cause| if cause == "exited" { "handler-died" } else { cause });
@@ -399,11 +411,12 @@ fn the_stages_of_a_test_are_the_chapters_of_its_trace() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
 fn every_process_of_a_test_is_ended() {
     record(11);
     let running = fs::read_dir("/proc").into_iter().flatten().filter_map(Result::ok).filter(|process| {
         let command = fs::read(process.path().join("cmdline")).unwrap_or_default();
-        command.starts_with(b"sleep\x00600.125")
+        command.ends_with(b"testkit-fixture\0--linger\0")
     });
     // A zombie has no command line any more.
     assert_eq!(running.count(), 0);

@@ -5,6 +5,10 @@
 //! - `coverage differences PROGRAM BEFORE AFTER...` reports, for each pair of profiles, the functions that ran between the two.
 //!
 //! A line of the output has a region: the index of its pair (0 for a sum), its count, its first and last line, and its file.
+//!
+//! With `COVERAGE_MARK` and `COVERAGE_FLAGS` in its environment, it is the [`wrapper`] that adds the counters.
+
+mod wrapper;
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -29,6 +33,10 @@ fn main() {
 }
 
 fn run() -> Result<(), Box<dyn Error>> {
+    if let (Some(mark), Ok(flags)) = (env::var_os("COVERAGE_MARK"), env::var("COVERAGE_FLAGS")) {
+        process::exit(wrapper::compile(&mark, &flags)?);
+    }
+
     let args: Vec<PathBuf> = env::args_os().skip(1).map(PathBuf::from).collect();
     let [mode, program, first, ..] = &args[..] else {
         return Err("usage: coverage sum|differences PROGRAM PROFILE...".into());

@@ -1,14 +1,12 @@
 //! A search that several processes share, on this machine or on several: starts them, and joins them.
 
 use std::env;
-use std::io;
-use std::os::fd::{AsFd, OwnedFd};
-use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
+use portable::os::sockets;
 use search::{Lost, Peers, Query, Share};
 use supervisor::{Progress, Supervision};
 use trace::numbers::{counted, rough};
@@ -38,15 +36,16 @@ pub(crate) struct Together {
 impl Together {
     /// Starts the other processes of a search on this machine, and waits for those on others.
     pub(crate) fn start(request: &Request, supervision: &'static Supervision) -> Result<Self, String> {
+        portable::os::require_unix("a search with several processes").map_err(|error| error.to_string())?;
+
         let hosts = request.hosts.as_deref().unwrap_or_default();
         let this = env::current_exe().map_err(|error| error.to_string())?;
         let connector = this.with_file_name(CONNECTOR);
-        let (ours, theirs) = UnixStream::pair().map_err(|error| error.to_string())?;
+        let (ours, theirs) = sockets::to_stdin().map_err(|error| error.to_string())?;
         let mut command = Command::new(&connector);
         command.arg(request.processes.to_string()).arg(hosts).arg(&this).arg(JOIN);
         command.args(Argument::words(&request.arguments));
-        let started =
-            command.stdin(OwnedFd::from(theirs)).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+        let started = command.stdin(theirs).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
         // It has a copy of the socket.
         drop(command);
         let connector = started.map_err(|error| {
@@ -67,8 +66,7 @@ impl Together {
 
     /// Joins the process that has started this one.
     pub(crate) fn join() -> Result<Self, Lost> {
-        let socket: OwnedFd = io::stdin().as_fd().try_clone_to_owned()?;
-        Ok(Self { peers: Some(Arc::new(Peers::join(UnixStream::from(socket))?)), connector: None })
+        Ok(Self { peers: Some(Arc::new(Peers::join(sockets::of_stdin()?)?)), connector: None })
     }
 
     /// Makes a query that of one of these processes. Those of a machine share its memory and its processors.

@@ -1,7 +1,6 @@
 //! Builds the labs with coverage counters, and reads the counters with the program `coverage`.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
@@ -11,7 +10,7 @@ use tools::cargo::{self, Diagnostics};
 use tools::{ExitCode, Problem};
 use trace::file::relative_path;
 
-/// The folder of the wrapper and of the profiles.
+/// The folder of the profiles.
 pub const FOLDER: &str = "target/lab-coverage";
 /// The factor for time limits, since instrumented labs are not optimized.
 pub const SLOWER: u32 = 20;
@@ -36,17 +35,9 @@ pub fn internal(what: &str) -> impl Fn(io::Error) -> Problem {
 
 /// Builds an instrumented target, such as `("test", "part3")`. Returns its program and the folder of its package.
 pub fn build(root: &Path, target: (&str, &str)) -> Result<(PathBuf, PathBuf), Problem> {
-    let wrapper = root.join(FOLDER).join("rustc");
-    let script = counters::wrapper();
-    // Another command may be running it.
-    if fs::read_to_string(&wrapper).ok().as_ref() != Some(&script) {
-        fs::create_dir_all(root.join(FOLDER))
-            .and_then(|()| fs::write(&wrapper, script))
-            .and_then(|()| fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)))
-            .map_err(internal("write the wrapper of rustc"))?;
-    }
     let mut cargo = crate::build_command(root, target, counters::arguments);
-    cargo::build(cargo.env("RUSTC_WRAPPER", wrapper), target.1, Diagnostics::Hidden)
+    cargo.env("RUSTC_WRAPPER", reader(root)?).envs(counters::wrapper_variables());
+    cargo::build(&mut cargo, target.1, Diagnostics::Hidden)
 }
 
 /// Builds the reader of coverage data, and returns its program.
@@ -69,7 +60,7 @@ pub fn read(
         let why = String::from_utf8_lossy(&output.stderr);
         return Err((ExitCode::Internal, format!("cannot read the coverage data: {why}")));
     }
-    let canonical = root.canonicalize().map_err(internal("find the workspace"))?;
+    let canonical = portable::os::files::canonical(root).map_err(internal("find the workspace"))?;
     let region = |line: &str| {
         let mut words = line.splitn(5, '\t');
         let (pair, count) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);

@@ -64,7 +64,9 @@ pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> Option<ExitCo
             return Some(help::of_driver(lab, &args, console));
         }
         return Some(
-            launch::driver_of(lab, "", console)
+            console
+                .require_unix("a cluster")
+                .and_then(|()| launch::driver_of(lab, "", console))
                 .map_or_else(|code| code, |driver| launch::become_program(&driver, &args, console)),
         );
     }
@@ -76,6 +78,10 @@ pub(crate) fn run(args: &[OsString], console: &mut Console<'_>) -> Option<ExitCo
         return None;
     };
     let folder = folder(rest, option)?;
+    if let Err(code) = console.require_unix("a cluster") {
+        return Some(code);
+    }
+
     let program = folder.join(PROGRAM);
     if !program.is_file() {
         let folder = folder.display();

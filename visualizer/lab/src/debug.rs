@@ -1,11 +1,11 @@
 //! `cargo lab debug`: stops gdb or lldb in the handler of one event of a trace.
 
 use std::ffi::OsString;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io, process};
 
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
+use portable::os::process::{DEBUGGERS, exec};
 use shell::{Console, ExitCode, Workspace};
 use trace::file::{Happening, Site};
 use trace::question::{BREAKPOINT, DEBUG, Job};
@@ -18,7 +18,6 @@ use crate::origin;
 const FOLDER: &str = "target/lab-debug";
 /// `step` stays out of the standard library and of collections.
 const GDB_SETTINGS: &str = "set print thread-events off\nset print pretty on\nset pagination off\nskip -rfunction ^(core|alloc|std|imbl)::\n";
-const DEBUGGERS: [&str; 2] = if cfg!(target_os = "macos") { ["lldb", "gdb"] } else { ["gdb", "lldb"] };
 
 pub(crate) fn definition() -> Command {
     Command::new("debug")
@@ -69,6 +68,8 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
 
 fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (ExitCode, String)> {
     let usage = |problem: String| (ExitCode::Usage, problem);
+    portable::os::require_unix("`debug`").map_err(|refusal| usage(refusal.to_string()))?;
+
     let path = console.here.join(matches.get_one::<PathBuf>("file").cloned().unwrap_or_default());
     let model = Model::new(TraceFile::load(&path).map_err(|error| (ExitCode::BadFile, error.to_string()))?);
     let trace = model.file();
@@ -108,7 +109,7 @@ fn start(matches: &ArgMatches, console: &mut Console<'_>) -> Result<ExitCode, (E
         _ => (vec!["-s", &script, "-o", "run"], "--"),
     };
     command.current_dir(root).args(before).args(matches.get_many::<OsString>("rest").into_iter().flatten());
-    let error = command.arg(after).arg(program).arg(DEBUG).arg(format!("{FOLDER}/job.json")).exec();
+    let error = exec(command.arg(after).arg(program).arg(DEBUG).arg(format!("{FOLDER}/job.json")));
     Err((ExitCode::Internal, format!("cannot start {name}: {error}")))
 }
 
@@ -143,7 +144,7 @@ fn prepare(folder: &Path, program: &Path, job: &Job, handler: Option<&Site>) -> 
     fs::create_dir_all(folder)?;
     fs::write(folder.join("job.json"), serde_json::to_vec(job)?)?;
     let _not_there = fs::remove_file(folder.join("program"));
-    std::os::unix::fs::symlink(program, folder.join("program"))?;
+    portable::os::files::symlink(program, &folder.join("program"))?;
     let mut gdb = format!("{GDB_SETTINGS}tbreak {BREAKPOINT}\n");
     let mut lldb = format!("breakpoint set --func-regex {BREAKPOINT}");
     match handler {

@@ -5,10 +5,10 @@ mod packages;
 
 use std::env;
 use std::ffi::OsString;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use portable::os::{files, process};
 use shell::cargo::{self, Diagnostics};
 use shell::{Console, ExitCode, Standalone, Workspace};
 
@@ -81,6 +81,7 @@ pub(crate) fn connector(options: &[OsString], console: &mut Console<'_>) -> Resu
     if !wanted || env::var_os(DRIVER).is_some() {
         return Ok(());
     }
+    console.require_unix("a search with several processes")?;
     let workspace = Workspace::find(&console.here).map_err(|error| {
         console.error(error);
         ExitCode::Usage
@@ -123,6 +124,7 @@ pub(crate) fn benchmark(args: &[OsString], console: &mut Console<'_>) -> ExitCod
 }
 
 fn build_benchmark(args: &[OsString], console: &mut Console<'_>) -> Result<PathBuf, ExitCode> {
+    console.require_unix("the benchmark of clusters")?;
     let workspace = Workspace::find(&console.here).map_err(|error| {
         console.error(error);
         ExitCode::Usage
@@ -144,7 +146,7 @@ fn build_benchmark(args: &[OsString], console: &mut Console<'_>) -> Result<PathB
 pub(crate) fn become_program(program: &Path, args: &[OsString], console: &mut Console<'_>) -> ExitCode {
     // A path without a folder would be looked up among the installed programs.
     let program = console.here.join(program);
-    let problem = Command::new(&program).args(args).exec();
+    let problem = process::exec(Command::new(&program).args(args));
     console.error(format_args!("cannot start `{}`: {problem}", program.display()));
     ExitCode::Internal
 }
@@ -182,7 +184,8 @@ pub(crate) fn build(
     };
     // Cargo is silent if the program was compiled before; the first time it shows its progress.
     let built = if profile.is_empty() { "debug" } else { "release" };
-    let compiled = workspace.root.join("target").join(built).join(folder).join(name).exists();
+    let compiled =
+        workspace.root.join("target").join(built).join(folder).join(files::program_file(name)).exists();
     let mut command = cargo::command(&console.here);
     // Of no package: so all of the workspace decides on features, as when tests are built, and nothing is compiled twice.
     command.arg("build").args(compiled.then_some("--quiet")).args(profile);

@@ -66,9 +66,18 @@ impl<'a> Console<'a> {
         }
     }
 
+    /// Refuses a feature that this system lacks, and prints why.
+    #[doc(hidden)]
+    pub fn require_unix(&mut self, feature: &str) -> Result<(), ExitCode> {
+        portable::os::require_unix(feature).map_err(|refusal| {
+            self.error(refusal);
+            ExitCode::Usage
+        })
+    }
+
     /// A path relative to the current folder, as the user would type it.
     pub fn relative(&self, path: &Path) -> String {
-        path.strip_prefix(&self.here).unwrap_or(path).display().to_string()
+        portable::os::files::shown(path.strip_prefix(&self.here).unwrap_or(path))
     }
 }
 

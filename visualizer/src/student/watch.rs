@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use std::fs;
 use std::io::{self, BufRead};
 use std::path::{Path, PathBuf};
-use std::process::Child;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -14,7 +13,10 @@ use std::time::{Duration, SystemTime};
 
 use clap::{Arg, ArgMatches, Command};
 use format::{Results, TestRecord};
+use portable::os::process::Group;
+use portable::os::terminal::HANGUP;
 use shell::{Console, ExitCode, Workspace};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use trace::numbers::counted;
 use trace::titles::with_titles;
 
@@ -88,7 +90,7 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         return ExitCode::Usage;
     };
     let stop = Arc::new(AtomicBool::new(false));
-    for signal in ending_signals() {
+    for signal in [SIGINT, SIGTERM].into_iter().chain(HANGUP) {
         if let Err(error) = signal_hook::flag::register(signal, Arc::clone(&stop)) {
             console.error(format_args!("cannot listen for Ctrl-C: {error}"));
             return ExitCode::Internal;
@@ -105,14 +107,6 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             ExitCode::Internal
         }
     }
-}
-
-fn ending_signals() -> Vec<i32> {
-    use signal_hook::consts;
-    #[cfg(unix)]
-    return vec![consts::SIGINT, consts::SIGTERM, consts::SIGHUP];
-    #[cfg(not(unix))]
-    vec![consts::SIGINT, consts::SIGTERM]
 }
 
 /// The suites of a workspace: the files in `tests`.
@@ -212,7 +206,7 @@ impl Watch {
         let mut child = self.start(round, &folder)?;
         self.lines.ask();
         let ended = loop {
-            if child.try_wait()?.is_some() {
+            if child.has_ended()? {
                 let now = Results::read(&folder);
                 break Ended::Ran(
                     now.filter(|results| before.as_ref() != Some(&results.header.run)).map(Box::new),
@@ -239,7 +233,7 @@ impl Watch {
             }
             thread::sleep(POLL);
         };
-        end(&mut child);
+        child.end()?;
         Ok(ended)
     }
 
@@ -249,17 +243,14 @@ impl Watch {
         self.root.join(folder).join(&self.suite)
     }
 
-    fn start(&self, round: &Round, folder: &Path) -> io::Result<Child> {
+    fn start(&self, round: &Round, folder: &Path) -> io::Result<Group> {
         let mut command = shell::cargo::command(&self.root);
         command.args(["test", "--quiet", "--test", &self.suite]);
         if let Round::One(test) = round {
             command.args(["--", "--exact", test]).env("TESTKIT_OUT", folder);
             command.env("TESTKIT_LINES", std::env::var_os("TESTKIT_LINES").unwrap_or_else(|| "on".into()));
         }
-        // A group of its own, to end it with everything that it started.
-        #[cfg(unix)]
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
-        command.spawn()
+        Group::spawn(&mut command)
     }
 
     /// Takes up the results of a round; returns true if all tests are to be run at once.
@@ -388,7 +379,7 @@ impl Watch {
 
     /// A path as a command in the workspace names it.
     fn shown(&self, path: &Path) -> String {
-        path.strip_prefix(&self.root).unwrap_or(path).display().to_string()
+        portable::os::files::shown(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
     /// The trace of the test that one works on: that of its own last run, else that of the run of all.
@@ -407,16 +398,6 @@ impl Watch {
         let _shown = command::run(&args, console);
         Ok(())
     }
-}
-
-/// Ends a program with everything that it started.
-fn end(child: &mut Child) {
-    #[cfg(unix)]
-    if let Some(group) = rustix::process::Pid::from_raw(child.id().cast_signed()) {
-        let _gone = rustix::process::kill_process_group(group, rustix::process::Signal::KILL);
-    }
-    let _gone = child.kill();
-    let _gone = child.wait();
 }
 
 /// When the sources were last changed.

@@ -13,6 +13,7 @@ use crossterm::event::{
 };
 use crossterm::terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode};
 use crossterm::{execute, style};
+use portable::os::terminal;
 use ratatui::backend::CrosstermBackend;
 use ratatui::{Frame, Terminal};
 
@@ -31,7 +32,7 @@ impl Screen {
     pub(super) fn take(mouse: bool) -> io::Result<Self> {
         give_back_on_panic();
         let signal = Arc::new(AtomicUsize::new(0));
-        for number in ending_signals() {
+        for number in [signal_hook::consts::SIGTERM].into_iter().chain(terminal::HANGUP) {
             let value = usize::try_from(number).unwrap_or_default();
             signal_hook::flag::register_usize(number, Arc::clone(&signal), value)?;
         }
@@ -64,8 +65,7 @@ impl Screen {
     /// Stops the whole process group until the shell continues it.
     pub(super) fn suspend(&mut self) -> io::Result<()> {
         give_back();
-        #[cfg(unix)]
-        rustix::process::kill_current_process_group(rustix::process::Signal::TSTP)?;
+        terminal::suspend()?;
         enter(self.mouse)?;
         self.terminal.clear()
     }
@@ -118,13 +118,6 @@ fn end_without_a_terminal(signal: &Arc<AtomicUsize>) {
 
 /// The time in which the viewer may end by itself.
 const GRACE: Duration = Duration::from_millis(300);
-
-fn ending_signals() -> Vec<i32> {
-    #[cfg(unix)]
-    return vec![signal_hook::consts::SIGTERM, signal_hook::consts::SIGHUP];
-    #[cfg(not(unix))]
-    vec![signal_hook::consts::SIGTERM]
-}
 
 fn enter(mouse: bool) -> io::Result<()> {
     enable_raw_mode()?;

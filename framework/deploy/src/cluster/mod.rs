@@ -7,8 +7,6 @@ use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::TcpListener;
-use std::os::unix::fs::OpenOptionsExt;
-use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitCode, Stdio};
 use std::sync::Arc;
@@ -17,8 +15,9 @@ use std::time::{Duration, Instant};
 
 use framework::Address;
 use framework::testing::{AnyNode, Lab, LabOptions};
+use portable::os::files;
+use portable::os::process::{self, Exit, Signal};
 use runner::{Action, Schedule};
-use rustix::process::{Pid, Signal, kill_process};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::Xxh3;
 
@@ -166,6 +165,7 @@ impl Cluster {
         program: &Path,
         first_port: Option<u16>,
     ) -> Result<Self, ClusterError> {
+        portable::os::require_unix("a cluster").map_err(failed("create", run))?;
         if let Err(error @ PlanError::Orphaned { .. }) = Plan::load(run) {
             return Err(error.into());
         }
@@ -300,17 +300,16 @@ impl Cluster {
             return Err(DiskError::Lost { node, folder }.into());
         }
         let output = folder.join(OUTPUT);
-        let file = File::options()
+        let file = files::private_options()
             .create(true)
             .append(true)
-            .mode(0o600)
             .open(&output)
             .map_err(failed("write", &output))?;
         let program = self.run.join(PROGRAM);
         let mut command = Command::new(&program);
         command.args([ROLE, &role]).stdin(if tied { Stdio::piped() } else { Stdio::null() });
         // Ctrl-C is for this process only.
-        command.process_group(0);
+        process::shield(&mut command);
         let spawned = file.try_clone().and_then(|out| command.stdout(out).stderr(file).spawn());
         self.children.insert(node, spawned.map_err(failed("start", &program))?);
         self.paused.remove(&node);
@@ -329,13 +328,12 @@ impl Cluster {
 
     /// Sends a signal to a node's process; returns whether it has one.
     fn signal(&mut self, node: Address, signal: Signal) -> bool {
-        let process = self.process(node).and_then(Pid::from_raw);
-        process.is_some_and(|process| kill_process(process, signal).is_ok())
+        self.process(node).is_some_and(|number| process::signal(number, signal).is_ok())
     }
 
     /// Kills a node's process, as `kill -9` does, and waits until it is gone. It has no chance to save or send anything.
     pub fn kill(&mut self, node: Address) {
-        if self.signal(node, Signal::KILL) {
+        if self.signal(node, Signal::Kill) {
             self.wait_for_end(node, PATIENCE);
         }
     }
@@ -357,7 +355,7 @@ impl Cluster {
         let nodes: Vec<Address> = self.plan.nodes.keys().copied().collect();
         for node in &nodes {
             if self.paused.remove(node).is_some() {
-                self.signal(*node, Signal::CONT);
+                self.signal(*node, Signal::Continue);
             }
             self.tell(*node, Frame::Stop);
         }
@@ -429,9 +427,9 @@ impl Cluster {
             let reason = recorded.map(|(_, reason)| format!(": {reason}"));
             return format!("it does not run{}", reason.unwrap_or_default());
         };
-        match (status.signal(), recorded) {
-            (Some(signal), _) => format!("it was killed by signal {signal}"),
-            (None, Some((writer, reason))) if writer == process && reason != exit::KILLED => reason,
+        match (Exit::from(status), recorded) {
+            (Exit::Signal(signal), _) => format!("it was killed by signal {signal}"),
+            (_, Some((writer, reason))) if writer == process && reason != exit::KILLED => reason,
             _ => last_line(&folder.join(OUTPUT)).unwrap_or_else(|| status.to_string()),
         }
     }
@@ -480,13 +478,13 @@ impl Cluster {
             Action::Crash(node) | Action::CrashInHandler { node, .. } => self.kill(*node),
             Action::Restart(node) => self.start(*node, true)?,
             Action::Pause(node) => {
-                if self.signal(*node, Signal::STOP) {
+                if self.signal(*node, Signal::Stop) {
                     self.paused.entry(*node).or_insert(self.actions.len());
                 }
             }
             Action::Resume(node) => {
                 if let Some(known) = self.paused.remove(node) {
-                    self.signal(*node, Signal::CONT);
+                    self.signal(*node, Signal::Continue);
                     if known < self.actions.len() {
                         let missed = Frame::Act(self.actions[known..].to_vec());
                         let _not_running = self.ask(*node, &[missed, Frame::Ask]);

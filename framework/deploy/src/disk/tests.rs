@@ -1,9 +1,9 @@
 //! Starts from a folder in which one file has a flipped bit or is cut, at every byte.
 
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 
 use framework::testing::LabOptions;
+use portable::os::files::FileExt;
 use tempfile::TempDir;
 
 use super::*;

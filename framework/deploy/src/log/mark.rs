@@ -6,9 +6,9 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use portable::os::files::FileExt;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ENDING, LogError, LogReader, LogWriter, numbered};

@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::net::TcpStream;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
-use rustix::net::{SendFlags, send};
+use portable::os::sockets::send_at_once;
 
 use super::chunks;
 use super::wire::{self, Frame, Letter};
@@ -87,7 +87,7 @@ impl Outlet {
             return;
         }
         // The thread of the connection meets the same error.
-        let sent = send(socket, waiting, SendFlags::DONTWAIT).unwrap_or_default();
+        let sent = send_at_once(socket, waiting);
         waiting.drain(..sent);
         if !waiting.is_empty() {
             state.is_full = true;

@@ -3,7 +3,6 @@
 use std::env;
 use std::fs::{self, File};
 use std::io::Write;
-use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -105,7 +104,7 @@ fn a_bad_disk_loses_nothing(command: &str, problem: &str, reason: &str) {
         repaired.display()
     );
     fs::write(&program, script).unwrap();
-    fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
+    portable::os::files::set_mode(&program, 0o755).unwrap();
     let mut arena = Arena::create(&lab, Some(3), &program).started();
     let nodes = arena.nodes();
     with_clients(&mut arena, &lab.design, |cluster, progress| {

@@ -71,7 +71,7 @@ fn arrivals(run: &mut Run) -> Vec<u8> {
     run.run_for(secs(10)).unwrap();
     let trace = run.trace();
     let numbers = trace.events().filter_map(|timed| match &timed.event {
-        Event::Deliver(envelope) => envelope.message.get().copied(),
+        Event::Deliver(envelope) => envelope.message.get::<u8>().copied(),
         _ => None,
     });
     numbers.collect()

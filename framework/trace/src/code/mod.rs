@@ -14,6 +14,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use portable::os::files::canonical;
+
 use crate::file::relative_path;
 
 pub use executed::{Executed, add_executed};
@@ -27,9 +29,9 @@ const SOURCE_MAX: u64 = 1 << 20;
 
 /// Returns the path of a source file that a trace names. Traces are untrusted, so it must be a Rust file inside `root`.
 pub fn source_path(root: &Path, file: &str) -> Option<PathBuf> {
-    let path = root.join(relative_path(file)?).canonicalize().ok()?;
+    let path = canonical(&root.join(relative_path(file)?)).ok()?;
     let is_small = path.metadata().is_ok_and(|about| about.is_file() && about.len() <= SOURCE_MAX);
-    (is_small && path.extension()? == "rs" && path.starts_with(root.canonicalize().ok()?)).then_some(path)
+    (is_small && path.extension()? == "rs" && path.starts_with(canonical(root).ok()?)).then_some(path)
 }
 
 /// Reads the file at a [`source_path`].
@@ -72,6 +74,7 @@ mod tests {
         for path in [&outside, &root.join("a.rs"), &root.join("a.txt")] {
             fs::write(path, "\u{feff}a\r\nb\r\n").unwrap();
         }
+        #[cfg(unix)]
         std::os::unix::fs::symlink(&outside, root.join("link.rs")).unwrap();
         assert_eq!(source(&root, "x/../a.rs").as_deref(), Some("a\nb\n"));
         for file in ["a.txt", "../outside.rs", "link.rs", outside.to_str().unwrap(), ""] {

@@ -139,7 +139,8 @@ pub struct Site {
 impl Site {
     /// A location whose file has not been read.
     pub fn new(kind: SiteKind, file: &str, line: usize, subject: String) -> Self {
-        Self { kind, file: file.to_owned(), line, function: String::new(), subject, digest: String::new() }
+        let file = portable::os::files::shown(Path::new(file));
+        Self { kind, file, line, function: String::new(), subject, digest: String::new() }
     }
 
     /// The ranges of lines that ran, if this is a function that [ran](SiteKind::Ran).

@@ -16,6 +16,7 @@ use crate::vendor;
 
 pub use news::{CHANGES, sections};
 use plan::Plan;
+use portable::os::files::{is_executable, set_mode};
 
 /// The reason for a copy to stay as it is.
 #[derive(Debug, thiserror::Error)]
@@ -181,17 +182,6 @@ fn read_files(root: &Path, handout: &Handout) -> Result<Files, UpdateError> {
     Ok(files)
 }
 
-#[cfg(unix)]
-fn is_executable(data: &fs::Metadata) -> bool {
-    use std::os::unix::fs::PermissionsExt;
-    data.permissions().mode() & 0o111 != 0
-}
-
-#[cfg(not(unix))]
-fn is_executable(_: &fs::Metadata) -> bool {
-    false
-}
-
 /// Writes a file below a folder.
 fn write(root: &Path, path: &str, file: &NewFile) -> Result<(), UpdateError> {
     let place = root.join(path);
@@ -199,13 +189,7 @@ fn write(root: &Path, path: &str, file: &NewFile) -> Result<(), UpdateError> {
         fs::create_dir_all(folder).map_err(at("make", folder))?;
     }
     fs::write(&place, &file.bytes).map_err(at("write", &place))?;
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt;
-        let mode = if file.executable { 0o755 } else { 0o644 };
-        fs::set_permissions(&place, fs::Permissions::from_mode(mode)).map_err(at("write", &place))?;
-    }
-    Ok(())
+    set_mode(&place, if file.executable { 0o755 } else { 0o644 }).map_err(at("write", &place))
 }
 
 fn copy_folder(from: &Path, to: &Path) -> Result<(), UpdateError> {

@@ -1,10 +1,10 @@
 //! The file of a search on disk. It only grows: each section that was written stays as it is, and has a checksum.
 
 use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use portable::os::files::FileExt;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 

@@ -32,6 +32,10 @@ pub(crate) fn run(
     args: &[OsString],
     console: &mut Console<'_>,
 ) -> ExitCode {
+    if let Err(code) = console.require_unix("a cluster") {
+        return code;
+    }
+
     let Some((word, rest)) = args.split_first() else { return ExitCode::Usage };
     let done = match word.to_str() {
         Some("up") => up::run(lab, gateway, rest, console),

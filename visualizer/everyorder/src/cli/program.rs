@@ -52,7 +52,7 @@ fn started_as() -> String {
     let (Ok(package), Ok(path)) = (env::var("CARGO_PKG_NAME"), env::current_exe()) else {
         return "everyorder".to_owned();
     };
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = portable::os::files::program_name(&path);
     let is_example = path.parent().is_some_and(|folder| folder.ends_with("examples"));
     let release = if cfg!(debug_assertions) { "" } else { " --release" };
     match (is_example, name == package) {

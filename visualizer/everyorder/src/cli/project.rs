@@ -2,12 +2,12 @@
 
 use std::convert::Infallible;
 use std::ffi::OsString;
-use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
 
 use cargo_metadata::{DependencyKind, MetadataCommand, Package};
 use clap::{Arg, ArgAction, ArgMatches};
+use portable::os::process::exec;
 use shell::cargo::{self, Diagnostics};
 use shell::{Console, ExitCode, Problem};
 
@@ -46,7 +46,7 @@ fn start(build: &ArgMatches, args: &[OsString], here: &Path) -> Result<Infallibl
     let mut cargo = cargo::command(here);
     let (program, _) = cargo::build(cargo.args(["build", &target]).args(release), name, Diagnostics::Shown)?;
     let typed: Vec<String> = release.map(str::to_owned).into_iter().chain(chosen.map(|_| target)).collect();
-    let error = Command::new(&program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)).exec();
+    let error = exec(Command::new(&program).args(args).env(STARTED_AS, shell::line("everyorder", &typed)));
     Err((ExitCode::Internal, format!("cannot start `{}`: {error}", program.display())))
 }
 

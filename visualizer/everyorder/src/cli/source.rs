@@ -54,7 +54,7 @@ impl Source {
         };
         let folder =
             [given.join("visualizer/everyorder"), given.to_owned()].into_iter().find(|dir| is_crate(dir));
-        let folder = folder.and_then(|dir| dir.canonicalize().ok()).ok_or_else(|| {
+        let folder = folder.and_then(|dir| portable::os::files::canonical(&dir).ok()).ok_or_else(|| {
             format!(
                 "`{}` does not contain everyorder; name its source with `--git URL` or `--path DIR`",
                 given.display()
