@@ -149,14 +149,30 @@ fn finite_systems_have_the_states_of_the_enumerator() {
             return tally.count("cannot start");
         }
         for question in [Question::open(&case), Question::draw(&case, &mut Dice::new(seed))] {
-            // A search for deadlocks is never reduced.
-            searches::compare_reduced(&case, &Question { ends: None, ..question.clone() }, &mut tally);
+            searches::compare_reduced(&case, &question, &mut tally);
             compare_weaker(&case, &question, &mut tally);
         }
     });
     eprintln!("{:#?}", tally.0);
     tally.require(is_sample, &["reduction saves states", "reduction saves states with a history"]);
     tally.require(is_sample, &["proved on Lossy", "proved on BetweenServers", "proved on Duplicating"]);
+}
+
+#[test]
+fn a_deadlock_within_a_depth_is_real_although_choices_may_not_count() {
+    let mut tally = Tally::default();
+    let is_sample = systems(800, 0, |seed| {
+        let case = Case::draw(seed, &[Clients, Clocks, Assumption, Fifo]);
+        if case.has(Choices) && case.is_countable() && !case.cannot_start() {
+            for depth in 1..=5 {
+                let question =
+                    Question { ends: Some(Vec::new()), max_depth: Some(depth), ..Question::default() };
+                searches::compare_reduced(&case, &question, &mut tally);
+            }
+        }
+    });
+    eprintln!("{:#?}", tally.0);
+    tally.require(is_sample, &["deadlock beyond the depth in events"]);
 }
 
 #[test]

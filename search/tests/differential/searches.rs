@@ -287,7 +287,7 @@ impl<'a> Comparison<'a> {
         if let Some(Reduction::Off { reason, .. }) = &report.details.reduction {
             assert!(!reason.contains("not stable"), "{reason}");
         }
-        report.earlier.iter().chain([results]).for_each(|results| self.check_trace(query, results));
+        report.earlier.iter().chain([results]).for_each(|results| self.check_trace(query, results, tally));
         let is_complete = match results.verdict {
             Verdict::BudgetSpent(Budget::States | Budget::Probes) => {
                 assert!(query.settings.max_states.is_some());
@@ -451,12 +451,11 @@ impl<'a> Comparison<'a> {
     }
 
     /// Checks that a finding is one of the enumerator's, and that its trace leads there and is as short as promised.
-    fn check_trace(&self, query: &Query, results: &Results) {
+    fn check_trace(&self, query: &Query, results: &Results, tally: &mut Tally) {
         let Self { case, question, answer, .. } = self;
         let Some(found) = finding(&results.verdict) else { return assert!(results.trace.is_none()) };
         let trace = results.trace.as_ref().unwrap();
         let _doing = Doing(&|| format!("{}: {:#?}", results.verdict, trace.events));
-        let level = *answer.findings.get(&found).expect("the enumerator has no such finding");
         let (states, ends) = case.follow(trace);
         let last = states.last().unwrap();
         let is_shown = |&end: &usize| match found {
@@ -484,9 +483,18 @@ impl<'a> Comparison<'a> {
 
         let depth = trace.start.depth() + trace.found_len as u32 + u32::from(found == Finding::Deadlock);
         assert!(trace.events.len() <= trace.found_len);
-        assert!(question.max_depth.is_none_or(|max| depth <= max));
-        if query.strategy == Strategy::Bfs && !query.reduce && !case.has(Clients) {
-            assert_eq!(depth, level);
+        if let Some(max) = question.max_depth.filter(|max| depth > *max) {
+            // The search of liveness, which settles some deadlocks, counts neither choices nor crashes in `init`.
+            let handlers =
+                trace.events.iter().map(Event::of).filter(|it| !matches!(it.input, Input::Choice(_)));
+            let steps = handlers.skip_while(|it| it.input == Input::Restart && it.is_crash()).count();
+            assert!(found == Finding::Deadlock && steps < max as usize && steps < trace.found_len);
+            tally.count("deadlock beyond the depth in events");
+        } else {
+            let level = *answer.findings.get(&found).expect("the enumerator has no such finding");
+            if query.strategy == Strategy::Bfs && !query.reduce && !case.has(Clients) {
+                assert_eq!(depth, level);
+            }
         }
         if query.settings.minimize && case.excluded.is_none() {
             assert!(search::is_one_minimal(trace, &Target::new(&results.verdict, &query.settings)));

@@ -30,6 +30,8 @@ enum Quirk {
     PokesEarly,
     /// It pokes with every command. The server loses the other client's write, and confirms it at a poke.
     PokesAlways,
+    /// The server sets a lease, so that the search tracks time.
+    HoldsLease,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -51,6 +53,14 @@ struct Server {
 impl Node for Server {
     type Message = Message;
     type Timer = ();
+
+    fn init(&mut self, ctx: &mut Context) {
+        if self.quirk == Quirk::HoldsLease {
+            ctx.set_lease((), Duration::from_millis(10));
+        }
+    }
+
+    fn on_timer(&mut self, (): (), _: &mut Context) {}
 
     fn on_message(&mut self, from: Address, message: Message, ctx: &mut Context) {
         match message {
@@ -74,6 +84,29 @@ impl Node for Server {
                 }
             }
         }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Spare;
+
+impl Node for Spare {
+    type Message = Message;
+    type Timer = ();
+
+    fn on_message(&mut self, _: Address, _: Message, _: &mut Context) {}
+}
+
+impl Client for Spare {
+    type Command = Option<u8>;
+    type Response = u8;
+
+    fn send_command(&mut self, _: Option<u8>, ctx: &mut Context) {
+        ctx.broadcast(&[1, 2, 3].map(Address::server), &Message::Poke);
+    }
+
+    fn response(&self) -> Option<u8> {
+        None
     }
 }
 
@@ -169,6 +202,29 @@ fn reduce_and_a_large_search_of_auto_skip_pauses_in_which_nothing_happens() {
     let check = check(model(Quirk::None));
     assert_eq!([check.clone(), check.clone().reduce(), check.auto()].map(skips), [false, true, false]);
     assert!(skips(Check::new(crate::protocols::model("single", 3).unwrap()).links(Links::AtMostOnce).auto()));
+}
+
+#[test]
+fn features_without_an_argument_keep_the_lazy_search() {
+    let skips = |check: Check| {
+        let report = check.reduce().verbose().run();
+        assert_eq!(report.conclusion(), Conclusion::Passed, "{report}");
+        report.to_string().contains("lazy clients needed no search")
+    };
+    let model = || model(Quirk::None);
+    let idle = Server { quirk: Quirk::None, value: 0, cached: None, waiting: None };
+    let with_lease = model().node(Address::server(2), Server { quirk: Quirk::HoldsLease, ..idle });
+
+    assert!(skips(check(model()).crashes(1).restarts(0).crashing([SERVER])));
+    assert!(!skips(check(model()).crashes(1).restarts(0).crashing([FIRST])));
+    assert!(!skips(check(model()).max_depth(100)));
+    assert!(!skips(check(model()).configure(|settings| settings.stuck = Some(vec![Predicate::always()]))));
+    assert!(!skips(check(with_lease).drift("1%".parse().unwrap())));
+
+    let alike = (1..=3).fold(Model::new(), |model, number| model.node(Address::server(number), Spare));
+    let alike = alike.client(FIRST, Spare, Workload::commands([None]));
+    let alike = Check::new(alike.monitor(Monitor::linearizable(Register)));
+    assert_eq!([alike.clone(), alike.symmetry()].map(skips), [true, false]);
 }
 
 #[test]
