@@ -8,6 +8,7 @@
 //!
 //! With `COVERAGE_MARK` and `COVERAGE_FLAGS` in its environment, it is the [`wrapper`] that adds the counters.
 
+mod profile;
 mod wrapper;
 
 use std::collections::BTreeMap;
@@ -62,10 +63,9 @@ fn run() -> Result<(), Box<dyn Error>> {
 
 /// Adds the counters of a profile, times `sign`.
 fn add(counts: &mut Counts, profile: &Path, sign: i64) -> io::Result<()> {
-    for record in llvm_profparser::parse(profile)?.records() {
-        let Some(key) = record.name_hash.zip(record.hash) else { continue };
-        let sums = counts.entry(key).or_insert_with(|| vec![0; record.counts().len()]);
-        for (sum, count) in sums.iter_mut().zip(record.counts()) {
+    for function in profile::read(profile)? {
+        let sums = counts.entry(function.key).or_insert_with(|| vec![0; function.counts.len()]);
+        for (sum, count) in sums.iter_mut().zip(function.counts) {
             *sum += sign * count.cast_signed();
         }
     }
