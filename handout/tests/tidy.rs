@@ -46,6 +46,32 @@ fn every_file_begins_with_its_responsibility() {
 }
 
 #[test]
+fn in_the_students_tools_only_portable_knows_the_operating_system() {
+    let only_for_unix = [
+        "search/allocator",
+        "search/dataflow",
+        "search/isolation",
+        "labs/etcd",
+        "handout/src",
+        "handout/fixture",
+    ];
+    for (path, text) in all(".rs") {
+        let path = path.strip_prefix(root()).unwrap();
+        let is_product = path.iter().any(|part| part == "src") && !path.ends_with("tests.rs");
+        let is_exempt =
+            path.starts_with("framework/portable") || only_for_unix.iter().any(|it| path.starts_with(it));
+        if !is_product || is_exempt {
+            continue;
+        }
+
+        let code = text.split("#[cfg(test)]").next().unwrap();
+        for mark in ["std::os::", "rustix", "(unix)", "(windows)", "target_os", "\"/proc"] {
+            assert!(!code.contains(mark), "{} has `{mark}`", path.display());
+        }
+    }
+}
+
+#[test]
 fn every_title_belongs_to_a_name_and_leads_to_it_in_the_source() {
     let of_labs =
         |(path, _): &(PathBuf, String)| ["labs", "tests"].iter().any(|it| path.starts_with(root().join(it)));
