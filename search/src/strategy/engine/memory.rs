@@ -43,6 +43,12 @@ impl Scope {
     }
 }
 
+/// Returns the call by which another thread joins the scope of this one.
+pub(crate) fn invitation() -> impl FnOnce() + Send {
+    let baseline = CURRENT.get();
+    move || CURRENT.set(baseline)
+}
+
 impl Drop for Scope {
     fn drop(&mut self) {
         if self.is_outermost {
@@ -100,5 +106,21 @@ impl Gauge {
     /// Returns the bytes that a search which counts `bytes` may still allocate.
     pub(crate) fn room(&self, bytes: u64) -> u64 {
         self.limit.saturating_sub(bytes.max(self.used().unwrap_or(0)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_invited_thread_opens_no_scope_of_its_own() {
+        let outer = Scope::enter();
+        let join = invitation();
+        let inner = std::thread::spawn(|| {
+            join();
+            Scope::enter().baseline.number
+        });
+        assert_eq!(inner.join().unwrap(), outer.baseline.number);
     }
 }

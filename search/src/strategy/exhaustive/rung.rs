@@ -10,10 +10,11 @@ use supervisor::Stopwatch;
 
 use super::Searched;
 use super::weaker::{Ladder, Weakening};
+use crate::model::audit;
 use crate::model::pool::STACK_BYTES;
 use crate::results::Verdict;
 use crate::storage::failure::IN_MEMORY;
-use crate::strategy::engine::{Ending, Engine};
+use crate::strategy::engine::{Ending, Engine, memory};
 use crate::strategy::reduce::{Reduced, Stop};
 use crate::strategy::work::Work;
 
@@ -56,6 +57,7 @@ pub(super) struct Rung {
     pub(super) size: Size,
     turns: Sender<()>,
     rounds: Receiver<(Round, Size)>,
+    /// `None` once it is abandoned.
     thread: Option<JoinHandle<()>>,
 }
 
@@ -67,8 +69,15 @@ impl Rung {
         let starts = ladder.starts.to_vec();
         let settings = ladder.settings.clone();
         let Ladder { begun, examines_pauses, .. } = *ladder;
+        let share_memory_limit = memory::invitation();
+        let is_audited = audit::is_on();
 
         let search = move || {
+            share_memory_limit();
+            if is_audited {
+                audit::audit_enabled_events();
+            }
+
             let Ok(()) = next_turn.recv() else { return };
             let Ok(mut engine) = Engine::new(&starts, &settings) else { return };
             engine.begun = begun;
@@ -120,7 +129,19 @@ impl Rung {
                 Some(Err(panic)) => std::panic::resume_unwind(panic),
                 _ => Round::Failed,
             },
-            None => Round::Failed,
+            None => {
+                self.thread = None;
+                Round::Failed
+            }
         }
+    }
+}
+
+impl Drop for Rung {
+    /// Waits until the memory of the search is free, since the next search is measured with it.
+    fn drop(&mut self) {
+        // Closes the channel.
+        self.turns = channel::unbounded().0;
+        let _has_reported = self.thread.take().map(JoinHandle::join);
     }
 }
