@@ -44,19 +44,23 @@ fn a_violation_is_saved_where_its_command_says() {
 }
 
 #[test]
-fn a_handler_that_blocks_is_reported() {
+fn a_handler_that_blocks_is_reported_although_it_outlasts_the_search() {
     let check =
-        Check::new(counters(true)).configure(|settings| settings.handler_time = Duration::from_millis(200));
-    assert_eq!(check.run().results.verdict.word(), "handler-hung");
+        Check::new(counters(true)).configure(|settings| settings.handler_time = Duration::from_secs(4));
+    let report = check.max_time(Duration::from_secs(3)).accept_bound().run();
+    assert_eq!(report.results.verdict.word(), "handler-hung", "{report}");
 }
 
 #[test]
 fn a_search_spills_to_disk_and_is_resumed() {
     let folder = tempfile::tempdir().unwrap();
-    let check = Check::new(counters(false)).checkpoint(folder.path().join("search"));
-    let check = check.configure(|settings| settings.max_memory = Some(1 << 20));
+    let check = || {
+        Check::new(counters(false))
+            .checkpoint(folder.path().join("search"))
+            .configure(|settings| settings.max_memory = Some(1 << 20))
+    };
 
-    assert_eq!(check.clone().max_states(50_000).run().conclusion(), Conclusion::Undecided);
-    let report = check.run();
+    assert_eq!(check().max_states(50_000).run().conclusion(), Conclusion::Undecided);
+    let report = check().run();
     assert_eq!((report.conclusion(), report.results.stats.states), (Conclusion::Passed, 100_000));
 }

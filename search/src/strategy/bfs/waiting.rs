@@ -136,10 +136,11 @@ impl Bfs<'_> {
         misses.dedup();
         let mut rest = &misses[..];
         while let Some(some) = self.engine.next_batch(&mut rest) {
+            faults.extend(self.engine.resolve(some, self.storage.peers)?);
+            // Such a handler may itself have used up the time or the memory.
             if faults.iter().any(|fault| fault.kind == FaultKind::Hung) {
                 break;
             }
-            faults.extend(self.engine.resolve(some, self.storage.peers)?);
             // One round can meet more steps than the memory allows.
             let spent = self.storage.budget_spent(&self.engine)?;
             if spent.is_some() {
