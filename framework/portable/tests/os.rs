@@ -91,3 +91,23 @@ fn no_shell_interprets_the_arguments_of_an_editor() {
     let output = shell::command(&line, &[file.into()]).env("OS_TEST_ROLE", "editor").output().unwrap();
     assert!(portable::decode(&output.stdout).contains(&format!("<{file}>")), "{output:?}");
 }
+
+#[test]
+#[cfg(windows)]
+fn a_file_that_another_program_holds_is_named_and_kept() {
+    use std::fs;
+    use std::os::windows::fs::OpenOptionsExt;
+
+    let [new, old] =
+        ["new.csv", "old.csv"].map(|name| std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
+    fs::write(&new, "new").unwrap();
+    fs::write(&old, "old").unwrap();
+
+    let held = fs::File::options().read(true).share_mode(0).open(&old).unwrap();
+    let error = portable::os::files::replace(&new, &old).unwrap_err();
+    assert!(error.to_string().contains("old.csv` is read-only, or open"), "{error}");
+    assert_eq!(io::read_to_string(held).unwrap(), "old");
+
+    portable::os::files::replace(&new, &old).unwrap();
+    assert_eq!(fs::read_to_string(old).unwrap(), "new");
+}

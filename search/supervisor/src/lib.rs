@@ -36,4 +36,4 @@ pub use output::Output;
 pub use progress::{CancelToken, Progress, ProgressCallback};
 pub use stopwatch::Stopwatch;
 pub use supervision::{Activity, FatalInput, Note, Supervision, digest_of_text};
-pub use supervisor::{Supervised, Supervisor, address_space};
+pub use supervisor::{Supervised, Supervisor, address_space, limit_memory_of_search};

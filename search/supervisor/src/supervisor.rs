@@ -81,10 +81,21 @@ pub fn address_space(max_memory: Option<u64>, threads: usize) -> u64 {
     /// The address space that a thread reserves for its stack and its part of the heap, and hardly ever uses.
     const OF_THREAD: u64 = 256 << 20;
     const OF_PROGRAM: u64 = 2 << 30;
+    room(max_memory).saturating_add(OF_PROGRAM).saturating_add(OF_THREAD.saturating_mul(threads as u64 + 4))
+}
+
+/// Limits this process to what such a search needs.
+#[doc(hidden)]
+pub fn limit_memory_of_search(max_memory: Option<u64>, threads: usize) {
+    const USED_BY_PROGRAM: u64 = 1 << 30;
+    crate::limit_memory(address_space(max_memory, threads));
+    portable::os::memory::lower_watched_limit(room(max_memory).saturating_add(USED_BY_PROGRAM));
+}
+
+fn room(max_memory: Option<u64>) -> u64 {
     let usual = crate::memory::default_limit();
     let search = max_memory.unwrap_or(usual);
-    let room = search.saturating_mul(2).min(search.max(usual / 3 * 4));
-    room.saturating_add(OF_PROGRAM).saturating_add(OF_THREAD.saturating_mul(threads as u64 + 4))
+    search.saturating_mul(2).min(search.max(usual / 3 * 4))
 }
 
 /// Returns the number of glibc's arenas that [`address_space`] allows for. Each reserves 64 MiB, and the threads of isolated nodes would open

@@ -67,7 +67,7 @@ impl Store {
         ] {
             let temporary = self.folder.join(format!(".{name}"));
             fs::write(&temporary, text)?;
-            fs::rename(&temporary, self.folder.join(name))?;
+            portable::os::files::replace(&temporary, &self.folder.join(name))?;
         }
         Ok(())
     }

@@ -82,7 +82,7 @@ pub(crate) fn run(
     Ending { code, ends_at_goal: request.options.contains(&SearchOption::UntilGoal) }
 }
 
-/// Limits the address space of this process, before any code of the lab builds a system.
+/// Limits the memory of this process, before any code of the lab builds a system.
 fn limit_memory(request: &Request) {
     let mut max_memory = None;
     let mut threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
@@ -93,7 +93,7 @@ fn limit_memory(request: &Request) {
             _ => {}
         }
     }
-    supervisor::limit_memory(supervisor::address_space(max_memory, threads));
+    supervisor::limit_memory_of_search(max_memory, threads);
 }
 
 /// Reports that a system cannot be built.

@@ -84,8 +84,7 @@ pub fn run(args: &[OsString], viewer: Viewer, console: &mut Console<'_>) -> Exit
         // The arguments after the name of the lab belong to its driver, which knows all options.
         [word, lab, rest @ ..] if word == "search" || word == "doctor" => {
             if let Some(lab) = lab.to_str().filter(|lab| !lab.starts_with('-')) {
-                let driver = launch::driver_of(lab, "", console);
-                return match driver.and_then(|driver| launch::connector(rest, console).map(|()| driver)) {
+                return match launch::driver_of_search(lab, rest, console) {
                     Ok(driver) => {
                         let args: Vec<_> = std::iter::once(word).chain(rest).cloned().collect();
                         supervise::run(&driver, &args, console)

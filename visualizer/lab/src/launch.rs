@@ -66,27 +66,37 @@ pub fn driver_of(lab: &str, otherwise: &str, console: &mut Console<'_>) -> Resul
     })
 }
 
-/// Builds the program that connects the processes of a search, if these options ask for several. The driver finds it beside its own.
+/// Builds the driver of a search and returns its path. If the options ask for several processes, also builds the program that
+/// connects them, which the driver finds beside its own.
 ///
 /// # Errors
 ///
 /// The exit code, when the reason has been printed.
-pub(crate) fn connector(options: &[OsString], console: &mut Console<'_>) -> Result<(), ExitCode> {
+pub(crate) fn driver_of_search(
+    lab: &str,
+    options: &[OsString],
+    console: &mut Console<'_>,
+) -> Result<PathBuf, ExitCode> {
     let is = |word: &OsString, option: &str| {
         word.to_str()
             .and_then(|word| word.strip_prefix(option))
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('='))
     };
     let wanted = options.iter().any(|word| is(word, "--processes") || is(word, "--hosts"));
-    if !wanted || env::var_os(DRIVER).is_some() {
-        return Ok(());
+    if wanted {
+        console.require_unix("a search with several processes")?;
     }
-    console.require_unix("a search with several processes")?;
+
+    let driver = driver_of(lab, "", console)?;
+    if !wanted || env::var_os(DRIVER).is_some() {
+        return Ok(driver);
+    }
+
     let workspace = Workspace::find(&console.here).map_err(|error| {
         console.error(error);
         ExitCode::Usage
     })?;
-    build(&workspace, Program::Wanted("dataflow"), console).map(drop)
+    build(&workspace, Program::Wanted("dataflow"), console).map(|_connector| driver)
 }
 
 /// The viewer: builds its program, and replaces this process by it.

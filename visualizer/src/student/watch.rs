@@ -16,7 +16,7 @@ use format::{Results, TestRecord};
 use portable::os::process::Group;
 use portable::os::terminal::HANGUP;
 use shell::{Console, ExitCode, Workspace};
-use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::consts::SIGTERM;
 use trace::numbers::counted;
 use trace::titles::with_titles;
 
@@ -90,11 +90,9 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         return ExitCode::Usage;
     };
     let stop = Arc::new(AtomicBool::new(false));
-    for signal in [SIGINT, SIGTERM].into_iter().chain(HANGUP) {
-        if let Err(error) = signal_hook::flag::register(signal, Arc::clone(&stop)) {
-            console.error(format_args!("cannot listen for Ctrl-C: {error}"));
-            return ExitCode::Internal;
-        }
+    if let Err(error) = set_when_asked_to_end(&stop) {
+        console.error(format_args!("cannot listen for Ctrl-C: {error}"));
+        return ExitCode::Internal;
     }
     let all = Results::read(&root.join("target/grades").join(&suite));
     let focus = all.as_ref().and_then(|all| all.failing().next()).map(|record| record.test.clone());
@@ -107,6 +105,16 @@ pub(crate) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
             ExitCode::Internal
         }
     }
+}
+
+fn set_when_asked_to_end(stop: &Arc<AtomicBool>) -> io::Result<()> {
+    for signal in [SIGTERM].into_iter().chain(HANGUP) {
+        signal_hook::flag::register(signal, Arc::clone(stop))?;
+    }
+
+    // On Windows, Ctrl-C is an event of the console.
+    let stop = Arc::clone(stop);
+    ctrlc::set_handler(move || stop.store(true, Ordering::Relaxed)).map_err(io::Error::other)
 }
 
 /// The suites of a workspace: the files in `tests`.

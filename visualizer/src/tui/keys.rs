@@ -7,7 +7,8 @@ pub(super) fn name(key: &KeyEvent) -> Option<String> {
     if key.kind == KeyEventKind::Release {
         return None;
     }
-    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    // Windows reports AltGr, with which many keyboards type `[`, as Ctrl and Alt.
+    let control = key.modifiers.contains(KeyModifiers::CONTROL) && !key.modifiers.contains(KeyModifiers::ALT);
     let plain = match key.code {
         KeyCode::Char(' ') => "Space".to_owned(),
         KeyCode::Char(c) if control => c.to_lowercase().to_string(),
@@ -42,6 +43,10 @@ mod tests {
         let named = |code, modifiers| name(&KeyEvent::new(code, modifiers));
         assert_eq!(named(KeyCode::Char('G'), KeyModifiers::SHIFT).as_deref(), Some("G"));
         assert_eq!(named(KeyCode::Char('o'), KeyModifiers::CONTROL).as_deref(), Some("Ctrl-o"));
+        assert_eq!(
+            named(KeyCode::Char('['), KeyModifiers::CONTROL | KeyModifiers::ALT).as_deref(),
+            Some("[")
+        );
         assert_eq!(named(KeyCode::BackTab, KeyModifiers::SHIFT).as_deref(), Some("Shift-Tab"));
         assert_eq!(named(KeyCode::F(1), KeyModifiers::NONE).as_deref(), Some("F1"));
         assert_eq!(named(KeyCode::CapsLock, KeyModifiers::NONE), None);

@@ -22,6 +22,26 @@ pub fn canonical(path: &Path) -> io::Result<PathBuf> {
     }
 }
 
+/// Renames a file over another. Windows refuses while a program such as a virus scanner has one of them open, so this waits briefly.
+pub fn replace(new: &Path, old: &Path) -> io::Result<()> {
+    const ACCESS_DENIED: i32 = 5;
+    const SHARING_VIOLATION: i32 = 32;
+    let is_open = |error: &io::Error| {
+        cfg!(windows) && matches!(error.raw_os_error(), Some(ACCESS_DENIED | SHARING_VIOLATION))
+    };
+
+    for pause in [0, 10, 50, 200, 800] {
+        std::thread::sleep(std::time::Duration::from_millis(pause));
+        match std::fs::rename(new, old) {
+            Err(error) if is_open(&error) => {}
+            result => return result,
+        }
+    }
+
+    let problem = format!("`{}` is read-only, or open in another program", shown(old));
+    Err(io::Error::new(io::ErrorKind::PermissionDenied, problem))
+}
+
 /// Returns the file name of a program.
 pub fn program_file(name: &str) -> String {
     format!("{name}{EXE_SUFFIX}")

@@ -192,7 +192,7 @@ impl TraceFile {
         let temporary = folder.join(format!(".{}.{}", name.to_string_lossy(), std::process::id()));
         let written = File::create(&temporary)
             .and_then(|mut file| file.write_all(&json))
-            .and_then(|()| fs::rename(&temporary, path));
+            .and_then(|()| portable::os::files::replace(&temporary, path));
         if written.is_err() {
             let _best_effort = fs::remove_file(&temporary);
         }
