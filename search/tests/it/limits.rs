@@ -59,6 +59,31 @@ fn no_time_is_little_time() {
 }
 
 #[test]
+fn a_panic_in_the_round_that_spends_the_budget_counts() {
+    #[derive(Clone, Debug, Serialize, Deserialize)]
+    struct Fragile;
+
+    impl Node for Fragile {
+        type Message = ();
+        type Timer = ();
+
+        fn init(&mut self, ctx: &mut Context<(), ()>) {
+            ctx.send(ctx.address(), ());
+        }
+
+        fn on_message(&mut self, _: Address, (): (), _: &mut Context<(), ()>) {
+            panic!("fragile");
+        }
+    }
+
+    let mut system = System::new();
+    system.add(Address::server(1), Fragile).unwrap();
+    let mut query = search::Query::new(Settings::default().max_depth(5));
+    query.max_handler_calls = Some(0);
+    assert_eq!(query.run(&system).unwrap().results.verdict.word(), "handler-panicked");
+}
+
+#[test]
 fn little_memory_is_a_verdict() {
     let settings = Settings { max_memory: Some(1), ..Settings::default() };
     let results = search::bfs(&paxos(), &settings);

@@ -25,22 +25,23 @@ impl Bfs<'_> {
         }
         let mut faults = Vec::new();
         let mut worked_out = vec![0; outputs.len()];
-        loop {
+        let spent = loop {
             let new = outputs.iter().zip(&worked_out).flat_map(|(output, from)| &output.waiting[*from..]);
             let misses = new.map(|waiting| waiting.miss).collect();
             let layers = self.engine.space.layers;
-            if let Some(verdict) = self.work_out(misses, &mut faults)? {
-                return Ok(Some(Ending::Verdict(verdict, Some(depth))));
-            }
-            if layers == self.engine.space.layers || faults.iter().any(|fault| fault.kind.ends_at_once()) {
-                break;
+            let spent = self.work_out(misses, &mut faults)?;
+            if spent.is_some()
+                || layers == self.engine.space.layers
+                || faults.iter().any(|fault| fault.kind.ends_at_once())
+            {
+                break spent;
             }
             // In some handler a crash makes a difference at more places than in any handler before.
             for (output, worked_out) in outputs.iter_mut().zip(&mut worked_out) {
                 *worked_out = output.waiting.len();
                 self.wait_for_interruptions(output, layers);
             }
-        }
+        };
         // Only the most serious fault is reported, and of several the first.
         if let Some(fault) = faults.into_iter().min_by_key(|fault| fault.kind) {
             let witness = outputs.iter().enumerate().find_map(|(block, output)| {
@@ -60,6 +61,10 @@ impl Bfs<'_> {
                     Found::Fault { kind: fault.kind, problem: fault.problem, node, event, at: (start, path) };
                 return Ok(Some(Ending::Found(found)));
             }
+        }
+        // After the faults, since a handler that hangs may itself have used up the time or the memory.
+        if let Some(verdict) = spent {
+            return Ok(Some(Ending::Verdict(verdict, Some(depth))));
         }
         if let Some((predicate, panic, at)) = self.observe(outputs)? {
             return Ok(Some(Ending::Found(Found::PredicatePanic { predicate, panic, at })));
@@ -137,7 +142,6 @@ impl Bfs<'_> {
         let mut rest = &misses[..];
         while let Some(some) = self.engine.next_batch(&mut rest) {
             faults.extend(self.engine.resolve(some, self.storage.peers)?);
-            // Such a handler may itself have used up the time or the memory.
             if faults.iter().any(|fault| fault.kind == FaultKind::Hung) {
                 break;
             }
