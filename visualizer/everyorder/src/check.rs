@@ -284,7 +284,7 @@ impl Check {
         self.strategy(Strategy::Guided, seed)
     }
 
-    /// Writes checkpoints to a folder and spills states to it. Resumes the search that the folder already has.
+    /// Writes checkpoints to a folder and spills states to it. Resumes the search that the folder has at the time of this call.
     pub fn checkpoint(self, folder: impl Into<PathBuf>) -> Self {
         let Disk { folder, resume, .. } = Disk::new(folder).or_resume();
         let check = self.with(SearchOption::Checkpoint(folder));

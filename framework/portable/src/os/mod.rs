@@ -19,7 +19,7 @@ pub fn require_unix(feature: &str) -> io::Result<()> {
 
 /// Returns that refusal.
 pub fn needs_wsl(feature: &str) -> io::Error {
-    let sentence = format!("{feature} needs WSL 2 on Windows; `docs/install.md` has the steps");
+    let sentence = format!("{feature} needs WSL 2 on Windows; the manual's installation page has the steps");
     io::Error::new(io::ErrorKind::Unsupported, sentence)
 }
 
