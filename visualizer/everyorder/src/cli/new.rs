@@ -82,7 +82,7 @@ pub(super) fn run(matches: &ArgMatches, console: &mut Console<'_>) -> ExitCode {
         &format!(
             "Created a {} service with a bug in {}.",
             template.service,
-            folder.join("src/protocol.rs").display()
+            portable::os::files::shown(&folder.join("src/protocol.rs"))
         ),
         "Next:",
         &format!("  cd {}", shell::quoted(&folder.to_string_lossy())),
