@@ -2,7 +2,6 @@
 
 #![expect(
     clippy::unwrap_used,
-    clippy::print_stderr,
     reason = "clippy knows a test by its attribute, and helpers of tests have none"
 )]
 

@@ -1,5 +1,9 @@
 //! The peak resident size stays within 1.15 times the memory limit. Each case runs in a process of its own.
 #![cfg(target_os = "linux")]
+#![expect(
+    clippy::print_stderr,
+    reason = "clippy knows a test by its attribute, and helpers of tests have none"
+)]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
