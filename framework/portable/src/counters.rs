@@ -18,7 +18,7 @@ pub fn wrapper_variables() -> [(&'static str, String); 2] {
     [("COVERAGE_MARK", MARK.to_owned()), ("COVERAGE_FLAGS", format!("-Cinstrument-coverage {CONTINUOUS}"))]
 }
 
-/// Returns the wrapper as a script for Unix. The grader needs it for earlier handouts, whose `coverage` is no wrapper.
+/// Returns the wrapper as a script for Unix. The grader needs it for earlier handouts, whose `coverage` cannot act as one.
 pub fn wrapper() -> String {
     format!(
         "#!/bin/sh\ncase \" $* \" in *\" {MARK} \"*) exec \"$@\" -Cinstrument-coverage {CONTINUOUS};; esac\nexec \"$@\"\n"

@@ -19,7 +19,7 @@ pub fn width() -> Option<usize> {
 pub fn enable_colors() -> bool {
     cfg_select! {
         unix => true,
-        // Terminals such as that of Git Bash are no consoles, but name themselves.
+        // Terminals such as that of Git Bash are not consoles, but set `TERM`.
         windows => anstyle_query::windows::enable_ansi_colors() == Some(true) || std::env::var_os("TERM").is_some(),
     }
 }
