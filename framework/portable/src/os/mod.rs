@@ -1,4 +1,4 @@
-//! Everything that differs between Linux, macOS and Windows. Other crates call this, and have no `cfg` for a platform.
+//! Everything that differs between Linux, macOS and Windows. The students' tools call this, and have no `cfg` for a platform.
 
 pub mod channel;
 pub mod files;
