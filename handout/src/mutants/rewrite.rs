@@ -9,6 +9,8 @@ use syn::spanned::Spanned;
 use syn::visit::{self, Visit};
 use syn::{BinOp, Expr, ExprBinary, ExprIf, ExprMethodCall, Lit, Signature, Stmt};
 
+use crate::mutants::quantities::{Confusion, Quantities};
+
 /// Methods whose closure selects items. Their mutant selects every item.
 const SELECTING: [&str; 5] = ["filter", "find", "retain", "take_if", "take_while"];
 
@@ -16,11 +18,11 @@ const SELECTING: [&str; 5] = ["filter", "find", "retain", "take_if", "take_while
 const QUOTED: usize = 70;
 
 /// One small change of the reference.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Mutant {
     /// The value of the switch, from 1.
     pub(super) number: usize,
-    /// The path within the lab's `src`.
+    /// The path within the lab's `src`, or the name of a seeded bug's patch.
     pub(super) file: String,
     pub(super) line: usize,
     pub(super) function: String,
@@ -28,7 +30,17 @@ pub(super) struct Mutant {
     pub(super) name: String,
 }
 
-/// Returns a file with switches in the functions' lines that are `mutable`, and adds its mutants. Lines keep their numbers.
+/// The code of a file that gets mutants.
+#[derive(Clone, Copy)]
+pub(super) struct Scope<'a> {
+    /// Whether a line of a function may change.
+    pub(super) mutable: &'a dyn Fn(usize) -> bool,
+    pub(super) quantities: &'a Quantities,
+    /// Whether only the comparisons of quantities change.
+    pub(super) only_comparisons: bool,
+}
+
+/// Returns a file with switches, and adds its mutants. Lines keep their numbers.
 ///
 /// # Errors
 ///
@@ -36,12 +48,12 @@ pub(super) struct Mutant {
 pub(super) fn rewrite(
     file: &str,
     text: &str,
-    mutable: &dyn Fn(usize) -> bool,
+    scope: Scope<'_>,
     mutants: &mut Vec<Mutant>,
 ) -> Result<String> {
     let syntax = syn::parse_file(text).with_context(|| format!("cannot parse `{file}`"))?;
     let (edits, uses) = (Vec::new(), BTreeMap::new());
-    let mut rewriter = Rewriter { file, text, mutable, mutants, edits, uses, function: None };
+    let mut rewriter = Rewriter { file, text, scope, mutants, edits, uses, function: None, owner: None, in_comparison: false };
     rewriter.visit_file(&syntax);
     let mut edits = rewriter.edits;
     if edits.is_empty() {
@@ -64,25 +76,37 @@ pub(super) fn rewrite(
 struct Rewriter<'a> {
     file: &'a str,
     text: &'a str,
-    mutable: &'a dyn Fn(usize) -> bool,
+    scope: Scope<'a>,
     mutants: &'a mut Vec<Mutant>,
     edits: Vec<(Range<usize>, String)>,
     /// The number of uses of each name so far.
     uses: BTreeMap<String, usize>,
     /// The present function, if it can call the switch.
     function: Option<String>,
+    /// The type of `self`.
+    owner: Option<String>,
+    /// Whether the present node is part of a comparison of quantities.
+    in_comparison: bool,
 }
 
 fn range(node: &impl Spanned) -> Range<usize> {
     node.span().byte_range()
 }
 
-impl Rewriter<'_> {
+impl<'a> Rewriter<'a> {
+    /// Returns the code of a node, on one line.
+    fn code(&self, node: &impl Spanned) -> String {
+        Vec::from_iter(self.text[range(node)].split_whitespace()).join(" ").replace(" .", ".")
+    }
+
     /// Adds a mutant for each change of `node`, and returns the number of the first. `None` if the node must stay as it is.
     fn add(&mut self, node: &impl Spanned, changes: &[&str]) -> Option<usize> {
-        let line = node.span().start().line;
-        let function = self.function.clone().filter(|_| (self.mutable)(line))?;
-        let code = Vec::from_iter(self.text[range(node)].split_whitespace()).join(" ").replace(" .", ".");
+        self.add_at(node.span().start().line, &self.code(node), changes)
+    }
+
+    fn add_at(&mut self, line: usize, code: &str, changes: &[&str]) -> Option<usize> {
+        let is_in_scope = (self.in_comparison || !self.scope.only_comparisons) && (self.scope.mutable)(line);
+        let function = self.function.clone().filter(|_| is_in_scope)?;
         let cut = if code.chars().count() > QUOTED { "…" } else { "" };
         let first = self.mutants.len() + 1;
         for (number, change) in (first..).zip(changes) {
@@ -161,6 +185,18 @@ impl Rewriter<'_> {
         Some(())
     }
 
+    fn confusions(&self, expression: &Expr) -> Vec<Confusion<'a>> {
+        let function = self.function.as_deref().unwrap_or_default();
+        self.scope.quantities.confusions(self.owner.as_deref(), function, &self.code(expression))
+    }
+
+    fn compares_quantities(&self, binary: &ExprBinary) -> bool {
+        use BinOp::{Eq, Ge, Gt, Le, Lt, Ne};
+        let function = self.function.as_deref().unwrap_or_default();
+        matches!(binary.op, Lt(_) | Le(_) | Gt(_) | Ge(_) | Eq(_) | Ne(_))
+            && self.scope.quantities.occur_in(self.owner.as_deref(), function, &self.code(binary))
+    }
+
     fn in_function(&mut self, signature: &Signature, visit: impl FnOnce(&mut Self)) {
         let name = signature.constness.is_none().then(|| signature.ident.to_string());
         let outer = std::mem::replace(&mut self.function, name);
@@ -169,11 +205,15 @@ impl Rewriter<'_> {
     }
 }
 
+fn assigns(binary: &ExprBinary) -> bool {
+    matches!(binary.op, BinOp::AddAssign(_) | BinOp::SubAssign(_))
+}
+
 /// Returns the call or assignment that a statement consists of.
 fn effect(statement: &Stmt) -> Option<&Expr> {
     let Stmt::Expr(expression, Some(_)) = statement else { return None };
     let has_effect = match expression {
-        Expr::Binary(binary) => matches!(binary.op, BinOp::AddAssign(_) | BinOp::SubAssign(_)),
+        Expr::Binary(binary) => assigns(binary),
         other => matches!(other, Expr::Assign(_) | Expr::Call(_) | Expr::MethodCall(_)),
     };
     has_effect.then_some(expression)
@@ -191,6 +231,43 @@ impl<'ast> Visit<'ast> for Rewriter<'_> {
 
     fn visit_impl_item_fn(&mut self, item: &'ast syn::ImplItemFn) {
         self.in_function(&item.sig, |this| this.visit_block(&item.block));
+    }
+
+    fn visit_item_impl(&mut self, item: &'ast syn::ItemImpl) {
+        let outer = self.owner.replace(self.code(&item.self_ty));
+        visit::visit_item_impl(self, item);
+        self.owner = outer;
+    }
+
+    fn visit_expr(&mut self, expression: &'ast Expr) {
+        // The name quotes the whole line, because a function may use one quantity many times.
+        let line = expression.span().start().line;
+        let mut ends = Vec::new();
+        for Confusion { right, wrong, code } in self.confusions(expression) {
+            let quote = self.text.lines().nth(line - 1).unwrap_or_default().trim_matches([' ', '{', ';', ',']);
+            if let Some(number) = self.add_at(line, quote, &[&format!("confuses {right} with {wrong}")]) {
+                self.insert(range(expression).start, format!("switch::confuse({number}, "));
+                ends.push(format!(", || {code})"));
+            }
+        }
+
+        visit::visit_expr(self, expression);
+        for end in ends.into_iter().rev() {
+            self.insert(range(expression).end, end);
+        }
+    }
+
+    // A quantity that is written to must stay a place, so these pass over `visit_expr`.
+    fn visit_expr_assign(&mut self, assignment: &'ast syn::ExprAssign) {
+        visit::visit_expr(self, &assignment.left);
+        self.visit_expr(&assignment.right);
+    }
+
+    fn visit_expr_reference(&mut self, reference: &'ast syn::ExprReference) {
+        match reference.mutability {
+            Some(_) => visit::visit_expr(self, &reference.expr),
+            None => self.visit_expr(&reference.expr),
+        }
     }
 
     fn visit_stmt(&mut self, statement: &'ast Stmt) {
@@ -217,7 +294,13 @@ impl<'ast> Visit<'ast> for Rewriter<'_> {
     }
 
     fn visit_expr_binary(&mut self, binary: &'ast ExprBinary) {
-        if let BinOp::And(_) | BinOp::Or(_) = binary.op {
+        let outer = self.in_comparison;
+        self.in_comparison |= self.compares_quantities(binary);
+
+        if assigns(binary) {
+            visit::visit_expr(self, &binary.left);
+            self.visit_expr(&binary.right);
+        } else if let BinOp::And(_) | BinOp::Or(_) = binary.op {
             let neutral = matches!(binary.op, BinOp::And(_));
             self.condition(&binary.left, &[neutral]);
             self.condition(&binary.right, &[neutral]);
@@ -230,6 +313,7 @@ impl<'ast> Visit<'ast> for Rewriter<'_> {
         } else if self.comparison(binary).is_none() {
             visit::visit_expr_binary(self, binary);
         }
+        self.in_comparison = outer;
     }
 
     fn visit_expr_method_call(&mut self, call: &'ast ExprMethodCall) {

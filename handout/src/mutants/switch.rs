@@ -50,6 +50,15 @@ pub(super) fn pick<T: Ord + Clone>(first: usize, choose: fn(T, T) -> T, left: T,
     }
 }
 
+/// Evaluates a quantity. The mutant has another one in its place.
+pub(super) fn confuse<T: PartialEq>(mutant: usize, right: T, wrong: impl FnOnce() -> T) -> T {
+    if *ACTIVE != 0 && *ACTIVE != mutant {
+        return right;
+    }
+    let wrong = wrong();
+    if wrong != right && on(mutant) { wrong } else { right }
+}
+
 /// The operands of `==`. The first mutant makes it `<=`, and the second `>=`.
 ///
 /// The source text does not show whether they are ordered. `(&Pair(..)).equal(..)` resolves to [`Ordered`] if they are, and otherwise,

@@ -10,6 +10,7 @@ use std::{env, fs};
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use tempfile::TempDir;
 
+use crate::bugs::Bug;
 use crate::grade::is_suspect;
 use crate::manifest::Suite;
 use crate::mutants::journal::{Baseline, Failure, Journal, Test};
@@ -57,6 +58,7 @@ pub(super) struct Trials<'a> {
     copies: TempDir,
     seed: Option<String>,
     journal: Mutex<Journal>,
+    tests: Vec<Test>,
     baselines: Vec<Baseline>,
 }
 
@@ -67,17 +69,12 @@ fn inherited_options() -> String {
 }
 
 impl<'a> Trials<'a> {
-    /// Builds the suites in a workspace that has the mutated sources, and runs each test on the reference.
+    /// Builds the suites in a workspace that has the mutated sources.
     ///
     /// # Errors
     ///
-    /// The sources do not compile, or the reference fails a test.
-    pub(super) fn prepare(
-        place: &'a Place,
-        suites: &'a [Suite],
-        seed: Option<u64>,
-        jobs: usize,
-    ) -> Result<Self> {
+    /// The sources do not compile.
+    pub(super) fn build(place: &'a Place, suites: &'a [Suite], seed: Option<u64>) -> Result<Self> {
         let (mut programs, mut tests) = (BTreeMap::new(), Vec::new());
         let copies = tempfile::tempdir_in(&place.scratch)?;
         for suite in suites {
@@ -102,19 +99,27 @@ impl<'a> Trials<'a> {
         let journal =
             Mutex::new(Journal::open(&place.scratch.join(format!("mutants-{}.jsonl", suites[0].package)))?);
         let seed = seed.map(|seed| seed.to_string());
-        let mut trials = Self { place, programs, copies, seed, journal, baselines: Vec::new() };
-        trials.baselines = in_jobs(&tests, jobs, |_, test| trials.baseline(test))?;
-        for suite in suites {
+        Ok(Self { place, programs, copies, seed, journal, tests, baselines: Vec::new() })
+    }
+
+    /// Runs each test on the reference, to learn which mutants need it.
+    ///
+    /// # Errors
+    ///
+    /// The reference fails a test.
+    pub(super) fn run_reference(&mut self, jobs: usize) -> Result<()> {
+        self.baselines = in_jobs(&self.tests, jobs, |_, test| self.baseline(test))?;
+        for (suite, _) in self.programs.values() {
             let runs_mutants =
-                trials.baselines.iter().any(|it| it.test.suite == suite.name && !it.differing.is_empty());
+                self.baselines.iter().any(|it| it.test.suite == suite.name && !it.differing.is_empty());
             ensure!(
                 runs_mutants,
                 "`{}` runs no mutated code; did another command build in `{}`?",
                 suite.name,
-                place.work.display()
+                self.place.work.display()
             );
         }
-        Ok(trials)
+        Ok(())
     }
 
     fn journal(&self) -> MutexGuard<'_, Journal> {
@@ -183,6 +188,19 @@ impl<'a> Trials<'a> {
     /// Returns whether a mutant differs from the reference at all.
     pub(super) fn exists(&self, mutant: &Mutant) -> bool {
         !self.baselines.iter().any(|baseline| baseline.void.contains(&mutant.number))
+    }
+
+    /// Runs the tests on the mutant of a seeded bug, until one fails. Those that kill the bug itself come first.
+    pub(super) fn fate_of_seeded(&self, mutant: &Mutant, bug: &Bug) -> Result<Fate> {
+        let mut tests = Vec::from_iter(&self.tests);
+        tests.sort_by_key(|test| bug.kills.iter().all(|kill| kill.test != test.name));
+        for test in tests {
+            let known = self.journal().result(test, mutant);
+            if let Some(failure) = known.map_or_else(|| self.trial(test, mutant), Ok)? {
+                return Ok(Fate::Killed { test: test.clone(), failure, is_free: false });
+            }
+        }
+        Ok(Fate::Survived)
     }
 
     /// Runs the tests in which a mutant makes a difference, until one fails. With `seconds`, it runs only as many as take the reference that long.
