@@ -689,7 +689,7 @@ impl Evaluator {
                 Some(holds) => holds,
                 None => {
                     let mut ids_after = before.to_vec();
-                    if space.links.consume() {
+                    if space.links.consume() || space.is_timed() {
                         space.advance(&mut ids_after, node, event, after);
                     }
                     ids_after[node] = after;

@@ -397,18 +397,19 @@ pub(crate) struct Scene<'a> {
     /// The node that changed, as it was.
     pub(crate) before: Option<(usize, &'a Local)>,
     pub(crate) messages: &'a [Move],
+    pub(crate) zone: Option<&'a Zone>,
 }
 
 impl<'a> Scene<'a> {
     /// Returns the present state.
     pub(crate) fn now(world: &'a World<'a>) -> Self {
-        Self { world, before: None, messages: world.messages() }
+        Self { world, before: None, messages: world.messages(), zone: world.zone.as_deref() }
     }
 }
 
 impl Locals for Scene<'_> {
     fn has_overdue_lease(&self) -> bool {
-        self.world.zone.as_deref().is_some_and(Zone::has_overdue_lease)
+        self.zone.is_some_and(Zone::has_overdue_lease)
     }
     fn consumes_messages(&self) -> bool {
         self.world.rules.links.consume()

@@ -39,6 +39,22 @@ fn a_step_invariant_needs_the_same_drift() {
 }
 
 #[test]
+fn a_step_invariant_sees_a_lease_become_overdue() {
+    let is_overdue = Predicate::never().while_leases_hold();
+    let stays = framework::testing::StepPredicate::new("no lease becomes overdue", move |step| {
+        (is_overdue.check(step.before).is_ok() || !is_overdue.check(step.after).is_ok()).into()
+    });
+    let settings = Settings::default().step_invariant(stays).max_depth(30);
+    let start = leases(1, (900, 9_000), Some(Drift::percent(30)), None);
+
+    for strategy in [search::Strategy::Bfs, search::Strategy::Random, search::Strategy::Guided] {
+        let mut query = search::Query::new(settings.clone().max_states(50_000));
+        query.strategy = strategy;
+        assert_eq!(query.run(&start).unwrap().results.verdict.word(), "violated", "{strategy:?}");
+    }
+}
+
+#[test]
 fn the_times_of_a_later_stage_include_the_earlier_ones() {
     let holds =
         Predicate::for_each::<super::protocols::Voter>("nobody holds", |_, it| (!it.holds).into()).not();

@@ -7,6 +7,7 @@ use framework::linearizability::MonitorStep;
 use framework::testing::{Local, Outcome, Step, View, guard};
 
 use super::{Stop, Walker};
+use crate::model::zone::Zone;
 use crate::model::{deadlock, observe};
 use crate::results::Verdict;
 use crate::strategy::engine::predicate_failed;
@@ -58,16 +59,18 @@ impl Walker<'_> {
         Ok(())
     }
 
-    /// Checks the step invariants. `messages` is the network before the step, and `network` whether it has changed.
+    /// Checks the step invariants. `messages` and `zone` are those before the step, and `network` says whether the messages have changed.
     pub(super) fn check_step(
         &self,
         step: Move,
         before: &Local,
         messages: &[Move],
+        zone: Option<&Zone>,
         network: bool,
     ) -> Result<(), End> {
         let (world, settings) = (&self.world, &self.plan.settings);
-        let (was, is) = (Scene { world, before: Some((step.node(), before)), messages }, Scene::now(world));
+        let was = Scene { world, before: Some((step.node(), before)), messages, zone };
+        let is = Scene::now(world);
         let (before_view, after_view) = (View::new(&was), View::new(&is));
         let seen = Step { before: &before_view, event: &world.table[step].event, after: &after_view };
         let all_hold = || settings.step_invariants.iter().all(|invariant| invariant.check(&seen).is_ok());

@@ -195,6 +195,7 @@ impl<'p> Walker<'p> {
         let before =
             (is_watched || interrupt || settings.ignored.has_panics()).then(|| self.world.freeze(node));
 
+        let zone = self.world.zone.clone();
         let guard = self.world.guard(step);
         let Some(called) = self.call(step, interrupt)? else {
             before.inspect(|before| self.world.revert(node, before));
@@ -266,7 +267,7 @@ impl<'p> Walker<'p> {
             // A node whose `init` is interrupted was never in the state before this step.
             if let Some(before) = before.as_ref().filter(|_| is_watched && !is_init) {
                 let messages = replaced.as_deref().unwrap_or_else(|| &self.world.messages()[..count]);
-                self.check_step(step, before.local(), messages, network)?;
+                self.check_step(step, before.local(), messages, zone.as_deref(), network)?;
             }
             self.show_monitors(step, before.as_ref().map(|before| before.local()))?;
             self.check_state(node)?;
