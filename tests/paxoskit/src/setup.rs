@@ -10,7 +10,7 @@ use paxos::{Design, Inspect as _, Reconfigurable, SlotStatus, changing_system, s
 use runner::{Network, Run, Settings};
 use search::State;
 use storekit::Talk;
-use testkit::{Failed, RunTest, SearchTest};
+use testkit::{Failed, GroupProperties, RunTest, SearchTest};
 
 /// A system of a design.
 pub struct Setup<D: Design> {
@@ -55,13 +55,13 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// When a node cannot be started.
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
-        for invariant in &self.invariants {
-            search.invariant(invariant.clone());
-        }
-        for invariant in &self.step_invariants {
-            search.step_invariant(invariant.clone());
-        }
-        search.rules(self.group.rules()).lend_timers(disturbs::<D>).start(&self.system)
+        let properties = GroupProperties {
+            invariants: self.invariants.clone(),
+            step_invariants: self.step_invariants.clone(),
+        };
+        let start = search.rules(self.group.rules()).lend_timers(disturbs::<D>).start(&self.system)?;
+        search.check_group(properties.clone()).describe_group(&start, properties);
+        Ok(start)
     }
 
     /// Starts a run that checks all properties of states and steps.

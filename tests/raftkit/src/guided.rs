@@ -20,8 +20,7 @@ use crate::Setup;
 pub fn elections<D: Design + Default>(search: &mut SearchTest) -> Result<Reached, Failed> {
     search.covering(plans(Family::Part(2)), |search, plan| {
         let setup = Setup::<D>::servers(plan.members)?;
-        setup.group.election_invariants().into_iter().fold(&mut *search, SearchTest::invariant);
-        setup.group.election_step_invariants().into_iter().fold(&mut *search, SearchTest::step_invariant);
+        setup.elections(search);
         setup.group.cause_invariants(false).into_iter().fold(&mut *search, SearchTest::step_invariant);
         Ok(drawn(plan, setup.start_open(search)?, setup.group.election_guidance()))
     })

@@ -12,6 +12,7 @@ use runner::Settings;
 use testkit::{Failed, Reached, SearchTest, Starts};
 
 use crate::run::ends_like;
+use crate::setup::check_states;
 use crate::{Script, Setup, only};
 
 /// The first administrator of a system.
@@ -57,17 +58,13 @@ impl<D: Reconfigurable + Default> Setup<D> {
     /// Makes all later stages check the properties of states while members change: part 8.
     pub fn changes(&self, search: &mut SearchTest) {
         self.states(search);
-        for invariant in self.group.membership_invariants() {
-            search.invariant(invariant);
-        }
+        check_states(search, self.group.membership_invariants());
     }
 
     /// Makes all later stages check these and the properties of steps, which takes longer.
     pub fn changes_and_steps(&self, search: &mut SearchTest) {
         self.everything(search);
-        for invariant in self.group.membership_invariants() {
-            search.invariant(invariant);
-        }
+        check_states(search, self.group.membership_invariants());
     }
 
     /// Makes a run check the properties of states and steps while members change: part 8.

@@ -7,7 +7,7 @@ use raft::predicates::{Group, durable_state_is_current, logs_are_compacted, snap
 use raft::{Design, Inspect, Options, Role, add_servers, system};
 use runner::{Run, Settings};
 use search::State;
-use testkit::{Aimless, Failed, RunTest, SearchTest, Stage};
+use testkit::{Aimless, Failed, GroupProperties, RunTest, SearchTest, Stage};
 
 use crate::run::leaders;
 
@@ -100,7 +100,14 @@ impl<D: Design + Default> Setup<D> {
     ///
     /// When a node cannot be started.
     pub fn initial(&self, search: &mut SearchTest) -> Result<State, Failed> {
-        search.rules(self.group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)
+        let group = &self.group;
+        let start = search.rules(group.rules()).lend_timers(disturbs::<D::Server>).start(&self.system)?;
+
+        let persistence = vec![durable_state_is_current(group), snapshot_is_persisted(group)];
+        let invariants = [group.invariants(), group.membership_invariants(), persistence].concat();
+        search
+            .describe_group(&start, GroupProperties { invariants, step_invariants: group.step_invariants() });
+        Ok(start)
     }
 
     /// Starts a run, and checks its initial state.
@@ -155,24 +162,31 @@ impl<D: Design + Default> Setup<D> {
         self.group.election_step_invariants().into_iter().fold(stage, Stage::step_invariant)
     }
 
+    /// Makes all later stages check terms, votes and leaders: part 2.
+    #[doc(hidden)]
+    pub fn elections(&self, search: &mut SearchTest) {
+        search.check_group(GroupProperties {
+            invariants: self.group.election_invariants(),
+            step_invariants: self.group.election_step_invariants(),
+        });
+    }
+
     /// Makes all later stages check the properties of states: part 3. Without those of steps a search is faster.
     pub fn states(&self, search: &mut SearchTest) {
-        for invariant in self.group.invariants() {
-            search.invariant(invariant);
-        }
+        check_states(search, self.group.invariants());
     }
 
     /// Makes all later stages check the properties of states and steps: part 3.
     pub fn everything(&self, search: &mut SearchTest) {
-        self.states(search);
-        for invariant in self.group.step_invariants() {
-            search.step_invariant(invariant);
-        }
+        search.check_group(GroupProperties {
+            invariants: self.group.invariants(),
+            step_invariants: self.group.step_invariants(),
+        });
     }
 
     /// Makes all later stages check that term, vote and log are saved when a handler ends: part 4.
     pub fn durable(&self, search: &mut SearchTest) {
-        search.invariant(durable_state_is_current(&self.group));
+        check_states(search, vec![durable_state_is_current(&self.group)]);
     }
 
     /// Makes all later stages check everything, also that logs are compacted after `every` applied entries, and that
@@ -180,9 +194,8 @@ impl<D: Design + Default> Setup<D> {
     pub fn snapshots(&self, search: &mut SearchTest, every: u64) {
         self.everything(search);
         self.durable(search);
-        search
-            .invariant(snapshot_is_persisted(&self.group))
-            .invariant(logs_are_compacted::<D::Server>(every));
+        check_states(search, vec![snapshot_is_persisted(&self.group)]);
+        search.invariant(logs_are_compacted::<D::Server>(every));
     }
 
     /// Makes a run check everything, also that logs are compacted after `every` applied entries: part 5.
@@ -206,6 +219,11 @@ impl<D: Design + Default> Setup<D> {
         let settings = settings.invariants(self.group.invariants());
         self.group.step_invariants().into_iter().fold(settings, Settings::step_invariant)
     }
+}
+
+/// Adds invariants that each later stage checks for its own group. [`Setup::initial`] must list them.
+pub(crate) fn check_states(search: &mut SearchTest, invariants: Vec<Predicate>) {
+    search.check_group(GroupProperties { invariants, step_invariants: Vec::new() });
 }
 
 /// The states in which a server has started an election since `start`, or has stepped down without a later term.

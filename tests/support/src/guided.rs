@@ -120,6 +120,7 @@ impl SearchTest {
             let mut random = generators[system].clone();
             let drawn = draw(test, &mut random, system)?;
             let mut query = Query::new(std::mem::replace(&mut test.common, common.clone()));
+            test.groups.fit(&mut query.settings, std::slice::from_ref(&drawn.start));
             query.seed = random.below(u32::MAX as usize) as u64;
             generators.extend((system + 1 == generators.len()).then_some(random));
             query.guidance = drawn.guidance.clone();

@@ -58,6 +58,7 @@ mod diagnosis;
 mod effort;
 mod failed;
 mod filters;
+mod groups;
 mod guided;
 mod harness;
 mod judge;
@@ -88,6 +89,8 @@ use allocator as _;
 
 pub use failed::Failed;
 pub use format::{Header, Judgement, Kind, StageRecord, TestRecord, VERSION};
+#[doc(hidden)]
+pub use groups::GroupProperties;
 pub use guided::Drawn;
 pub use harness::main;
 pub use part::{Body, Part, Test};

@@ -49,14 +49,16 @@ impl SearchTest {
     /// Begins a script at a state.
     pub fn script(&mut self, start: &State) -> Script {
         self.context.begin_stage(STAGE, None);
+        let mut settings = self.common.clone();
+        self.groups.fit(&mut settings, std::slice::from_ref(start));
 
         // A test may script clients of other types than its lab's monitor knows. A search of them would fail, and say why.
-        let mut checked = self.common.clone();
+        let mut checked = settings.clone();
         checked.monitors.retain(|monitor| Follower::at(monitor, start).is_ok());
 
         let script = Script {
             context: self.context.clone(),
-            settings: self.common.clone(),
+            settings,
             start: start.clone(),
             cursor: PathCursor::new(checked, start),
             events: Vec::new(),

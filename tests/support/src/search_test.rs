@@ -10,6 +10,7 @@ use search::{Settings, State, Stats};
 
 use crate::context::Context;
 use crate::failed::Failed;
+use crate::groups::Groups;
 use crate::stage::{Aimless, Stage};
 
 /// The context of a search test.
@@ -22,6 +23,7 @@ pub struct SearchTest {
     pub(crate) common: Settings,
     /// See [`lend_timers`](Self::lend_timers).
     pub(crate) disturbs: Option<Disturbs>,
+    pub(crate) groups: Groups,
 }
 
 /// Given the start of a stage and a node, the states in which the timers of that node have done more than finish deferred work;
@@ -38,7 +40,7 @@ impl SearchTest {
             supervision: context.supervision,
             ..Settings::default()
         };
-        Self { context, common, disturbs: None }
+        Self { context, common, disturbs: None, groups: Groups::default() }
     }
 
     /// The seed of random probes, and of all other random choices in the test.

@@ -240,9 +240,10 @@ pub const ALL: [(&str, Variant); 6] = [
 ];
 
 /// Designs that use their timers in other ways.
-pub const TIMED: [(&str, Variant); 4] = [
+pub const TIMED: [(&str, Variant); 5] = [
     ("applies-on-tick", Variant { quirk: Quirk::AppliesOnTick, ..ETCD_LIKE }),
     ("chooses-timeout", Variant { quirk: Quirk::ChoosesTimeout, ..ETCD_LIKE }),
     ("resets-timer", Variant { quirk: Quirk::ResetsTimer, ..BATCHING }),
     ("all-timed", Variant { quirk: Quirk::AllTimed, ..ETCD_LIKE }),
+    ("prevote-at-start", Variant { quirk: Quirk::AsksAtStart, ..ETCD_LIKE }),
 ];

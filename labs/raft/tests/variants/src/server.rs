@@ -169,8 +169,13 @@ impl VariantServer {
         ctx.set_timer(Timer::Tick, TICK);
     }
 
-    fn stand_if_alone(&mut self, ctx: &mut Context<Message, Timer>) {
-        if self.variant.quirk == Quirk::LeadsAlone && self.is_quorum(|server| server == self.own) {
+    fn stand_at_start(&mut self, ctx: &mut Context<Message, Timer>) {
+        let stands = match self.variant.quirk {
+            Quirk::LeadsAlone => self.is_quorum(|server| server == self.own),
+            Quirk::AsksAtStart => self.options.pre_vote,
+            _ => false,
+        };
+        if stands {
             self.run(ctx, Self::stand);
         }
     }
@@ -276,7 +281,7 @@ impl Node for VariantServer {
 
     fn init(&mut self, ctx: &mut Context<Message, Timer>) {
         self.start_ticking(ctx);
-        self.stand_if_alone(ctx);
+        self.stand_at_start(ctx);
     }
 
     fn on_message(&mut self, from: Address, message: Message, ctx: &mut Context<Message, Timer>) {
@@ -365,6 +370,6 @@ impl Node for VariantServer {
             self.remember_changes();
             self.compact(false);
         }
-        self.stand_if_alone(ctx);
+        self.stand_at_start(ctx);
     }
 }

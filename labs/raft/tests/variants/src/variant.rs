@@ -228,11 +228,14 @@ pub enum Quirk {
     AllTimed,
     /// The only voter of a group stands for election when it starts.
     LeadsAlone,
+    /// A server asks for pre-votes when it starts. It also resets its timer.
+    AsksAtStart,
 }
 
 impl Quirk {
     pub(crate) fn includes(self, other: Self) -> bool {
         self == other
+            || self == Self::AsksAtStart && other == Self::ResetsTimer
             || self == Self::AllTimed
                 && matches!(other, Self::AppliesOnTick | Self::ChoosesTimeout | Self::ResetsTimer)
     }

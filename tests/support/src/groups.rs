@@ -1,0 +1,80 @@
+//! Properties that depend on a group of servers, such as those that count a majority.
+//!
+//! A test may start several systems, and one group's properties would fail correct servers of another. So a lab's kit records the
+//! properties of each system that it starts, and every stage gets those of the system that it searches.
+
+use std::ptr;
+
+use framework::testing::{Predicate, StepPredicate};
+use search::{Settings, State};
+
+use crate::search_test::SearchTest;
+
+/// Properties of one group. The same property of another group has the same name.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+pub struct GroupProperties {
+    /// The properties of states.
+    pub invariants: Vec<Predicate>,
+    /// The properties of steps.
+    pub step_invariants: Vec<StepPredicate>,
+}
+
+/// The groups of a test.
+#[derive(Debug, Default)]
+pub(crate) struct Groups {
+    /// The properties that a kit has added to the test, for whichever group.
+    added: GroupProperties,
+    /// The initial state of each system, with all properties of its group.
+    started: Vec<(State, GroupProperties)>,
+}
+
+impl SearchTest {
+    /// Adds properties for every later stage. A stage of another group checks that group's properties of the same names.
+    #[doc(hidden)]
+    pub fn check_group(&mut self, properties: GroupProperties) -> &mut Self {
+        self.common.invariants.extend(properties.invariants.iter().cloned());
+        self.common.step_invariants.extend(properties.step_invariants.iter().cloned());
+        self.groups.added.invariants.extend(properties.invariants);
+        self.groups.added.step_invariants.extend(properties.step_invariants);
+        self
+    }
+
+    /// Records all properties that [`check_group`](Self::check_group) may ask of a system's group.
+    #[doc(hidden)]
+    pub fn describe_group(&mut self, start: &State, properties: GroupProperties) {
+        self.groups.started.push((start.clone(), properties));
+    }
+}
+
+impl Groups {
+    /// Replaces the kits' properties in the settings of a stage by those of the system in which it starts.
+    pub(crate) fn fit(&self, settings: &mut Settings, starts: &[State]) {
+        // The states of one system share their list of addresses.
+        let is_searched = |initial: &State| {
+            starts.first().is_some_and(|start| ptr::eq(start.addresses(), initial.addresses()))
+        };
+        let Some((_, own)) = self.started.iter().find(|(initial, _)| is_searched(initial)) else { return };
+
+        let added = &self.added;
+        replace(&mut settings.invariants, &added.invariants, own.invariants.clone(), Predicate::name);
+        replace(
+            &mut settings.step_invariants,
+            &added.step_invariants,
+            own.step_invariants.clone(),
+            StepPredicate::name,
+        );
+    }
+}
+
+/// Replaces each of `added` by its namesake in `own`, once. The order stays, since the first property that fails names the failure.
+fn replace<P>(checked: &mut Vec<P>, added: &[P], mut own: Vec<P>, name: fn(&P) -> &str) {
+    for property in std::mem::take(checked) {
+        // Clones share their name, which tells them from a test's own property with an equal one.
+        if !added.iter().any(|other| ptr::eq(name(other), name(&property))) {
+            checked.push(property);
+        } else if let Some(at) = own.iter().position(|other| name(other) == name(&property)) {
+            checked.push(own.remove(at));
+        }
+    }
+}
