@@ -12,6 +12,8 @@ use testkit::{Part, Test};
 
 #[path = "members/handover.rs"]
 mod handover;
+#[path = "members/late.rs"]
+mod late;
 #[path = "members/runs.rs"]
 mod runs;
 #[path = "members/searches.rs"]

@@ -20,13 +20,13 @@ use super::searches::{begin, changes};
 const NEAR: u32 = 14;
 
 /// The states of each breadth-first search. With this many nodes, the fair run that follows is the quicker way for most designs.
-const STATES: u64 = 20_000;
+pub(crate) const STATES: u64 = 20_000;
 
 /// The number of timers after which a server is taken to send nothing.
 const TICKS_MAX: usize = 20;
 
 /// Continues without pending messages from a state in which `holds` is true of a server, or from `from` if none is near.
-fn perhaps<D: Reconfigurable>(
+pub(crate) fn perhaps<D: Reconfigurable>(
     search: &mut SearchTest,
     name: &str,
     (nodes, server): (&[Address], Address),
@@ -34,7 +34,18 @@ fn perhaps<D: Reconfigurable>(
     from: &State,
 ) -> Result<State, Failed> {
     let goal = Predicate::holds(name, move |view| view.node::<D::Server>(server).is_some_and(&holds));
-    let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, &[server]));
+    attempt(search, name, (nodes, &[server]), goal, from)
+}
+
+/// The same for any goal, and with any timers.
+pub(crate) fn attempt(
+    search: &mut SearchTest,
+    name: &str,
+    (nodes, timers): (&[Address], &[Address]),
+    goal: Predicate,
+    from: &State,
+) -> Result<State, Failed> {
+    let stage = search.stage(&format!("{name}, perhaps")).delivery(only(nodes, timers));
     let reached = stage.max_depth(from.depth() + NEAR).states(STATES).perhaps(goal).from(from)?;
     Ok(without_pending(reached.as_deref().unwrap_or(from)))
 }
@@ -57,10 +68,10 @@ fn only_the_old_know<D: Reconfigurable + Default>(search: &mut SearchTest) -> Re
     Ok(state)
 }
 
-/// Each remaining old member has two round trips to `server4` and `server5`. It may conclude that it is no longer needed.
-fn hand_over(from: &State) -> Result<State, Failed> {
+/// Each of these old members has two round trips to these new ones. It may conclude that it is no longer needed.
+pub(crate) fn hand_over(old: &[Address], new: &[Address], from: &State) -> Result<State, Failed> {
     let mut state = from.clone();
-    for old in [S2, S3, S2, S3] {
+    for old in old.repeat(2) {
         // A server that has left may have no timer, and one that counts ticks needs several.
         for tick in 0..TICKS_MAX {
             if state.view().timers(old).is_empty() || state.view().any_envelope(|sent| sent.from == old) {
@@ -69,7 +80,7 @@ fn hand_over(from: &State) -> Result<State, Failed> {
             let mut fired = after_a_timer(&state, old)?;
             state = fired.swap_remove(tick % fired.len());
         }
-        for new in [S4, S5] {
+        for &new in new {
             state = deliver_all(&deliver_all(&state, old, new)?, new, old)?;
         }
         state = without_pending(&state);
@@ -86,7 +97,7 @@ fn answer(search: &mut SearchTest, name: &str, new: [Address; 2], from: &State) 
 pub(crate) fn leaders_fail<D: Reconfigurable + Default>(search: &mut SearchTest) -> Result<(), Failed> {
     let known = only_the_old_know::<D>(search)?;
     answer(search, "servers 2 to 5 answer client2 without server1", [S4, S5], &known)?;
-    let mut state = hand_over(&known)?;
+    let mut state = hand_over(&[S2, S3], &[S4, S5], &known)?;
     for new in [S4, S5] {
         let name = format!("{new} leads with the promise of server6");
         state = perhaps::<D>(search, &name, (&[new, S6], new), Inspect::leads, &state)?;
@@ -97,7 +108,7 @@ pub(crate) fn leaders_fail<D: Reconfigurable + Default>(search: &mut SearchTest)
 pub(crate) fn new_members_restart<D: Reconfigurable + Default>(
     search: &mut SearchTest,
 ) -> Result<(), Failed> {
-    let handed = hand_over(&only_the_old_know::<D>(search)?)?;
+    let handed = hand_over(&[S2, S3], &[S4, S5], &only_the_old_know::<D>(search)?)?;
     let restarted = crash_and_restart(&crash_and_restart(&handed, S4)?, S5)?;
     answer(search, "client2 is answered after server4 and server5 have restarted", [S4, S5], &restarted)
 }

@@ -11,7 +11,7 @@ use search::State;
 use storekit::{C1, C2, C3, S1, S2, S3, S4, appends, crash_and_restart, crashes, deliver_all, only};
 use testkit::{Failed, Reached, SearchTest};
 
-use super::handover;
+use super::{handover, late};
 
 /// A client that changes the members, to each of these in turn.
 pub(crate) fn changes(values: &[&str]) -> KvWorkload {
@@ -57,6 +57,7 @@ pub(crate) fn one_replaces_the_other<D: Reconfigurable + Default>(
         reach(search, "server2 continues without server1", (&[S2, C2], &[S2, C2]), client_done(C2), &new)?;
     search.stage("every state near the change").bounded(150_000).from(&changed)?;
     search.stage("every state after it").bounded(150_000).from(&new)?;
+    late::store_of_a_returning_member::<D>(search)?;
     Ok(done)
 }
 
@@ -119,7 +120,10 @@ pub(crate) fn new_majority_decides<D: Reconfigurable + Default>(
     let net = only(&[S1, S2, S3, S4, C3], &[C3]);
     search.stage("whatever server3 does then").delivery(net).bounded(150_000).from(&leads)?;
     let net: (&[Address], &[Address]) = (&[S3, S4, C3], &[S3, S4, C3]);
-    reach(search, "server3 and server4 answer client3", net, client_done(C3), &leads)
+    let done = reach(search, "server3 and server4 answer client3", net, client_done(C3), &leads)?;
+
+    late::store_reaches_a_leader::<D>(search)?;
+    Ok(done)
 }
 
 pub(crate) fn no_slot_before_its_members<D: Reconfigurable + Default>(
@@ -150,6 +154,7 @@ pub(crate) fn crash_in_between<D: Reconfigurable + Default>(
     let restarted = crash_and_restart(&changed, S1)?;
     let done = both_are_needed(search, &restarted)?;
     handover::new_members_restart::<D>(search)?;
+    late::change_before_its_predecessor::<D>(search)?;
     Ok(done)
 }
 
